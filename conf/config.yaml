@@ -14,6 +14,7 @@ defaults:
   # After what a family may choose.
   - family: mobile
   - flow: null
+  - metrics: null
   - stitch: detail
   - trainer: default
   - logger: wandb

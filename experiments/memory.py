@@ -41,9 +41,9 @@ from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.raft import RaftFlow
 from tempcons.networks.stylegan2 import Generator
-from tempcons.video.render import RENDER_BATCH
+from tempcons.video.render import render_batch
 
-RECIPES, TRAINERS = ("paper", "tempcons"), ("24gb", "12gb", "8gb")
+RECIPES, GIGABYTES = ("paper", "tempcons"), {"24gb": 24, "12gb": 12, "8gb": 8}
 
 
 class Memory(TorchDispatchMode):
@@ -152,7 +152,7 @@ def take_steps(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
         yield f"target of {frames} frames"
 
     with torch.no_grad():
-        generator.synthesis(codes(RENDER_BATCH))
+        generator.synthesis(codes(render_batch(GIGABYTES.get(config.trainer.name, 24) << 30, family.size)))
     yield "rendering"
     with torch.no_grad():
         flow.pair(images(1), images(1))
@@ -178,7 +178,7 @@ def train(module: pl.LightningModule, batch: Any, config: Config) -> None:
 def main(arguments: Sequence[str]) -> None:
     """The command."""
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
-    parser.add_argument("--trainer", nargs="+", default=TRAINERS, help="presets of conf/trainer")
+    parser.add_argument("--trainer", nargs="+", default=list(GIGABYTES), help="presets of conf/trainer")
     parser.add_argument("--frames", type=int, default=150)
     parser.add_argument("--recipe", nargs="+", default=RECIPES)
     options = parser.parse_args(arguments)

@@ -19,6 +19,7 @@ from tempcons.weights.load import load_encoder, load_generator, load_mobile_gene
 
 LPIPS = "alexnet"
 ENCODER = "encoder"  # comes with the package
+WITH_ENCODER = ("attributes", "glasses")  # read by an inversion that starts from it
 # Weights of the official encoders by inversion (Sections 4.1 and 4.2).
 ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
 ALPHA_INTERP = 30.0  # distance of the local regularisation (Eq. 7); not given, so PTI's
@@ -132,7 +133,7 @@ def load_family(config: FamilyConfig, device: torch.device, encoder: str | None 
     files = list(loaded.files)
     if encoder == ENCODER:
         inversion, own = load_own_encoder()
-        files += own
+        files += own + [load_asset(name).record for name in WITH_ENCODER]
     elif encoder is not None:
         inversion = load_encoder(paths[ENCODERS[encoder]], 2 ** (generator.n_latent // 2 + 1))
     flow, flow_files = load_flow(config.flow)

@@ -6,9 +6,12 @@ import hashlib
 import math
 import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from itertools import islice
 from pathlib import Path
 from threading import Lock
+from typing import Any, TypeVar
 
 import av
 import numpy as np
@@ -19,8 +22,11 @@ from tempcons.errors import InputError
 
 PACKED = ".nut"
 PACKED_ABOVE = 2e9  # bytes of all frames; decoding them takes longer than reading
+PACKED_LONGER = 320  # frames, of any size
 PACKED_SHARE = 0.5  # of the frames' size, at most for most cameras
 PACKED_RATE = 25  # any
+SKIPPED = 8  # frames at most are decoded in place of a seek
+Item = TypeVar("Item")
 Positions = Sequence[int] | np.ndarray
 
 
@@ -37,21 +43,29 @@ def to_frames(images: Tensor) -> np.ndarray:
     return scaled.to(torch.uint8).permute(0, 2, 3, 1).cpu().contiguous().numpy()
 
 
-class PackedFrames:
-    """(T, H, W, 3) uint8 frames of a video written by :func:`pack`; few are held at a time.
+class StreamedFrames:
+    """(T, H, W, 3) uint8 frames that are decoded when they are read; the last one is held.
 
     Frames read one after another are decoded once; any others cost a seek. Several threads may read.
+
+    Args:
+        shape: (T, H, W).
+        decode: the frames from a position on, as the decoder gives them.
+        show: one of these as pixels, which those that are skipped needn't be.
+        filename: from which :meth:`Frames.open` gives the same, if there is one.
     """
 
     dtype, ndim = np.dtype(np.uint8), 4
 
-    def __init__(self, path: Path) -> None:
-        self.filename = path
-        with av.open(str(path)) as container:
-            total, height, width = map(int, container.metadata["title"].split("x"))
-        self.shape = (total, height, width, 3)
-        self._frames: Iterator[np.ndarray] = iter(())
-        self._next = -1
+    def __init__(
+        self,
+        shape: Sequence[int],
+        decode: Callable[[int], Iterator[Any]],
+        show: Callable[[Any], np.ndarray] = np.asarray,
+        filename: Path | None = None,
+    ) -> None:
+        self.shape, self.decode, self.show, self.filename = (*shape, 3), decode, show, filename
+        self._held: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, pixels, the frames that follow
         self._lock = Lock()
 
     def __len__(self) -> int:
@@ -65,25 +79,34 @@ class PackedFrames:
 
     def _at(self, position: int) -> np.ndarray:
         with self._lock:
-            if position != self._next:
-                self._frames = self._from(position)
-            self._next = position + 1
-            return next(self._frames)
+            held, self._held = self._held, None  # a decoder that fails has ended
+            if held is not None and 0 <= position - held[0] <= SKIPPED:
+                at, pixels, frames = held
+            else:
+                at, frames = position - 1, self.decode(position)
+            if at < position:
+                pixels = self.show(next(islice(frames, position - at - 1, None)))
+            self._held = position, pixels, frames
+            return pixels
 
-    def _from(self, position: int) -> Iterator[np.ndarray]:
-        with av.open(str(self.filename)) as container:
-            stream = container.streams.video[0]
-            stream.thread_type = "AUTO"
+
+def unpack(path: Path) -> StreamedFrames:
+    """The frames of a file written by :func:`pack`."""
+    with av.open(str(path)) as container:
+        shape = [int(side) for side in container.metadata["title"].split("x")]
+
+    def decode(position: int) -> Iterator[av.VideoFrame]:
+        with av.open(str(path)) as container:
             container.seek(position * av.time_base // PACKED_RATE)
-            for frame in container.decode(stream):
-                if round((frame.time or 0) * PACKED_RATE) >= position:
-                    yield frame.to_ndarray(format="rgb24")
+            yield from (one for one in container.decode(video=0) if round((one.time or 0) * PACKED_RATE) >= position)
+
+    return StreamedFrames(shape, decode, lambda frame: frame.to_ndarray(format="rgb24"), path)
 
 
 class Frames:
     """T uint8 RGB frames (T, H, W, 3), usually memory-mapped from a ``.npy`` file, or packed where they are large."""
 
-    def __init__(self, array: np.ndarray | PackedFrames, positions: Positions | None = None) -> None:
+    def __init__(self, array: np.ndarray | StreamedFrames, positions: Positions | None = None) -> None:
         if array.ndim != 4 or array.shape[-1] != 3 or array.dtype != np.uint8:
             raise ValueError(f"frames must be uint8 (T, H, W, 3), got {array.dtype} {array.shape}")
         self.array = array
@@ -93,7 +116,7 @@ class Frames:
     def open(cls, path: Path, positions: Positions | None = None) -> Frames:
         """Memory-map frames written by :func:`write_frames`, or unpack them as they are read."""
         if (packed := path.with_suffix(PACKED)).exists():
-            return cls(PackedFrames(packed), positions)
+            return cls(unpack(packed), positions)
         return cls(np.load(path, mmap_mode="r", allow_pickle=False), positions)
 
     def __reduce__(self) -> tuple:
@@ -156,7 +179,7 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
         InputError: the disk is full or can't be written to.
     """
     count = 0
-    is_large = 3 * math.prod(shape) > PACKED_ABOVE
+    is_large = 3 * math.prod(shape) > PACKED_ABOVE or shape[0] > PACKED_LONGER
     try:
         with pack(path.with_suffix(PACKED), shape) if is_large else _plain(path, shape) as write:
             for batch in batches:
@@ -202,3 +225,13 @@ def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarr
 def spread(count: int, wanted: int) -> list[int]:
     """Positions spread evenly over a clip of ``count`` frames: as many as are wanted, or all."""
     return np.unique(np.linspace(0, count - 1, wanted).round().astype(int)).tolist()
+
+
+def ahead(items: Iterable[Item]) -> Iterator[Item]:
+    """The same items, none of them None; each is made in another thread while the one before it is used."""
+    source = iter(items)
+    with ThreadPoolExecutor(1) as other:
+        coming = other.submit(next, source, None)
+        while (item := coming.result()) is not None:
+            coming = other.submit(next, source, None)
+            yield item

@@ -33,7 +33,7 @@ from tempcons.metrics.identity import load_face_network, with_identity
 from tempcons.report.full_frames import compare_whole
 from tempcons.report.report import StepResults, gather, made_of, print_tables, write_report
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
-from tempcons.runtime import explain_memory, prepare_run
+from tempcons.runtime import explain_memory, prepare_run, time_left
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
 from tempcons.video.render import save_photo, write_full
@@ -56,7 +56,11 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     family = load_family(config.family, device, config.inversion.encoder)
     knows_faces = config.metrics.identity and not config.dry_run
     faces = load_face_network(device) if knows_faces else None  # before the steps, which take long
-    with explain_memory(config.trainer.name), RunLog(config.logger, folder, config.composed) as logs:
+    with (
+        explain_memory(config.trainer.name),
+        time_left(config, clip),
+        RunLog(config.logger, folder, config.composed) as logs,
+    ):
         context = Context(family, cache, config.trainer, config.seed, logs.loggers, config.metrics.every_epochs)
         config.edit.span.check(clip.timestamps_s)  # before the long steps
         for person in (config, *config.others):

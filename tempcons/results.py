@@ -176,19 +176,19 @@ class Span:
         Raises:
             ConfigError: one of them is no time, or they don't go together.
         """
-        start, end, fade = (_seconds(name, values.get(name)) for name in ("from", "to", "fade"))
+        start, end, fade = (seconds_of(f"edit.{name}", values.get(name)) for name in ("from", "to", "fade"))
         return cls(start, end, FADE_S if fade is None else fade)
 
 
-def _seconds(name: str, value: Any) -> float | None:
-    """2, 2.5, "2s" or "1:05" in seconds."""
+def seconds_of(name: str, value: Any) -> float | None:
+    """A setting's 2, 2.5, "2s" or "1:05" in seconds; raises ConfigError for anything else."""
     if value is None:
         return None
     minutes, _, seconds = str(value).removesuffix("s").rpartition(":")
     try:
         return 60 * int(minutes or 0) + float(seconds)
     except ValueError as error:
-        raise ConfigError("config", f"edit.{name} = {value}", "a time such as 2s, 0.5s or 1:05") from error
+        raise ConfigError("config", f"{name} = {value}", "a time such as 2s, 0.5s or 1:05") from error
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -5,7 +5,7 @@ import os
 import random
 import shutil
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from pathlib import Path
 from tempfile import TemporaryFile
 
@@ -13,8 +13,11 @@ import numpy as np
 import torch
 
 from tempcons.allocator import keep_freed_memory
+from tempcons.cache import make_key
 from tempcons.config import Config
 from tempcons.errors import ConfigError, InputError, TempconsError
+from tempcons.results import Clip
+from tempcons.time_left import TimeLeftLog, making
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
@@ -47,6 +50,17 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     if config.family.name == "mobile":  # at 1024 px the gaps between what is kept take gigabytes
         keep_freed_memory()
     return pick_device(config.trainer, config.family.name)
+
+
+def time_left(config: Config, clip: Clip) -> AbstractContextManager:
+    """A context in which the log tells how long a video still takes, by this machine's last run of as much work."""
+    if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1:
+        return nullcontext()
+    work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
+    name = make_key("seconds", {**work, "every_frame": config.draws_every_frame})
+    parts = making(1 + len(config.others))[1:]  # the clip has been read
+    is_usual = not config.draws_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
+    return TimeLeftLog(parts, len(clip.frames), Path(config.output.cache, "seconds", f"{name}.json"), is_usual)
 
 
 def fetch_files(config: Config) -> None:

@@ -95,3 +95,14 @@ def test_settings_are_kept_as_they_count_for_the_edit():
 def test_settings_are_kept_as_plain_values():
     composed = parsed("lambda_r=7", f"clip.path={Path('a b.mp4')}").composed
     assert (composed["lambda_r"], composed["clip"]["path"]) == (7, "a b.mp4") and type(composed["clip"]) is dict
+
+
+@pytest.mark.parametrize(("has_it", "precision"), [(True, "bf16-mixed"), (False, "32-true")])
+def test_half_precision_only_where_the_processor_has_it(monkeypatch, has_it, precision):
+    monkeypatch.setattr("torch.cpu._is_avx512_bf16_supported", lambda: has_it)
+    assert parsed("trainer=cpu").trainer.cache_key()["precision"] == precision
+    assert parsed("trainer=cpu", "trainer.precision=32-true").trainer.used_precision == "32-true"
+
+
+def test_all_frames_are_measured_if_asked_for():
+    assert parsed("metrics=all", "metrics.slice_row=0.5").draws_every_frame and not parsed().draws_every_frame

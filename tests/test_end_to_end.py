@@ -53,6 +53,7 @@ class Base:
             "phase1.epochs=1",
             "phase2.epochs=1",
             "trainer=cpu",
+            "trainer.precision=32-true",
             "logger.wandb=disabled",
             *overrides,
         ]
@@ -96,6 +97,13 @@ def test_every_phase_in_both_domains(base, phase, edit):
     assert (folder / "full.mp4").exists() == (phase == "full")
     assert phase != "full" or frames_of(folder / "full.mp4") == (FRAMES, 1)
     assert (folder / "report.html").stat().st_size and (base.folder / "outputs" / "latest").resolve() == folder
+
+
+def test_a_run_in_half_precision_comes_near(base):
+    whole, half = (
+        read(base.run(p, "seed=5", f"trainer.precision={p}"), "metrics.json") for p in ("32-true", "bf16-mixed")
+    )
+    assert half != whole and half["phase2"]["sharpness_abs"] == pytest.approx(whole["phase2"]["sharpness_abs"], rel=0.2)
 
 
 def test_identity_is_measured_if_asked_for(base, monkeypatch):

@@ -11,7 +11,7 @@ LAYERS = """
     errors old_names progress step_code allocator
     quoting settings_files people_settings
     cli cache warp
-    frames
+    frames time_left
     networks
     weights
     training

@@ -39,6 +39,11 @@ def write_assets(folder: Path) -> Path:
         looks = {name: {k: 0.1 * torch.randn_like(v) for k, v in kernels.items()} for name in LOOKS}
     save_asset(folder / "encoder.safetensors", encoder.state_dict(), "encoder", settings)
     save_asset(folder / "directions.safetensors", directions, "directions", {}, half=False)
+    first = torch.eye(1, generator.n_latent * STYLE_DIM)
+    glasses = {"readouts": first, "directions": first, "usual": torch.zeros(1)}
+    save_asset(folder / "glasses.safetensors", glasses, "glasses", {})
+    never = torch.zeros(encoder.reduce.in_features + 1)
+    save_asset(folder / "attributes.safetensors", {"glasses": never, "beard": never}, "classifiers", {})
     for name, changes in looks.items():
         save_asset(folder / f"nada_{name}.safetensors", changes, "generator_difference", {})
     return folder

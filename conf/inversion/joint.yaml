@@ -3,12 +3,12 @@
 name: joint
 pivot: encoder
 codes:
-  steps: 100
-  components: 40
-  moving_rows: 9
-  lr: 1.2e-1
-  motion_lr: 1.5e-2
-  lambda_typical: 2.0e-2
+  steps: 115
+  components: 60
+  moving_rows: 8
+  lr: 6.0e-2
+  motion_lr: 7.0e-2
+  lambda_typical: 2.6e-2
 noise:
   steps: 55
   sizes: [16, 32, 64]

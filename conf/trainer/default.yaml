@@ -2,7 +2,7 @@
 name: default
 accelerator: auto
 devices: 1  # that share the pairs of one clip; in a sweep every job has one
-precision: 32-true
+precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-true
 num_threads: null
 checkpointing: false
 workers: 0

@@ -14,7 +14,6 @@ import torch
 from torch import Tensor
 
 from tempcons.api import compose
-from tempcons.app.sliders import edit_of
 from tempcons.cache import Cache
 from tempcons.cli import report_errors
 from tempcons.compositing.full_frames import full_frames
@@ -26,7 +25,7 @@ from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import changes_of
 from tempcons.editing.kept_noise import change_at_strength_1, for_edit
 from tempcons.editing.load import load_edit
-from tempcons.editing.take_off import is_there
+from tempcons.faces.attributes import TAKE_OFF, shows
 from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
@@ -89,8 +88,7 @@ class FrameEditor:
 
     def has(self, edit: str) -> bool:
         """Whether the person has what an edit takes off."""
-        [part] = edit_of([edit]).parts
-        return is_there(part, self.latents.codes, self.family)
+        return shows(self.aligned.frames, TAKE_OFF[edit])
 
     @cached_property
     def in_front(self) -> Callable[[int], np.ndarray]:

@@ -1,6 +1,5 @@
 """Processes that invert a clip or make a video: their log says how far they are."""
 
-import json
 import re
 import signal
 import subprocess
@@ -11,9 +10,9 @@ from datetime import datetime
 from pathlib import Path
 
 from tempcons.app.finished import RUNS
-from tempcons.app.progress import Estimate, Part, Progress
 from tempcons.app.words import in_plain_words
 from tempcons.cache import write_json
+from tempcons.time_left import Estimate, Part, Progress, known_seconds
 
 SECONDS = RUNS / "seconds.json"  # that parts of jobs took on this machine
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # the last one on Windows
@@ -46,7 +45,7 @@ class Job:
     def __init__(
         self, module: str, settings: Sequence[str], lock: Path, log: Path, parts: Sequence[Part], frames: int
     ) -> None:
-        self.log, self.estimate = log, Estimate(parts, frames, known_seconds())
+        self.log, self.estimate = log, Estimate(parts, frames, known_seconds(SECONDS))
         self.last = Progress("Waiting", 0.0, self.estimate.left_s)
         command = [sys.executable, "-c", IN_TURN.format(module=module), str(lock), *settings]
         with log.open("w") as file:
@@ -83,13 +82,5 @@ class Job:
         learned = self.estimate.learned_s
         self.last = self.estimate.update(self.log.read_text(), datetime.now())
         if learned != self.estimate.learned_s:
-            write_json(SECONDS, known_seconds() | self.estimate.learned_s)
+            write_json(SECONDS, known_seconds(SECONDS) | self.estimate.learned_s)
         return self.last
-
-
-def known_seconds() -> dict[str, float]:
-    """What parts of jobs took last time."""
-    try:
-        return {name: float(seconds) for name, seconds in json.loads(SECONDS.read_text()).items()}
-    except (OSError, ValueError, AttributeError, TypeError):  # none yet, or not ours
-        return {}

@@ -23,7 +23,7 @@ from tempcons.video.transparency import on_grey
 
 LOOKS, TURNED_EVERY = 12, 4  # frames that are searched for a face; every fourth as if it lay on its side, too
 LONG_S, PART_S = 20.0, 10.0  # of a longer video, this much is taken unless the user says otherwise
-PART = "clip.start=", "clip.num_frames="
+PART = "clip.start=", "clip.end=", "clip.num_frames="
 
 
 @dataclass(frozen=True)
@@ -61,15 +61,15 @@ def open_file(settings: list[str]) -> Opened:
     is_long = times[-1] - times[0] > LONG_S and not any(one.startswith(PART) for one in settings)
     if is_long:
         chosen = [*settings, *part_settings(times, 0, PART_S)]
-    found = find_faces(compose(*chosen), len(times))
+    found = find_faces(compose(*chosen), times)
     if found is None and is_long:
-        found = find_faces(config, len(times))
+        found = find_faces(config, times)
         if found is not None:
             chosen = [*settings, *part_settings(times, times[found[0]], times[found[0]] + PART_S)]
     if found is None:
         raise InputError("align", f"no face in {source}", "it must be seen from the front")
     config, faces = compose(*chosen), found[1]
-    ids = _frame_ids(config, len(times))
+    ids = config.clip.frame_ids(times)
     ends = [*times[1:].tolist(), float(times[-1] + np.diff(times[-2:]).sum())]
     return Opened(
         settings=chosen,
@@ -91,14 +91,9 @@ def part_settings(times_s: np.ndarray, from_s: float, to_s: float) -> list[str]:
     return [f"clip.start={first}", f"clip.num_frames={max(2, end - first)}"]
 
 
-def _frame_ids(config: Config, total: int) -> range:
-    """Ids of the frames that a run takes."""
-    return range(config.clip.start, total, config.clip.stride)[: config.clip.num_frames]
-
-
-def find_faces(config: Config, total: int) -> tuple[int, list[Detection]] | None:
-    """Id and faces of the first frame that shows any, of a few spread over a file of ``total``; without passers-by."""
-    ids = _frame_ids(config, total)
+def find_faces(config: Config, times_s: np.ndarray) -> tuple[int, list[Detection]] | None:
+    """Id and faces of the first frame that shows any, of a few spread over the clip; without passers-by."""
+    ids = config.clip.frame_ids(times_s)
     some = [ids[at] for at in spread(len(ids), LOOKS)]
     detect = MtcnnDetector(pick_device(config.trainer, config.family.name))
     turns = TURNS if config.align.turn == "auto" else [int(config.align.turn) // 90]

@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any
 
 from tempcons.api import compose
 from tempcons.app.jobs import Job
-from tempcons.app.progress import INVERSION
 from tempcons.app.words import in_plain_words
-from tempcons.editing.take_off import TAKE_OFF
 from tempcons.errors import ConfigError, TempconsError
+from tempcons.faces.attributes import TAKE_OFF
 from tempcons.people_settings import around
+from tempcons.time_left import INVERSION
 
 if TYPE_CHECKING:  # the page is there before the networks
     from tempcons.app.editor import FrameEditor

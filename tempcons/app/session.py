@@ -11,12 +11,12 @@ from pathlib import Path
 from typing import Any
 
 from tempcons.app.finished import RUNS, Finished
-from tempcons.app.jobs import Job, known_seconds
+from tempcons.app.jobs import SECONDS, Job
 from tempcons.app.opening import Opened
 from tempcons.app.person import Person, at_place, without_face
-from tempcons.app.progress import Estimate, Progress, making
 from tempcons.errors import InputError
 from tempcons.results import Clip
+from tempcons.time_left import Estimate, Progress, known_seconds, making
 
 TWO_FACES = "equally prominent"
 EVERYBODY = "align.face=all"
@@ -110,7 +110,7 @@ class Session:
             "part": self.opened.part,
             "frame_ids": clip.frame_ids[:count].tolist(),
             "times_s": clip.timestamps_s[:count].tolist(),
-            "takes_s": Estimate(making(1, learned=True), self.opened.count, known_seconds()).left_s,
+            "takes_s": Estimate(making(1, learned=True), self.opened.count, known_seconds(SECONDS)).left_s,
         }
         jobs = [person.inversion for person in people.values() if person.inversion]
         if any(job.is_running for job in jobs):

@@ -74,7 +74,7 @@ def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned) -> Iterator
 
 def _between(earlier: Drawn, later: Drawn, here: int, source: np.ndarray, motion: Motion) -> Layer:
     """The mean of two frames' layers; their last channel, and ``source``, is what the clip shows there."""
-    total, weights = np.zeros(()), np.zeros(())
+    total, weights = np.zeros_like(earlier.values[..., :4]), np.zeros_like(source[..., None])
     for frame, other in ((earlier, later), (later, earlier)):
         values = warped(frame, here, motion)
         unlike = blur((values[..., 4] - source) ** 2, 2) / UNLIKE**2

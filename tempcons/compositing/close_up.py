@@ -17,13 +17,16 @@ from tempcons.faces.crop import side_px
 from tempcons.faces.region import OUTLINE, region_of
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.results import Aligned, Rendering
+from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
 LARGE = 1.25  # times the learned size
-MARGIN = round(OUTLINE * BEFORE_HEAD) + 4  # px of the features: an edit reaches as far as the outline that it meets
+MARGIN = round(OUTLINE * BEFORE_HEAD) + 2  # px of the features: an edit reaches as far as the outline that it meets
 
 
-def close_up(rendering: Rendering, aligned: Aligned, region: str, device: torch.device) -> Picture:
+def close_up(
+    rendering: Rendering, aligned: Aligned, region: str, device: torch.device, precision: Precision = "32-true"
+) -> Picture:
     """What a generator draws, at ``SIZE`` px if the face is that large and the generator has no finer frames yet.
 
     Args:
@@ -39,11 +42,11 @@ def close_up(rendering: Rendering, aligned: Aligned, region: str, device: torch.
     @torch.no_grad()
     def picture(at: int, size: int) -> np.ndarray:
         learned = rendering.frames.take(at).astype(np.float32)
-        window = window_around(aligned, at, region)
-        image = network.draw_window(rendering.codes[[at]].to(device), SIZE, *window)[0].clamp(-1, 1)
+        rows, columns = window_around(aligned, at, region)
+        with autocast(device, precision):
+            image = network.draw_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
         shown = cv2.resize(learned, (SIZE, SIZE))
-        rows, columns = (slice(part.start * SIZE // BEFORE_HEAD, part.stop * SIZE // BEFORE_HEAD) for part in window)
         coarse = cv2.resize(fine, None, fx=HEAD_SIZE / SIZE, fy=HEAD_SIZE / SIZE, interpolation=cv2.INTER_AREA)
         shown[rows, columns] += np.subtract(fine, cv2.resize(coarse, fine.shape[1::-1]))
         return cv2.resize(shown, (size, size), interpolation=cv2.INTER_AREA)
@@ -52,10 +55,11 @@ def close_up(rendering: Rendering, aligned: Aligned, region: str, device: torch.
 
 
 def window_around(aligned: Aligned, at: int, region: str) -> tuple[slice, slice]:
-    """Rows and columns of the features that hold a region; with the arms of glasses around the "eyes"."""
+    """Rows and columns at ``SIZE`` px that hold a region; with the arms of glasses around the "eyes"."""
     shown = region_of(aligned, at, BEFORE_HEAD, region)
     if region == "eyes":
         shown = shown | region_of(aligned, at, BEFORE_HEAD, "arms off")
     places = (np.flatnonzero(shown.any(axis)) for axis in (1, 0))
-    rows, columns = (slice(max(0, at[0] - MARGIN), min(at[-1] + MARGIN, BEFORE_HEAD)) for at in places)
+    scale = SIZE // BEFORE_HEAD
+    rows, columns = (slice(scale * max(0, at[0] - MARGIN), min(scale * (at[-1] + MARGIN), SIZE)) for at in places)
     return rows, columns

@@ -11,8 +11,7 @@ Eyes that an edit leaves open are the source's own, as the generator's look anot
 All of this is smoothed over time along the source's motion, so that it flickers less than the generator does.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 import cv2
@@ -21,7 +20,7 @@ import numpy as np
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.smoothing import GAPS, Drawn, motion_of, smooth_along_motion
 from tempcons.faces.region import region_of, smoothstep
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, ahead, spread
 from tempcons.results import Aligned, Glasses
 
 GRID = 256  # px: side at which structure is measured; lengths below are in its pixels
@@ -65,19 +64,9 @@ def detail_layers(
     motion = motion_of(partial(gray_crop, aligned.frames))
     for scene in aligned.scenes:
         changes = (Drawn(_changed(aligned, drawn, at, size, glasses, own_eyes), at) for at in scene)
-        for values, _ in smooth_along_motion(_ahead(changes), motion, gaps):
+        for values, _ in smooth_along_motion(ahead(changes), motion, gaps):
             keep, change, new = np.split(values, [1, 4], axis=2)
             yield Layer(keep[..., 0], keep * without_noise(change) + (1 - keep) * new)
-
-
-def _ahead(frames: Iterable[Drawn]) -> Iterator[Drawn]:
-    """The same, each drawn in another thread while the one before it is pasted."""
-    source = iter(frames)
-    with ThreadPoolExecutor(1) as other:
-        coming = other.submit(next, source, None)
-        while frame := coming.result():
-            coming = other.submit(next, source, None)
-            yield frame
 
 
 def _changed(

@@ -15,12 +15,13 @@ from tempcons.compositing.detail import GRID, Picture, detail_layers, leaves_eye
 from tempcons.compositing.in_front import InFront
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import paste, paste_feathered, paste_poisson
+from tempcons.compositing.patches import read_patches, write_patches
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
 from tempcons.compositing.stitch_tuning import tune_borders
 from tempcons.context import Context
 from tempcons.faces.crop import side_px
-from tempcons.frames import Frames, spread, write_frames
+from tempcons.frames import Frames, spread
 from tempcons.progress import track
 from tempcons.results import Aligned, Change, Clip, Edited, Rendering
 
@@ -47,21 +48,20 @@ def paste_faces(
     after, key = last.frames, last.key
     if config.tuning is not None:
         after, key = tune_borders(clip, aligned, edited.domain, last, config, context)
-    depends = {**asdict(config), "span": asdict(edited.span)}
+    depends = {**asdict(config), "span": asdict(edited.span), "precision": context.trainer.used_precision}
     depends |= {"clip": clip.key, "aligned": aligned.key, "before": edited.key, "after": key}
-    total = len(clip.frames)
 
     def make(folder: Path) -> None:
         drawn, finer = aligned.at(edited.frame_ids), None
         if config.detail and edited.domain == "in":
             region = edited.part if config.region == "face" else config.region
-            finer = [close_up(one, drawn, region, context.family.device) for one in (edited.unedited, last)]
+            how = context.family.device, context.trainer.used_precision
+            finer = [close_up(one, drawn, region, *how) for one in (edited.unedited, last)]
         frames = full_frames(clip, drawn, edited.unedited.frames, edited, after, config, finer, aligned)
-        shown = track(frames, "pasting the face", total)
-        write_frames(folder / "frames.npy", (total, *clip.frames.size), (frame[None] for frame in shown))
+        write_patches(folder / "patches.zip", clip.frames, track(frames, "pasting the face", len(clip.frames)))
 
     folder = context.cache.get("stitch", depends, make)
-    return replace(clip, frames=Frames.open(folder / "frames.npy"), key=folder.name)
+    return replace(clip, frames=read_patches(folder / "patches.zip", clip.frames), key=folder.name)
 
 
 def full_frames(
@@ -106,7 +106,7 @@ def full_frames(
         frame = source if colours is None else recolour(source, colours)
         if frame_id in quads:
             frame = next(faces)(frame, quads[frame_id])
-        yield cv2.addWeighted(frame, share, source, 1 - share, 0)
+        yield frame if share == 1 else cv2.addWeighted(frame, share, source, 1 - share, 0)
 
 
 def look_colours(before: Frames, after: Frames) -> np.ndarray:

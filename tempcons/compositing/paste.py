@@ -51,8 +51,8 @@ def paste(frame: np.ndarray, quad: np.ndarray, layer: Layer) -> np.ndarray:
     result = frame.copy()
     if not frame[window].size:
         return result
-    covered = unalign(1 - layer.keep, quad, window).clip(0, 1)[..., None]
-    result[window] = np.rint(((1 - covered) * frame[window] + unalign(layer.add, quad, window)).clip(0, 255))
+    kept = cv2.merge([1 - unalign(1 - layer.keep, quad, window).clip(0, 1)] * 3) * frame[window]
+    result[window] = cv2.add(kept, unalign(layer.add, quad, window), dtype=cv2.CV_8U)
     return result
 
 

@@ -24,7 +24,7 @@ from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.progress import track
 from tempcons.results import Aligned, Clip, Domain, Rendering
-from tempcons.training.settings import TrainerConfig
+from tempcons.training.settings import TrainerConfig, autocast
 from tempcons.weights.assets import load_state, save_state
 
 
@@ -64,7 +64,7 @@ def tune_borders(
         "edited": last.key,
         "region": config.region,
         "tuning": asdict(tuning),
-        "precision": trainer.precision,
+        "precision": trainer.used_precision,
     }
 
     def load(positions: range) -> Batch:
@@ -115,7 +115,7 @@ def tune_scenes(
         if is_first:
             tuned.load_state_dict(generator.state_dict())
         batch = Batch(*(part.to(device) for part in load(group)))
-        with torch.autocast(device.type, torch.bfloat16, enabled=trainer.precision == "bf16-mixed"):
+        with autocast(device, trainer.used_precision):
             tune(tuned, batch, config, config.steps if is_first else config.steps_after)
             with torch.no_grad():
                 np.save(parts[index], to_frames(tuned.synthesis(batch.codes)))

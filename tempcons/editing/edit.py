@@ -10,9 +10,9 @@ from tempcons.context import Context
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
-from tempcons.editing.take_off import TAKE_OFF, is_there
 from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
+from tempcons.faces.attributes import TAKE_OFF, shows
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Edited, Latents, Part, Rendering, anchor_windows
 from tempcons.video.render import render_frames
@@ -48,7 +48,7 @@ def edit(
     windows = anchor_windows(aligned.scenes, anchor_window, None if anchor is None else ids.index(anchor))
     edits = []
     for part in config.parts:
-        if part.name in TAKE_OFF and not is_there(part, latents.codes, family):
+        if part.name in TAKE_OFF and not shows(aligned.frames, TAKE_OFF[part.name]):
             log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
         trained = train_towards_text(part, context) if part.training else None
         edits.append(load_edit(part, family, trained))

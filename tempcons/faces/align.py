@@ -17,7 +17,7 @@ from tempcons.faces.people import elsewhere
 from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import steady_quads
 from tempcons.faces.track import smooth
-from tempcons.frames import Frames, write_frames
+from tempcons.frames import Frames, ahead, write_frames
 from tempcons.progress import track
 from tempcons.results import Aligned, Clip
 
@@ -70,11 +70,12 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
             pairs = zip(parts, followed, strict=True)
             tracked["quads"] = np.concatenate([steady_quads(clip, *pair, config.steady_s) for pair in pairs])
         (folder / "track.safetensors").write_bytes(save(tracked))  # save_file lets nobody but the owner read it
-        places = track(zip(positions.tolist(), tracked["quads"], strict=True), "cropping the face", len(positions))
-        crops = (crop_face(clip.frames.take(at), quad, size, fade=True)[None] for at, quad in places)
+        sources = ahead(clip.frames.only(positions).stream())
+        places = track(zip(sources, tracked["quads"], strict=True), "cropping the face", len(positions))
+        crops = (crop_face(frame, quad, size, fade=True)[None] for frame, quad in places)
         write_frames(folder / "frames.npy", (len(positions), size, size), crops)
         # The same person is known again, however he was named.
-        hashes = [hash_file(folder / name) for name in ("track.safetensors", "frames.npy")]
+        hashes = [hash_file(folder / "track.safetensors"), Frames.open(folder / "frames.npy").digest]
         made = {"cuts": clip.frame_ids[[scene.start for scene in scenes[1:]]].tolist()}
         return {**made, "key": make_key("aligned", {"files": hashes, **made})}
 

@@ -10,7 +10,9 @@ from tempcons.faces.crop import face_axes, source_to_crop, transform
 from tempcons.results import Aligned
 
 FACE_WIDTH = 1.0  # half width of a face in eye distances
-TURN = 0.8  # the more the nose points aside, the farther the face reaches on the other side
+TURN = 1.45  # the more the nose points aside, the farther the face reaches on the other side
+CHEEK = 1.0  # and the wider it is in eye distances, which shrink
+CHIN = 1.0  # which stays below the nose, in half widths
 NARROWING = 0.25  # towards the chin, and wider above
 FACE_HEIGHT = 1.5  # half height in eye-to-mouth distances
 FACE_CENTRE = 0.45  # from the eyes towards the mouth
@@ -23,6 +25,7 @@ EYE = 0.25, 0.11  # half width and half height, in eye distances
 # puts on, or that somebody may wear.
 AROUND_EYES = {"eyes": (-0.55, 0.7, 1.45), "arms on": (-0.25, 0.12, 0.8), "arms off": (-0.25, 0.28, 1.7)}
 EAR = 4.0, 0.9  # how much farther an arm shows, by how far the nose points to the other side, and at most
+FAR_LENS = 3.0, 0.5  # likewise how much lower, on the side of the nose, where a lens stands out from the face
 BROWS = slice(17, 27)  # of 68 points
 Rectangle = tuple[tuple[float, float], tuple[float, float]]
 # Rows and columns of an aligned crop, as shares of its side.
@@ -61,6 +64,8 @@ def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str 
         nose = landmarks[2 if len(landmarks) == 5 else 30]
         aside = (nose - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye)
         side = side + (-EAR[0] * aside * np.sign(u)).clip(0, EAR[1])
+        far_lens = (FAR_LENS[0] * aside * np.sign(u)).clip(0, FAR_LENS[1])
+        side, bottom = side + far_lens / 2, bottom + far_lens
     return (abs(u) < side) & (v > top) & (v < bottom)
 
 
@@ -107,12 +112,14 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
         points = np.concatenate([landmarks, landmarks[BROWS] - FOREHEAD * eye_to_mouth])
     else:  # of a face seen from the side, the egg alone would leave out the nose
         across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
-        half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
         aside = (landmarks[2] - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye)  # 0 from the front
+        wider = 1 + CHEEK * min(abs(aside), 1)
+        half = FACE_WIDTH * wider * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
         middle = eyes + FACE_CENTRE * eye_to_mouth - TURN * aside * eye_to_eye
         y, x = np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]
         cos, sin = across / np.linalg.norm(across)
         across, down = (cos * x + sin * y) / half[0], (cos * y - sin * x) / half[1]
+        across = across - CHIN * np.clip(aside, -0.5, 0.5) * down.clip(0, 1)
         egg = np.hypot(across / (1 - NARROWING * down.clip(-1, 1)), down) <= 1
     hull = cv2.convexHull(transform(matrix, points).round().astype(np.int32))
     return egg | cv2.fillConvexPoly(np.zeros((size, size), np.uint8), hull, 1).astype(bool)

@@ -16,7 +16,7 @@ from scipy.linalg import solve_banded
 
 from tempcons.faces.crop import corners, source_to_crop
 from tempcons.faces.region import around_eyes
-from tempcons.frames import Frames
+from tempcons.frames import Frames, ahead
 from tempcons.networks.flow import DISFlow
 from tempcons.results import Clip
 
@@ -61,7 +61,7 @@ def _head_moves(
     y, x = np.mgrid[:GRID, :GRID]
     points = (x + 0.5 + 1j * (y + 0.5)) / (GRID / 2) - 1 - 1j
     crops = (_gray(frames.take(int(at)), quad) for at, quad in zip(positions, quads, strict=True))
-    for at, (here, there) in enumerate(pairwise(crops)):
+    for at, (here, there) in enumerate(pairwise(ahead(crops))):
         face = around_eyes(landmarks[at], quads[at], GRID)
         moved = flow.estimate(here, there)[face][::EVERY] / (GRID / 2)
         yield fit_similarity(points[face][::EVERY], _complex(moved))

@@ -73,14 +73,15 @@ def find_codes(aligned: Aligned, config: InversionConfig, context: Context) -> t
     """(T, L, D) codes that the family's own generator draws the frames from, and their key."""
     family, trainer = context.family, context.trainer
 
+    def start(frames: Frames) -> Tensor:
+        if config.source == OPTIMISATION:
+            return project(frames, family, config.projection, trainer.checkpointing)
+        return encode(frames, family)
+
     def make(folder: Path) -> None:
         family.to_device()
-        if config.source == OPTIMISATION:
-            codes = project(aligned.frames, family, config.projection, trainer.checkpointing)
-        else:
-            codes = encode(aligned.frames, family)
-        if config.codes is not None:
-            codes = project_clip(codes, aligned.frames, config.codes, context, folder)
+        frames = aligned.frames
+        codes = start(frames) if config.codes is None else project_clip(start, frames, config.codes, context, folder)
         save_state(folder / "codes.safetensors", {"codes": codes}, {})
 
     depends = {

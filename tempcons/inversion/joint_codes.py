@@ -7,6 +7,7 @@ face without jitter. Only z and the directions d_k are learned, from all frames 
 generator's own distribution (:mod:`~tempcons.inversion.typical_codes`), where edits work best.
 """
 
+from collections.abc import Callable
 from pathlib import Path
 
 import torch
@@ -15,71 +16,53 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
 from tempcons.context import Context
-from tempcons.faces.region import EYES, MOUTH, rectangle
+from tempcons.faces.region import rectangle
 from tempcons.frames import Frames
+from tempcons.inversion.face_distance import INNER, expression_distance, face_distance
 from tempcons.inversion.frame_data import ENOUGH, frame_loader, most_different
+from tempcons.inversion.glasses import settle_glasses
+from tempcons.inversion.motion import motion_scores
+from tempcons.inversion.preconditioner import Preconditioner
 from tempcons.inversion.settings import JointConfig, steps_for
-from tempcons.inversion.typical_codes import SAMPLES, TypicalCodes
+from tempcons.inversion.typical_codes import SAMPLES, TypicalCodes, atypicality
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.training.fit import fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 
-GRID = 64  # px: side at which a clip's principal components are found
-FARTHEST = 3.0  # standard deviations: an encoder's codes begin no farther from the mean
-FACE, AROUND = (0.62, 0.78), 0.1  # half axes of an oval in half sides of the crop; how much counts outside it
-FACE_CENTRE = 0.08  # below the middle
-MORE = ((EYES, 4.0), (MOUTH, 2.5))  # how much more they count among the components, or a blink is none
-# The rows that hold a face's features, and how much of theirs is kept. Learned to the full, they rule out what a person
-# doesn't have: no beard grows on a shaven man, and his smile has no teeth.
-FEATURES, FEATURES_KEPT = slice(4, 8), 0.6
-PARTS_COUNT = 0.5  # of the faces' distance, which counts 2
-PARTS, PARTS_PX = 0.5, 192  # share of the side around eyes and mouth that is compared once more, and its size then
+FARTHEST, START = 3.0, 0.5  # an encoder's coordinates are cut at so many standard deviations; the share that is taken
+RIDGE = 1.0  # of the fit of the directions to an encoder's codes, which jitter
+BATCH = 3  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
+INNER_SHARE = 0.15  # what these count for the shared code, as they show neither hair nor outline
+MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
 
 
-def project_clip(codes: Tensor, frames: Frames, config: JointConfig, context: Context, folder: Path) -> Tensor:
-    """Codes (T, L, D) that draw the person in aligned frames, from an encoder's.
+def project_clip(
+    encode: Callable[[Frames], Tensor], frames: Frames, config: JointConfig, context: Context, folder: Path
+) -> Tensor:
+    """Codes (T, L, D) that draw the person in aligned frames; they start at an encoder's.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family = context.family
-    samples = family.generator.sample_codes(SAMPLES, torch.Generator().manual_seed(0))[:, 0].cpu()
-    steps, networks = steps_for(min(len(frames), ENOUGH), config.steps), (family.generator, family.perceptual)
-    module = JointCodes(*networks, TypicalCodes(samples), codes, motion(frames), config, steps)
-    some = most_different(module.scores, ENOUGH)
-    loader = frame_loader(module.scores[some], frames.only(some), 1, context.seed)
+    family, scores = context.family, motion_scores(frames, config.components)
+    some = most_different(scores, ENOUGH)
+    scores = scores - scores[some].mean(0)
+    scores /= scores[some].square().sum(1).mean().sqrt().clamp_min(1e-2)
+    typical = TypicalCodes(family.generator.sample_codes(SAMPLES, torch.Generator().manual_seed(0))[:, 0].cpu())
+    steps, networks = steps_for(len(some), config.steps), (family.generator, family.perceptual)
+    start = typical(START * typical.whiten(encode(frames.only(some))).clamp(-FARTHEST, FARTHEST))
+    start, constraint = settle_glasses(start, frames, family.encoder)
+    module = JointCodes(*networks, typical, constraint, start, scores[some], config, steps)
+    loader = frame_loader(scores[some], frames.only(some), BATCH, context.seed)
     fit(module, loader, folder, context.trainer.alone(), "codes", steps=steps, metric="distance")
     module.requires_grad_(False)
-    module.shared[FEATURES] *= FEATURES_KEPT
-    return module.codes_of(module.scores)
+    return torch.cat([module.to_codes(module.shared + module.motion(part)) for part in scores.split(ENOUGH)])
 
 
-def motion(frames: Frames) -> Tensor:
-    """(T, T) principal components over time of the aligned faces, the strongest first, which has unit variance."""
-    parts = (frames.images(slice(at, at + 16)) for at in range(0, len(frames), 16))
-    weight = face_weight(torch.empty(1, 1, GRID, GRID))
-    for part, more in MORE:
-        weight[(..., *rectangle(part, GRID))] *= more
-    small = torch.cat([F.interpolate(part, (GRID, GRID), mode="area") * weight for part in parts]).flatten(1)
-    small -= small.mean(0)
-    squares, scores = torch.linalg.eigh(small @ small.T)  # of a long clip, an SVD takes a gigabyte
-    lengths = squares.clamp_min(0).sqrt()
-    return (scores * (lengths / lengths[-1].clamp_min(1e-6)) * len(frames) ** 0.5).flip(1)
-
-
-def face_weight(images: Tensor) -> Tensor:
-    """(1, 1, S, S) in [0, 1]: how much each place of an aligned crop counts, the face most."""
-    line = torch.linspace(-1, 1, images.shape[-1], device=images.device)
-    x, y = line[None, :] / FACE[0], (line[:, None] - FACE_CENTRE) / FACE[1]
-    return (AROUND + (1 - AROUND) * torch.exp(-((x**2 + y**2) ** 3)))[None, None]
-
-
-def around_eyes_and_mouth(images: Tensor) -> Tensor:
-    """The middle of aligned crops, at a size of its own."""
-    side = round(PARTS * images.shape[-1])
-    top, left = round(0.36 * images.shape[-1]), (images.shape[-1] - side) // 2
-    return F.interpolate(images[..., top : top + side, left : left + side], (PARTS_PX, PARTS_PX), mode="bilinear")
+def with_gradient_share(values: Tensor, shares: Tensor) -> Tensor:
+    """Values (B, L, D) as they are, whose gradients are multiplied by shares (B,)."""
+    return torch.lerp(values.detach(), values, shares[:, None, None])
 
 
 class JointCodes(PartialCheckpointModule):
@@ -88,63 +71,57 @@ class JointCodes(PartialCheckpointModule):
     Args:
         generator, lpips: stay as they are.
         typical: coordinates of the codes.
+        constraint: codes to the nearest that are allowed.
         start: (T, L, D) codes of an encoder.
-        scores: (T, T) the clip's principal components over time.
+        scores: (T, K) of the same frames, of mean 0 and about length 1.
     """
 
-    trained = ("shared", "directions")
-    scores: Tensor
+    trained = ("shared", "directions", "preconditioner")
 
     def __init__(
         self,
         generator: FaceGenerator,
         lpips: FeatureDistance,
         typical: TypicalCodes,
+        constraint: nn.Module,
         start: Tensor,
         scores: Tensor,
         config: JointConfig,
         steps: int,
     ) -> None:
         super().__init__()
-        self.generator, self.lpips, self.typical = generator, lpips, typical
+        self.generator, self.lpips, self.to_codes = generator, lpips, nn.Sequential(typical, constraint)
         self.config, self.steps = config, steps
         coordinates = typical.whiten(start).clamp(-FARTHEST, FARTHEST)
         mean = coordinates.mean(0)
-        self.register_buffer("scores", scores[:, : config.components], persistent=False)
-        directions = torch.linalg.lstsq(self.scores, (coordinates - mean)[:, : config.moving_rows].flatten(1)).solution
+        moving = (coordinates - mean)[:, : config.moving_rows].flatten(1)
+        directions = torch.linalg.solve(scores.T @ scores + RIDGE * torch.eye(scores.shape[1]), scores.T @ moving)
         self.shared = nn.Parameter(mean)
-        self.directions = nn.Parameter(directions.unflatten(1, (-1, start.shape[2])))
+        self.directions = nn.Parameter(directions.unflatten(1, (-1, start.shape[2])).contiguous())
+        self.preconditioner = Preconditioner(typical, len(mean), MEMORY)
 
-    def coordinates(self, scores: Tensor) -> Tensor:
-        """(B, L, D) of frames with scores (B, K)."""
-        moved = torch.einsum("tk,kld->tld", scores, self.directions)
-        return self.shared + F.pad(moved, (0, 0, 0, len(self.shared) - moved.shape[1]))
-
-    def codes_of(self, scores: Tensor) -> Tensor:
-        """(B, L, D) codes of frames with scores (B, K)."""
-        codes: Tensor = self.typical(self.coordinates(scores))
-        return codes
+    def motion(self, scores: Tensor) -> Tensor:
+        """(B, L, D) sum_k s_tk d_k of frames with scores (B, K)."""
+        rows = torch.tensordot(scores, self.directions, dims=1).float()
+        return F.pad(rows, (0, 0, 0, len(self.shared) - rows.shape[1]))
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
         """Distance of the drawn faces to the clip's, and how far the codes are from typical ones."""
         scores, frames = batch
-        coordinates = self.coordinates(scores)
-        distance = self.distance(self.generator.synthesis(self.typical(coordinates)).clamp(-1, 1), frames)
-        between_rows = coordinates - coordinates.mean(1, keepdim=True)
-        length = coordinates.square().mean() + between_rows.square().mean()
-        length = length + (coordinates - self.shared).square().mean()
+        shared = with_gradient_share(self.shared[None], scores.new_tensor([1.0] + [INNER_SHARE] * (BATCH - 1)))
+        # As in normalised least mean squares: a rare frame has long scores, and its step would go too far.
+        motion = with_gradient_share(self.motion(scores), 2 / (1 + scores.square().sum(1)))
+        codes = self.to_codes(self.preconditioner(shared + motion))
+        whole = self.generator.synthesis(codes[:1]).clamp(-1, 1)
+        inner = self.generator.draw_window(codes[1:], *rectangle(INNER, self.generator.size)).clamp(-1, 1)
+        distance = face_distance(whole, frames[:1], self.lpips) + expression_distance(inner, frames[1:], self.lpips)
         self.log("distance", distance.detach(), on_step=False, on_epoch=True, batch_size=len(frames))
-        return distance + self.config.lambda_typical * length
-
-    def distance(self, images: Tensor, frames: Tensor) -> Tensor:
-        """LPIPS of the faces, once more of eyes and mouth alone, and the absolute error."""
-        weight = face_weight(frames)
-        faces = self.lpips(images * weight + frames * (1 - weight), frames).mean()
-        parts = self.lpips(around_eyes_and_mouth(images), around_eyes_and_mouth(frames)).mean()
-        error = ((images - frames).abs() * weight).mean() / weight.mean()
-        return 2 * faces + PARTS_COUNT * parts + error
+        return distance + self.config.lambda_typical * (atypicality(shared) + motion.square().mean())
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
+        """Plain descent; a rate is how far one frame moves its coordinates, in standard deviations."""
         rates = {"shared": self.config.lr, "directions": self.config.motion_lr}
-        groups = [{"params": [getattr(self, name)], "lr": lr} for name, lr in rates.items()]
-        return scheduled(torch.optim.Adam(groups, betas=(0.9, 0.95)), self.steps, "cosine")
+        groups = [
+            {"params": [getattr(self, name)], "lr": lr * BATCH * self.shared.numel()} for name, lr in rates.items()
+        ]
+        return scheduled(torch.optim.SGD(groups), self.steps, "cosine", rise=WARM_UP)

@@ -40,4 +40,10 @@ class TypicalCodes(nn.Module):
 
     def forward(self, coordinates: Tensor) -> Tensor:
         """Codes at coordinates."""
-        return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
+        with torch.autocast(coordinates.device.type, enabled=False):
+            return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
+
+
+def atypicality(coordinates: Tensor) -> Tensor:
+    """Mean square of coordinates (B, L, D), and of the differences between their rows, which samples don't have."""
+    return coordinates.square().mean() + (coordinates - coordinates.mean(1, keepdim=True)).square().mean()

@@ -47,7 +47,8 @@ class EqualLinear(nn.Module):
         self.activate = activate
 
     def forward(self, x: Tensor) -> Tensor:
-        out = F.linear(x * self.scale, self.weight, self.bias * self.lr_mul)
+        with torch.autocast(x.device.type, enabled=False):  # codes of neighbouring frames would be rounded to the same
+            out = F.linear(x.to(self.weight.dtype) * self.scale, self.weight, self.bias * self.lr_mul)
         return ACTIVATION_GAIN * F.leaky_relu(out, LEAKY_SLOPE) if self.activate else out
 
 
@@ -114,6 +115,10 @@ class FaceGenerator(nn.Module, ABC):
         else:
             noises = [None] * len(self.convolutions()) if noise == "none" else noise
         return self.draw(self._grown(w, noises, self.size), w)
+
+    def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
+        """(B, 3, h, w): these rows and columns of the images of codes (B, L, D)."""
+        return self.synthesis(w)[..., rows, columns]
 
     def features(self, w: Tensor, size: int) -> Features:
         """Features of the layers up to ``size`` px for codes (B, L, D), with the stored noise; for :meth:`finish`."""
@@ -190,7 +195,7 @@ class FaceGenerator(nn.Module, ABC):
             assert mean is not None, "truncation needs the mean code"
             mean = mean.to(w)
             w = mean + truncation * (w - mean)
-        return w[:, None].repeat(1, self.n_latent, 1)
+        return w[:, None].expand(-1, self.n_latent, -1)
 
     @torch.no_grad()
     def sample_codes(
@@ -214,8 +219,8 @@ def noise_at(images: Tensor, row: Tensor) -> Tensor:
     """
     if images.shape[1] == 1:
         return images
-    first, *changes = images
-    noise = first.expand(len(row), -1, -1, -1)
-    for share, change in zip(row.detach().T.to(images), changes, strict=False):
-        noise = noise.addcmul(share[:, None, None, None], change)
-    return noise.permute(0, 3, 1, 2)
+    if len(images) > 1:
+        shares = F.pad(row.detach()[:, : len(images) - 1], (1, 0), value=1.0).to(images)
+        with torch.autocast(row.device.type, enabled=False):  # casting would take longer than the sum
+            images = torch.tensordot(shares, images, dims=1)
+    return images.permute(0, 3, 1, 2)

@@ -29,6 +29,7 @@ LEARNS_UP_TO = 128  # px
 # Learning rate of depthwise kernels and biases, as a share of the pointwise ones'. At the same rate, a generator tuned
 # on a clip can't draw glasses any more if the clip shows none.
 SLOW = 0.1
+REACH = 2  # px of a block's input: one for its two convolutions, and one for all that follow
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
 
 
@@ -42,6 +43,11 @@ def inverse_haar(bands: Tensor) -> Tensor:
     lines = [(low + rows, columns + both), (low - rows, columns - both)]
     pixels = [torch.stack([mean + step, mean - step], dim=3) for mean, step in lines]  # (B, H, W, 2, C)
     return torch.stack(pixels, dim=2).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
+
+
+def _reaching(part: slice, size: int, side: int) -> slice:
+    """Rows of features of ``side`` px on which some rows of an image of ``size`` px depend."""
+    return slice(max(0, part.start * side // size - REACH), min(side, math.ceil(part.stop * side / size) + REACH))
 
 
 class SeparableConv(nn.Module):
@@ -79,7 +85,9 @@ class FirstConv(nn.Module):
         self.scale = 1 / math.sqrt(channel * 9)
 
     def forward(self, x: Tensor, w: Tensor, noise: Tensor | None) -> Tensor:
-        x = F.conv2d(x * self.modulation(w)[:, :, None, None], self.weight * self.scale, self.bias * SLOW, padding=1)
+        style = self.modulation(w)[:, :, None, None] * self.scale
+        patches = F.unfold(x * style, 3, padding=1).mT  # conv2d would rearrange 2 million weights for 16 pixels
+        x = F.linear(patches.contiguous(), self.weight.flatten(1), self.bias * SLOW).mT.reshape(x.shape)
         return F.leaky_relu(x if noise is None else x + self.noise["weight"] * noise, LEAKY_SLOPE)
 
 
@@ -178,34 +186,38 @@ class MobileStyleGAN(FaceGenerator):
         every = zip(count(1, 2), list(self.channels)[1:], self.blocks, strict=False)
         return [found for found in every if above < found[1] <= size]
 
-    def draw_window(self, w: Tensor, size: int, rows: slice, columns: slice) -> Tensor:
-        """(B, 3, h, w) in [-1, 1], not clamped: a part of the images that the last blocks draw in place of the head.
+    def draw_window(self, w: Tensor, rows: slice, columns: slice, size: int | None = None) -> Tensor:
+        """(B, 3, h, w): these rows and columns of the images, from only those features that reach them.
 
         Args:
             w: (B, L, D) codes.
-            size: of the whole images in px, up to 512.
-            rows, columns: of the features at ``BEFORE_HEAD`` px; the part's rim isn't exact.
+            size: of the whole images in px; None: the generator's own.
         """
-        noises = self._stored_noises(w)
-        (x,) = self._grown(w, noises, BEFORE_HEAD)
-        x = x[..., rows, columns]
-        for row, side, block in self._blocks(BEFORE_HEAD, size):
-            down, across = (
-                slice(*(side // BEFORE_HEAD * end for end in (part.start, part.stop))) for part in (rows, columns)
-            )
-            x = block(x, w[:, row : row + 2], [noise[..., down, across] for noise in noises[row : row + 2]])
-        image: Tensor = self.output(x, w[:, 2 * list(self.channels).index(size) + 1], 3)
-        return image
+        size, noises = size or self.size, self._stored_noises(w)
+        last = BEFORE_HEAD if self.with_head and size == HEAD_SIZE else min(size, max(self.channels))
+        (x,), top, left = self._grown(w, noises, 4), 0, 0
+        for row, side, block in self._blocks(4, last):
+            down, across = (_reaching(part, size, side // 2) for part in (rows, columns))
+            x = x[..., down.start - top : down.stop - top, across.start - left : across.stop - left]
+            top, left = 2 * down.start, 2 * across.start
+            cut = [noise[..., top : 2 * down.stop, left : 2 * across.stop] for noise in noises[row : row + 2]]
+            x = self.run(block, x, w[:, row : row + 2], cut)
+        top, left = top * size // last, left * size // last
+        image = self._image(x, w, last, size)
+        return image[..., rows.start - top : rows.stop - top, columns.start - left : columns.stop - left]
 
     def draw(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features
-        row = 2 * list(self.channels).index(x.shape[-1]) + 1
-        if self.with_head:
+        return self._image(x, w, x.shape[-1], self.size)
+
+    def _image(self, x: Tensor, w: Tensor, side: int, size: int) -> Tensor:
+        """Images of ``size`` px from features of ``side`` px, or a part of them from a part."""
+        row = 2 * list(self.channels).index(side) + 1
+        if self.with_head and size == HEAD_SIZE:
             image: Tensor = self.head(x, w[:, row : row + 3])
             return image
-        whole = self.size > x.shape[-1]
-        image = self.output(x, w[:, row], 12 if whole else 3).to(w.dtype)
-        return (inverse_haar(image) if whole else image).contiguous()
+        image = self.output(x, w[:, row], 12 if size > side else 3).to(w.dtype)
+        return (inverse_haar(image) if size > side else image).contiguous()
 
     def layer_parameters(self, first: int) -> list[nn.Parameter]:
         """See :class:`FaceGenerator`; layers above 128 px stay as they are, and so does the strength of noise."""

@@ -40,6 +40,7 @@ class FeatureDistance(nn.Module):
             self.trunk = models.alexnet(weights=None).features[: LAYERS[-1] + 1]
         state = {key: alexnet[f"features.{key}"].float() for key in self.trunk.state_dict()}
         self.trunk.load_state_dict(state, assign=True)
+        self.trunk.to(memory_format=torch.channels_last)
         # Read from the package's folder, as importing it takes seconds.
         file = distribution("lpips").locate_file("lpips/weights/v0.1/alex.pth")
         weights = torch.load(str(file), map_location="cpu", weights_only=True)
@@ -55,12 +56,11 @@ class FeatureDistance(nn.Module):
         """
         check_images(images, "images")
         shift, scale = images.new_tensor([SHIFT, SCALE])[..., None, None]
-        # With channels last, each convolution would rearrange its weights.
-        x, taps = ((images - shift) / scale).contiguous(), []
+        x, taps = ((images - shift) / scale).contiguous(memory_format=torch.channels_last), []
         for index, layer in enumerate(self.trunk):
             x = layer(x)
             if index in LAYERS:
-                taps.append(x)
+                taps.append(x.to(images.dtype))
         lengths = [(tap.square().sum(dim=1, keepdim=True) + 1e-10).rsqrt() for tap in taps]
         scales = self.channel_scales
         return tuple(tap * length * scale for tap, length, scale in zip(taps, lengths, scales, strict=True))

@@ -26,6 +26,9 @@ def styled_mix(x: Tensor, weight: Tensor, style: Tensor, bias: Tensor, noise: Te
     Returns:
         (B, C', H, W), channels last in memory.
     """
+    if x[0, 0].numel() <= len(weight):  # fewer features than weights: these are the ones to scale
+        y = F.linear(x.permute(0, 2, 3, 1) * style[:, None, None], weight, bias).permute(0, 3, 1, 2)
+        return F.leaky_relu(y if noise is None else y + noise, SLOPE)
     values = _pixels(x), weight, style, bias, None if noise is None else _pixels(noise)
     mixed: Tensor = _StyledMix.apply(*values)  # type: ignore[no-untyped-call]
     return mixed.unflatten(1, x.shape[2:]).permute(0, 3, 1, 2)

@@ -21,7 +21,6 @@ from tempcons.cache import CHECKPOINT
 from tempcons.errors import ConfigError
 from tempcons.networks.generator import FaceGenerator
 from tempcons.training.callbacks import EpochLog, SaveEpoch, StopAfter
-from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
@@ -59,12 +58,12 @@ def fit(
             warnings.filterwarnings("ignore", message=message)
         runner = pl.Trainer(
             # As tempcons.runtime chooses for the other steps; Lightning's own choice is Apple's MPS on a Mac.
-            accelerator="cuda" if trainer.accelerator != "cpu" and gpu_problem() is None else "cpu",
+            accelerator="cuda" if trainer.uses_gpu else "cpu",
             plugins=[LightningEnvironment()],  # else it waits for the other tasks of a Slurm job
             devices=trainer.devices,
             strategy=_strategy(trainer),
             use_distributed_sampler=False,
-            precision=trainer.precision,  # type: ignore[arg-type]
+            precision=trainer.used_precision,
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
             # Measuring may fail, and what was trained stays: it comes after the checkpoint.

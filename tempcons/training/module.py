@@ -23,13 +23,13 @@ class PartialCheckpointModule(pl.LightningModule):
         checkpoint["state_dict"] = {**self.state_dict(), **checkpoint["state_dict"]}
 
 
-def rate_factor(step: int, steps: int, schedule: Schedule) -> float:
-    """Share of the peak learning rate at a step: a short linear rise, then constant or a cosine to 0."""
-    rise = min(1.0, (step + 1) / max(1, steps // 20))
-    return rise if schedule == "constant" else rise * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
+def rate_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> float:
+    """Share of the peak learning rate: a linear rise of ``rise`` steps or more, then constant or a cosine to 0."""
+    risen = min(1.0, (step + 1) / max(rise, steps // 20))
+    return risen if schedule == "constant" else risen * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
 
 
-def scheduled(optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule) -> OptimizerLRScheduler:
+def scheduled(optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule, rise: int = 1) -> OptimizerLRScheduler:
     """What ``configure_optimizers`` returns for a learning rate that changes at every step."""
-    rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, steps, schedule))
+    rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, steps, schedule, rise))
     return {"optimizer": optimiser, "lr_scheduler": {"scheduler": rates, "interval": "step"}}

@@ -14,14 +14,14 @@ import numpy as np
 
 from tempcons.cache import Cache, hash_file
 from tempcons.errors import ConfigError, InputError, WeightsError, check_number, id_ranges
-from tempcons.frames import PACKED_ABOVE, PACKED_SHARE, Frames, write_frames
+from tempcons.frames import PACKED_ABOVE, PACKED_SHARE, Frames, StreamedFrames, write_frames
 from tempcons.progress import track
-from tempcons.results import Clip
+from tempcons.results import Clip, seconds_of
 from tempcons.video.companions import check_subtitles
 from tempcons.video.decord_reader import read_decord, why_not_decord
 from tempcons.video.images import image_size, is_photo, list_images, missing_numbers, read_images
-from tempcons.video.read import check_source, open_video, probe, read_pyav
-from tempcons.video.shown import VideoInfo
+from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
+from tempcons.video.shown import VideoInfo, shown_like
 from tempcons.video.sound import check_sound
 from tempcons.video.tracks import check_pictures
 from tempcons.video.transparency import is_transparent, on_grey
@@ -32,7 +32,8 @@ log = logging.getLogger(__name__)
 DEMO = "demo"
 FEWEST = 2  # frames that can be consistent over time
 FOLDER_FPS = 25.0
-COPIES = 2  # of the whole frames: the clip's and the result's
+ROUNDED_S = 1e-3  # times in files are, by so much
+COPIES = 2  # of the whole frames at most: the clip's and the result's
 WORTH_SAYING_MB = 500
 
 
@@ -41,24 +42,36 @@ class ClipConfig:
     """Which frames to take."""
 
     path: str  # a video, a photo, a folder of images, or "demo" for the clip that ``make setup`` downloads
-    start: int = 0  # id of the first frame
+    start: int | float | str = 0  # id of the first frame; or its time: 2s, 2.5, 1:05
     num_frames: int | None = None  # most frames to take; None takes all
     stride: int = 1  # take every ``stride``-th frame
     reader: Literal["auto", "decord", "pyav"] = "auto"  # "auto": decord where it shows what a player does, else PyAV
     fps: float | None = None  # frames per second of a folder of images (None: 25); a video has its own
     licence: str | None = None  # origin and licence of the clip, which reports show
+    end: int | float | str | None = None  # like ``start``, of the first frame that is left out
 
     def __post_init__(self) -> None:
         if not self.path.strip():
             raise ConfigError("config", "clip.path is empty", "give a video or a folder of images")
-        check_number("clip.start", self.start, 0)
+        for name, value in {"clip.start": self.start, "clip.end": self.end}.items():
+            check_number(name, value if isinstance(value, int) else seconds_of(name, value), 0)
         check_number("clip.stride", self.stride, 1)
         check_number("clip.num_frames", self.num_frames, FEWEST)
         check_number("clip.fps", self.fps, 0, above=True)
 
+    def frame_ids(self, times_s: np.ndarray) -> range:
+        """The frames to take of a source that shows them at these times."""
+
+        def frame_at(place: int | float | str | None) -> int | None:
+            if place is None or isinstance(place, int):
+                return place
+            return int((times_s + ROUNDED_S < (seconds_of("clip", place) or 0)).sum())
+
+        return range(len(times_s))[frame_at(self.start) : frame_at(self.end) : self.stride][: self.num_frames]
+
 
 def read_clip(config: ClipConfig, cache: Cache) -> Clip:
-    """Read the clip into the cache, frame by frame.
+    """Read the clip into the cache, frame by frame; a large video stays where it is.
 
     Raises:
         InputError: the source is missing, damaged, cut short, too short, or of mixed sizes.
@@ -79,8 +92,9 @@ def read_clip(config: ClipConfig, cache: Cache) -> Clip:
     depends = {**asdict(config), "path": None, "licence": None, "source": content}
     folder = cache.get("clip", depends, lambda partial: _write_clip(partial, source, config))
     info = cache.info(folder)
+    frames = Frames.open(folder / "frames.npy") if info.pop("is_copied") else _from_source(source, info["frame_ids"])
     info |= {name: np.array(info[name]) for name in ("frame_ids", "timestamps_s")}
-    return Clip(frames=Frames.open(folder / "frames.npy"), source=source, key=folder.name, **info)
+    return Clip(frames=frames, source=source, key=folder.name, **info)
 
 
 def find_source(config: ClipConfig) -> Path:
@@ -110,24 +124,52 @@ def _select(source: Path, config: ClipConfig) -> tuple[VideoInfo | list[Path], l
     elif config.fps is not None:
         raise ConfigError("clip", "clip.fps is for folders of images", "a video has its own rate")
     else:
-        count = config.num_frames
-        found = probe(source, None if count is None else config.start + (count - 1) * config.stride)
-    ids = list(range(config.start, len(found), config.stride))[: config.num_frames]
+        last = None
+        if config.num_frames is not None or config.end is not None:  # damage after them doesn't matter
+            last = _last_needed(source, config)
+        found = probe(source, last)
+    ids = list(config.frame_ids(_times_s(found, config)))
     if len(ids) < FEWEST:
+        end = "" if config.end is None else f", clip.end={config.end}"
         raise InputError(
             "clip",
             f"{source} has {len(found)} frame{'s' if len(found) > 1 else ''}, "
-            f"of which clip.start={config.start} and clip.stride={config.stride} leave {len(ids)}",
+            f"of which clip.start={config.start}{end} and clip.stride={config.stride} leave {len(ids)}",
             f"consistency over time needs {FEWEST} frames or more",
         )
     return found, ids
+
+
+def _last_needed(source: Path, config: ClipConfig) -> int | None:
+    """Id of the last frame of a part of a video; None where the part goes on to its end."""
+    if isinstance(config.start, int) and config.num_frames is not None and config.end is None:
+        return config.start + (config.num_frames - 1) * config.stride
+    times = probe(source, last=0).timestamps_s
+    last = max(config.frame_ids(times), default=0)
+    return last if last + config.stride < len(times) else None
+
+
+def _times_s(source: VideoInfo | list[Path], config: ClipConfig) -> np.ndarray:
+    return source.timestamps_s if isinstance(source, VideoInfo) else np.arange(len(source)) / (config.fps or FOLDER_FPS)
+
+
+def _from_source(source: Path, ids: list[int]) -> Frames:
+    """Frames that are decoded whenever they are read; reading raises InputError once the file has changed."""
+    video, written = probe(source, ids[-1]), source.stat().st_mtime_ns
+
+    def decode(position: int) -> Iterator[Any]:
+        if not source.exists() or source.stat().st_mtime_ns != written:
+            raise InputError("clip", f"{source} was changed or moved during the run", "start it again")
+        return decode_frames(video, ids[position:])
+
+    return Frames(StreamedFrames((len(ids), *video.size), decode, shown_like(video)))
 
 
 def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any]:
     """Write the frames; returns the other values of :class:`Clip`."""
     found, ids = _select(source, config)
     if isinstance(found, VideoInfo):
-        size, fps, times = found.size, float(found.fps), found.timestamps_s
+        size, fps = found.size, float(found.fps)
         reader = _choose_reader(found, config.reader)
         if not found.colour.is_standard:
             kind = "HDR" if found.colour.is_hdr else "of a wide gamut"
@@ -135,9 +177,7 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
         frames = read_decord(found, ids) if reader == "decord" else read_pyav(found, ids)
     else:
         size, fps, reader = image_size(found[0]), config.fps or FOLDER_FPS, "images"
-        times = np.arange(len(found)) / fps
         frames = read_images([found[frame_id] for frame_id in ids])
-    check_space(folder, len(ids), size)
     log.info("clip: %d of %d frames of %s, read by %s", len(ids), len(found), source.name, reader)
     transparent: list[bool] = []
 
@@ -145,10 +185,15 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
         transparent.append(is_transparent(frame))
         return on_grey(frame)[None]
 
-    write_frames(folder / "frames.npy", (len(ids), *size), map(opaque, track(frames, "reading frames", len(ids))))
+    can_seek = isinstance(found, VideoInfo) and found.pts is not None and not found.has_alpha
+    is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= PACKED_ABOVE
+    if is_copied:
+        check_space(folder, len(ids), size)
+        write_frames(folder / "frames.npy", (len(ids), *size), map(opaque, track(frames, "reading frames", len(ids))))
     return {
+        "is_copied": is_copied,
         "frame_ids": ids,
-        "timestamps_s": times[ids].tolist(),
+        "timestamps_s": _times_s(found, config)[ids].tolist(),
         "fps": fps / config.stride,
         "reader": reader,
         "has_alpha": any(transparent),

@@ -167,8 +167,13 @@ def read_pyav(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarray
     Raises:
         InputError: some of the frames can't be decoded.
     """
+    return map(shown_like(video), decode_frames(video, frame_ids))
+
+
+def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.VideoFrame]:
+    """The frames of :func:`read_pyav` as they are coded, but deinterlaced."""
     ids = {} if video.pts is None else {pts: frame_id for frame_id, pts in enumerate(video.pts.tolist())}
-    needed, damaged, show = list(reversed(frame_ids)), [], shown_like(video)
+    needed, damaged = list(reversed(frame_ids)), []
     with open_video(video.path) as container:
         stream = picture_track(container)
         if video.pts is not None and needed[-1] > SEEK_BEYOND:
@@ -180,7 +185,7 @@ def read_pyav(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarray
                     continue
                 if frame.is_corrupt:
                     damaged.append(frame_id)
-                yield show(frame)
+                yield frame
                 needed.pop()
                 if not needed:
                     break

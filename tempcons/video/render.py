@@ -11,7 +11,7 @@ from PIL import Image, ImageOps, PngImagePlugin
 from torch import Tensor
 
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames, write_frames
+from tempcons.frames import Frames, ahead, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.progress import track
 from tempcons.results import Clip
@@ -21,7 +21,7 @@ from tempcons.video.labels import with_label
 from tempcons.video.transparency import change_layers, off_grey
 from tempcons.video.write import settings_like, write_video
 
-RENDER_BATCH = 8
+MOST_AT_ONCE, BYTES_PER_PX = 32, 2048  # images on a GPU; twice what a generator needs to draw them
 VP9_FILES = (".webm", ".mkv")
 JPEG_QUALITY = 95
 
@@ -40,11 +40,19 @@ class RenderConfig:
             raise ConfigError("config", f"render.crf = {self.crf}", "from 0 to 51")
 
 
+def render_batch(memory: int, size: int) -> int:
+    """How many images of ``size`` px a GPU with ``memory`` bytes draws at once."""
+    return max(1, min(memory // (BYTES_PER_PX * size**2), MOST_AT_ONCE))
+
+
 @torch.no_grad()
 def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: torch.device) -> Frames:
-    """Render (T, L, D) codes in small batches into a ``.npy`` of frames; the generator ends on the CPU."""
+    """Render (T, L, D) codes in batches into a ``.npy`` of frames; the generator ends on the CPU."""
     generator.to(device)
-    batches = (generator.synthesis(batch.to(device)) for batch in codes.split(RENDER_BATCH))
+    at_once = 1  # more are no faster on a CPU
+    if device.type == "cuda":
+        at_once = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
+    batches = (generator.synthesis(batch.to(device)) for batch in codes.split(at_once))
     write_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return Frames.open(path)
@@ -74,7 +82,7 @@ def write_full(folder: Path, edited: Clip, clip: Clip, config: RenderConfig, mad
     even = np.s_[:] if config.lossless else np.s_[: height - height % 2, : width - width % 2]
 
     def result(task: str) -> Iterator[np.ndarray]:
-        frames = (frame[even] for frame in track(edited.frames.stream(), task, len(edited.frames)))
+        frames = (frame[even] for frame in track(ahead(edited.frames.stream()), task, len(edited.frames)))
         return with_label(frames) if config.label else frames
 
     frames, kind = result("writing the video"), "mp4"

@@ -17,9 +17,9 @@ from tempcons.app.finished import Finished
 from tempcons.app.jobs import Job
 from tempcons.app.opening import part_settings
 from tempcons.app.person import at_place
-from tempcons.app.progress import INVERSION, Estimate, making
 from tempcons.app.sliders import sliders
 from tempcons.app.words import in_plain_words
+from tempcons.time_left import INVERSION, Estimate, making
 
 pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 

@@ -131,7 +131,7 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
     first, second = (paste_faces(clip, aligned, edited, edited, FEATHER, context) for _ in range(2))
     assert first.key == second.key and first.frame_ids.tolist() == clip.frame_ids.tolist()
     expected = full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, FEATHER)
-    np.testing.assert_array_equal(first.frames.array, np.stack(list(expected)))
+    np.testing.assert_array_equal(first.frames.take(slice(None)), np.stack(list(expected)))
 
 
 @pytest.mark.parametrize("wrong", [{"feather": 0.7}, {"tuning": TUNED.tuning}])

@@ -58,14 +58,15 @@ def test_what_is_around_the_eyes_holds_glasses_from_ear_to_ear(points) -> None:
     assert not glasses[mouth - 3 :].any() and not glasses[0].any()
 
 
-def test_arms_of_glasses_show_only_where_an_ear_does() -> None:
+def test_glasses_on_a_turned_face_have_an_arm_and_a_lens_that_stands_out() -> None:
     turned = FIVE.copy()
     turned[2, 0] += 4  # the nose points to the right
     face = face_region(FIVE, QUAD, 64)
     front, side = (around_eyes(points, QUAD, 64, "arms on") for points in (FIVE, turned))
     assert front.any() and not (front & ~face).any()
-    farther = np.flatnonzero((side & ~front).any(0))
-    assert len(farther) > 5 and farther.max() < 32, "the left ear"
+    farther = (side & ~front).any(0)
+    assert farther[:32].sum() > 5, "the left ear"
+    assert side[:, :32].any(1).sum() == front.any(1).sum() < side[:, 32:].any(1).sum(), "all of the right lens"
 
 
 def test_the_region_of_a_turned_face_leaves_the_background_beyond_the_nose() -> None:

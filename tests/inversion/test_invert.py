@@ -19,6 +19,8 @@ from tempcons.inversion.frame_data import most_different
 from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise, with_motion
+from tempcons.inversion.motion import motion_scores
+from tempcons.inversion.preconditioner import DAMPING, Preconditioner
 from tempcons.inversion.projection import projector_rate
 from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
 from tempcons.inversion.typical_codes import TypicalCodes
@@ -186,3 +188,31 @@ def test_frames_that_differ_most_are_taken():
 
 def test_the_rate_of_the_projector():
     assert [projector_rate(share) for share in (0, 0.05, 0.5, 1)] == pytest.approx([0.05, 1, 1, 0], abs=1e-6)
+
+
+def test_stopped_codes_end_like_unbroken_ones(tmp_path, monkeypatch, family, aligned):
+    monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        stop_after(patch, lambda trainer, module: True)
+        inverted(tmp_path / "stopped", family, aligned, "joint", codes=JOINT)
+    resumed, unbroken = (inverted(tmp_path / name, family, aligned, "joint", codes=JOINT) for name in ("stopped", "b"))
+    assert torch.equal(resumed.codes, unbroken.codes)
+
+
+def test_gradients_are_divided_by_the_second_moment_of_the_latest():
+    preconditioner, gradients = Preconditioner(TypicalCodes(torch.randn(99, 6)), 2, memory=4), torch.randn(7, 2, 6)
+    for gradient in gradients:
+        coordinates = torch.zeros(1, 2, 6, requires_grad=True)
+        (preconditioner(coordinates) * gradient).sum().backward()
+    latest = torch.nn.functional.normalize((gradients[-4:] * preconditioner.scale).flatten(1)).double()
+    solved = torch.linalg.solve(latest.T @ latest + 4 * DAMPING * torch.eye(12), latest[-1]).view(2, 6)
+    expected = solved.float() * preconditioner.scale
+    torch.testing.assert_close(coordinates.grad[0], expected / expected.norm() / 12**0.5, atol=1e-4, rtol=0)
+
+
+def test_a_faint_blink_has_a_component_next_to_a_restless_wall():
+    frames = torch.randint(256, (30, 64, 64, 3), dtype=torch.uint8).numpy()
+    frames[:, 20:60, 10:54] = 150
+    frames[17, 29:32, 22:28] = 140
+    _, eyes, mouth = motion_scores(Frames(frames), 3).abs().T
+    assert eyes.argmax() == 17 and eyes.max() > 0.9 and mouth.max() < 0.01

@@ -132,3 +132,32 @@ def test_a_range_without_frames_and_a_rate_for_a_video(video, read) -> None:
         read(video, start=19)
     with pytest.raises(ConfigError, match="folders of images"):
         read(video, fps=30)
+
+
+@pytest.mark.parametrize("start, end", [("0.2s", "0.4s"), (0.2, "0:00.4"), (5, 10), ("0.19s", 10)])
+def test_a_part_by_its_times(video, folder, read, start, end) -> None:
+    for source in (video, folder):
+        assert read(source, start=start, end=end).frame_ids.tolist() == [5, 6, 7, 8, 9]
+    assert compose(f"clip.start={start}", f"clip.end={end}").clip == ClipConfig("demo", start, end=end)
+
+
+def test_times_beyond_the_clip_or_that_are_none(video, read) -> None:
+    assert len(read(video, end="1:05").frames) == 20
+    with pytest.raises(InputError, match=r"clip\.start=0\.4s, clip\.end=0\.2s .* leave 0"):
+        read(video, start="0.4s", end="0.2s")
+    with pytest.raises(ConfigError, match=r"clip\.end = soon; a time such as"):
+        read(video, end="soon")
+
+
+def test_a_large_video_is_read_where_it_is(video, read, tmp_path, monkeypatch) -> None:
+    copied = read(video, reader="pyav").frames.array[1::2]
+    monkeypatch.setattr("tempcons.video.clip.PACKED_ABOVE", 0)
+    monkeypatch.setattr("tempcons.video.read.SEEK_BEYOND", 4)
+    clip = read(video, start=1, stride=2)
+    assert [file.name for file in (tmp_path / "cache" / "clip" / clip.key).iterdir()] == ["manifest.json"]
+    for index in (slice(None), 7, 7, 3, -1, [0, 9, 2, 5]):
+        np.testing.assert_array_equal(clip.frames.take(index), copied[index])
+    moved = video.rename(video.with_name("b.mp4"))
+    with pytest.raises(InputError, match="changed or moved during the run"):
+        clip.frames.take(0)
+    np.testing.assert_array_equal(read(moved, start=1, stride=2).frames.take(4), copied[4])

@@ -1,11 +1,20 @@
 """How far a job is, and how long it will still take: by its log, and by how long its parts took before."""
 
+import json
+import logging
+import math
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from pathlib import Path
+
+from tempcons.cache import write_json
+
+log = logging.getLogger(__name__)
 
 DEMO_FRAMES = 72
+TELL_EVERY_S = 30.0
 TRUST_S = 20.0  # of work, after which a measured pace counts as much as the one that was expected
 LATE = 0.3  # of the time that a part has taken, where that is longer than foreseen
 LINE = re.compile(r"^\[([^\]]+)\]\[[^\]]+\]\[\w+\] - (.*)", re.MULTILINE)
@@ -32,19 +41,19 @@ LEARNING = (
     Part("codes", "Learning the face", f"codes: epoch {OF}", 40, grows=False),
     Part("invert", "Learning the face", f"noise up to 64 px: epoch {OF}", 17, grows=False),
     Part("invert", "Learning the face", f"noise up to 128 px: epoch {OF}", 14, grows=False),
-    Part("invert", "Learning the face", "invert: done", 7),
+    Part("invert", "Learning the face", "invert: done", 7, grows=False),
 )
 EDITING = (
     Part("edit", "Editing each frame", "edit: done", 14),
     Part("target", "Looking for flicker", "target: done", 14),
-    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 59),
+    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 59, grows=False),
     Part("phase1", "Steadying the edit", "phase1: done", 10),
-    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 54),
+    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 54, grows=False),
     Part("phase2", "Steadying its details", "phase2: done", 12),
 )
-MEASURING = (Part("metrics", "Measuring", "metrics: done", 7),) * 3  # the edit, and what each phase makes of it
-PUTTING_BACK = (Part("stitch", "Putting the face back", "stitch: done", 10),)
-COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 16),)
+MEASURING = (Part("metrics", "Measuring", "metrics: done", 3, grows=False),) * 3  # the edit and both phases
+PUTTING_BACK = (Part("stitch", "Putting the face back", f"pasting the face: {OF}|stitch: done", 10),)
+COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 16, grows=False),)
 
 
 INVERSION = READING + LEARNING  # before all frames can be edited
@@ -141,3 +150,52 @@ def read(log: str, parts: Sequence[Part], now: datetime) -> Logged:
                 logged.current, logged.share, logged.last = number + (done == total), done / total % 1, time
                 break
     return logged
+
+
+def known_seconds(file: Path) -> dict[str, float]:
+    """What parts of jobs took last time, by their marks."""
+    try:
+        return {name: float(seconds) for name, seconds in json.loads(file.read_text()).items()}
+    except (OSError, ValueError, AttributeError, TypeError):  # none yet, or not ours
+        return {}
+
+
+class TimeLeftLog(logging.Handler):
+    """A context in which the log says how long the whole run still takes: at the start, and as it goes on.
+
+    Args:
+        parts, frames: see :class:`Estimate`.
+        file: what the parts took in the last run of this kind; a run that ends well writes it.
+        is_usual: the parts' own costs are about right. If not, nothing is said until a run has been timed.
+    """
+
+    def __init__(self, parts: Sequence[Part], frames: int, file: Path, is_usual: bool) -> None:
+        super().__init__()
+        known = known_seconds(file)
+        self.file, self.estimate, self.tells = file, Estimate(parts, frames, known), is_usual or bool(known)
+        self.said = datetime.now()
+        self.lines = f"[{self.said}][run][INFO] - begins\n"
+
+    def __enter__(self) -> None:
+        if self.tells:
+            log.info("this run takes %s, or less with steps from the cache", in_minutes(self.estimate.left_s))
+        logging.getLogger("tempcons").addHandler(self)
+
+    def emit(self, record: logging.LogRecord) -> None:
+        now = datetime.fromtimestamp(record.created)
+        self.lines += f"[{now}][run][INFO] - {record.getMessage()}\n"
+        left_s = self.estimate.update(self.lines, now).left_s
+        if self.tells and record.name != log.name and left_s and (now - self.said).total_seconds() > TELL_EVERY_S:
+            self.said = now
+            log.info("the whole run: %s left", in_minutes(left_s))
+
+    def __exit__(self, error: type[BaseException] | None, *details: object) -> None:
+        logging.getLogger("tempcons").removeHandler(self)
+        if error is None and self.estimate.learned_s:
+            self.file.parent.mkdir(exist_ok=True)
+            write_json(self.file, known_seconds(self.file) | self.estimate.learned_s)
+
+
+def in_minutes(seconds: float) -> str:
+    """A time no more exact than an estimate is."""
+    return f"about {round(seconds / 60)} minutes" if seconds >= 90 else f"about {10 * math.ceil(seconds / 10)} seconds"
