@@ -44,16 +44,16 @@ LEARNING = (
     Part("invert", "Learning the face", "invert: done", 7, grows=False),
 )
 EDITING = (
-    Part("edit", "Editing each frame", "edit: done", 14),
-    Part("target", "Looking for flicker", "target: done", 14),
-    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 59, grows=False),
-    Part("phase1", "Steadying the edit", "phase1: done", 10),
-    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 54, grows=False),
-    Part("phase2", "Steadying its details", "phase2: done", 12),
+    Part("edit", "Editing each frame", "edit: done", 6),
+    Part("target", "Looking for flicker", "target: done", 5),
+    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 28, grows=False),
+    Part("phase1", "Steadying the edit", "phase1: done", 3),
+    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 33, grows=False),
+    Part("phase2", "Steadying its details", "phase2: done", 3),
 )
 MEASURING = (Part("metrics", "Measuring", "metrics: done", 3, grows=False),) * 3  # the edit and both phases
 PUTTING_BACK = (Part("stitch", "Putting the face back", f"pasting the face: {OF}|stitch: done", 10),)
-COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 16, grows=False),)
+COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 22, grows=False),)
 
 
 INVERSION = READING + LEARNING  # before all frames can be edited

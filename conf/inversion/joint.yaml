@@ -3,11 +3,11 @@
 name: joint
 pivot: encoder
 codes:
-  steps: 115
+  steps: 105
   components: 60
   moving_rows: 8
   lr: 6.0e-2
-  motion_lr: 7.0e-2
+  motion_lr: 2.0e-2
   lambda_typical: 2.6e-2
 noise:
   steps: 55

@@ -10,9 +10,8 @@ from tempcons.faces.crop import face_axes, source_to_crop, transform
 from tempcons.results import Aligned
 
 FACE_WIDTH = 1.0  # half width of a face in eye distances
-TURN = 1.45  # the more the nose points aside, the farther the face reaches on the other side
-CHEEK = 1.0  # and the wider it is in eye distances, which shrink
-CHIN = 1.0  # which stays below the nose, in half widths
+TURN = 0.8  # the more the nose points aside, the farther the face reaches on the other side
+JAW = 4.0  # and the wider are cheek and jaw in eye distances, which shrink
 NARROWING = 0.25  # towards the chin, and wider above
 FACE_HEIGHT = 1.5  # half height in eye-to-mouth distances
 FACE_CENTRE = 0.45  # from the eyes towards the mouth
@@ -113,13 +112,13 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
     else:  # of a face seen from the side, the egg alone would leave out the nose
         across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
         aside = (landmarks[2] - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye)  # 0 from the front
-        wider = 1 + CHEEK * min(abs(aside), 1)
-        half = FACE_WIDTH * wider * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
+        half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
         middle = eyes + FACE_CENTRE * eye_to_mouth - TURN * aside * eye_to_eye
         y, x = np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]
         cos, sin = across / np.linalg.norm(across)
         across, down = (cos * x + sin * y) / half[0], (cos * y - sin * x) / half[1]
-        across = across - CHIN * np.clip(aside, -0.5, 0.5) * down.clip(0, 1)
+        lower = np.where(across * aside < 0, down + 0.4, down - 0.2).clip(0, 0.5)  # the ear's side, the nose's
+        across = across / (1 + JAW * min(abs(aside), 0.5) * lower)
         egg = np.hypot(across / (1 - NARROWING * down.clip(-1, 1)), down) <= 1
     hull = cv2.convexHull(transform(matrix, points).round().astype(np.int32))
     return egg | cv2.fillConvexPoly(np.zeros((size, size), np.uint8), hull, 1).astype(bool)

@@ -34,6 +34,7 @@ FARTHEST, START = 3.0, 0.5  # an encoder's coordinates are cut at so many standa
 RIDGE = 1.0  # of the fit of the directions to an encoder's codes, which jitter
 BATCH = 3  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
 INNER_SHARE = 0.15  # what these count for the shared code, as they show neither hair nor outline
+MOST_KINDS = 4.0  # of motion, counted by the stable rank of the scores
 MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
 
 
@@ -98,6 +99,7 @@ class JointCodes(PartialCheckpointModule):
         directions = torch.linalg.solve(scores.T @ scores + RIDGE * torch.eye(scores.shape[1]), scores.T @ moving)
         self.shared = nn.Parameter(mean)
         self.directions = nn.Parameter(directions.unflatten(1, (-1, start.shape[2])).contiguous())
+        self.kinds_of_motion = min(MOST_KINDS, len(scores) / float(torch.linalg.matrix_norm(scores, 2) ** 2 + 1e-6))
         self.preconditioner = Preconditioner(typical, len(mean), MEMORY)
 
     def motion(self, scores: Tensor) -> Tensor:
@@ -119,9 +121,11 @@ class JointCodes(PartialCheckpointModule):
         return distance + self.config.lambda_typical * (atypicality(shared) + motion.square().mean())
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        """Plain descent; a rate is how far one frame moves its coordinates, in standard deviations."""
-        rates = {"shared": self.config.lr, "directions": self.config.motion_lr}
-        groups = [
-            {"params": [getattr(self, name)], "lr": lr * BATCH * self.shared.numel()} for name, lr in rates.items()
-        ]
+        """Plain descent; a rate is how far one frame moves its coordinates, in standard deviations.
+
+        A face that moves in several ways shows each in few frames, and needs longer steps; on a calm one they jitter.
+        """
+        rates = {"shared": self.config.lr, "directions": self.config.motion_lr * self.kinds_of_motion}
+        count = BATCH * self.shared.numel()  # of the numbers that the gradient is a mean over
+        groups = [{"params": [getattr(self, name)], "lr": lr * count} for name, lr in rates.items()]
         return scheduled(torch.optim.SGD(groups), self.steps, "cosine", rise=WARM_UP)

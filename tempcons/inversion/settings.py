@@ -23,7 +23,7 @@ class JointConfig:
     components: int  # principal components of the clip that the codes move along
     moving_rows: int  # the first rows of the codes, which move; the others, mostly colours, are the same in all frames
     lr: float  # peak learning rate of what all frames share
-    motion_lr: float  # of what moves
+    motion_lr: float  # of what moves, for each way in which it does
     lambda_typical: float  # pull towards the generator's usual codes, where edits work best
 
     def __post_init__(self) -> None:
