@@ -3,8 +3,10 @@
 import argparse
 import io
 import logging
+import os
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import hydra
@@ -14,9 +16,10 @@ from hydra.types import RunMode
 from omegaconf import DictConfig
 
 from tempcons import api
-from tempcons.cli import CONF, expand_arguments, report_errors
+from tempcons.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
 from tempcons.sweep.job import Objectives, run, run_job
 
+LOAD = Path("/proc/loadavg")  # its fourth field: threads that run, of all
 STEADY = """Take the flicker out of a video that any tool has edited frame by frame.
 
 tempcons steady original.mp4 edited.mp4    along the motion of the original
@@ -61,6 +64,16 @@ def steady(arguments: Sequence[str]) -> None:
     print(f"video: {result.video}\nreport: {result.report}")
 
 
+def spin_if_idle() -> None:
+    """Let PyTorch's threads wait a moment for more work before they sleep, unless another program is running.
+
+    Waking them takes a quarter of a training step or more; next to other work, spinning costs more than that.
+    """
+    with suppress(OSError):  # only Linux tells
+        if LOAD.read_text().split()[3].startswith("1/") and not os.nice(0):
+            os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
+
+
 def main() -> None:
     """Do what the command line says."""
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -69,6 +82,8 @@ def main() -> None:
         if sys.argv[1:2] == ["steady"]:
             return steady(sys.argv[2:])
         sys.argv[1:] = expand_arguments(sys.argv[1:])
+        if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
+            spin_if_idle()
         train()
 
 

@@ -67,7 +67,7 @@ class Config:
     # draw the edit on every frame; else, where whole frames are made, on about every third, and carry it to those
     # between (compositing/between.py)
     every_frame: bool
-    draft: bool  # only the direct edit, drawn by codes alone: a first look in a third of the time
+    draft: bool  # only the direct edit, drawn by codes alone: a first look
     anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
     clip: ClipConfig

@@ -123,3 +123,18 @@ def test_hydra_is_one_without_the_security_fault():
     wanted = map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"])
     [versions] = [one.specifier for one in wanted if one.name == "hydra-core"]
     assert "1.3.3" not in versions and "1.3.4" in versions
+
+
+@pytest.mark.parametrize(
+    ("load", "spins"), [("0.1 0.1 0.1 1/131 9", True), ("0.1 0.1 0.1 11/131 9", False), ("", False)]
+)
+def test_threads_spin_only_where_nothing_else_runs(tmp_path, monkeypatch, load, spins):
+    from tempcons import __main__ as command
+
+    if load:
+        (tmp_path / "load").write_text(load)
+    monkeypatch.setattr(command, "LOAD", tmp_path / "load")
+    monkeypatch.setattr("os.nice", lambda by: 0, raising=False)
+    monkeypatch.setattr("os.environ", settings := {})
+    command.spin_if_idle()
+    assert ("GOMP_SPINCOUNT" in settings) == spins

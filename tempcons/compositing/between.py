@@ -5,18 +5,17 @@ itself changes fast, as in speech or a blink, more are drawn.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 from itertools import pairwise
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import blur, gray_crop, resized
+from tempcons.compositing.detail import blur, gray_crop, layer_motion, resized
 from tempcons.compositing.paste import Layer
-from tempcons.compositing.smoothing import Drawn, Motion, motion_of, warped
+from tempcons.compositing.smoothing import Drawn, Motion, warped
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames
-from tempcons.results import Aligned, Part
+from tempcons.results import Aligned, Glasses, Part
 
 APART_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # at most, from one drawn frame to the next
 CHANGE, CHANGE_PX = 8.0, 128  # levels that eyes or mouth may change in between; side at which that is measured
@@ -49,7 +48,7 @@ def changes_over_time(frames: Frames, parts: Sequence[Rectangle]) -> list[float]
     return [0.0, *(max(float(change[place].mean()) for place in places) for change in changes)]
 
 
-def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned) -> Iterator[Layer]:
+def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned, glasses: Glasses = None) -> Iterator[Layer]:
     """A layer for each of the aligned frames, from those of the drawn ones.
 
     Between two drawn frames it is the mean of both, moved with the face. The nearer one counts more, and so does the
@@ -60,7 +59,7 @@ def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned) -> Iterator
         """(size, size) levels of the source."""
         return cv2.resize(gray_crop(aligned.frames, at).astype(np.float32), (size, size))
 
-    motion = motion_of(partial(gray_crop, aligned.frames))
+    motion = layer_motion(aligned, glasses)
     earlier: Drawn | None = None
     for at, layer in zip(np.searchsorted(aligned.frame_ids, drawn.frame_ids).tolist(), layers, strict=True):
         size = len(layer.keep)

@@ -18,7 +18,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.paste import Layer
-from tempcons.compositing.smoothing import GAPS, Drawn, motion_of, smooth_along_motion
+from tempcons.compositing.smoothing import GAPS, Drawn, Motion, motion_of, rigid, smooth_along_motion
 from tempcons.faces.region import region_of, smoothstep
 from tempcons.frames import Frames, ahead, spread
 from tempcons.results import Aligned, Glasses
@@ -61,12 +61,18 @@ def detail_layers(
         gaps: see :mod:`~tempcons.compositing.smoothing`.
         own_eyes: eyes are the source's own: see :func:`leaves_eyes`.
     """
-    motion = motion_of(partial(gray_crop, aligned.frames))
+    motion = layer_motion(aligned, glasses)
     for scene in aligned.scenes:
         changes = (Drawn(_changed(aligned, drawn, at, size, glasses, own_eyes), at) for at in scene)
         for values, _ in smooth_along_motion(ahead(changes), motion, gaps):
             keep, change, new = np.split(values, [1, 4], axis=2)
             yield Layer(keep[..., 0], keep * without_noise(change) + (1 - keep) * new)
+
+
+def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
+    """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
+    motion = motion_of(partial(gray_crop, aligned.frames))
+    return rigid(motion) if glasses == "on" else motion
 
 
 def _changed(

@@ -96,7 +96,7 @@ def full_frames(
         own_eyes = change.glasses is None and leaves_eyes(aligned, before, after)
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes)
         shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
-        faces = (partial(paste, layer=layer) for layer in carry(shown, aligned, every))
+        faces = (partial(paste, layer=layer) for layer in carry(shown, aligned, every, change.glasses))
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered
         faces = (partial(blend, image=image, mask=mask(at, len(image))) for at, image in enumerate(after.stream()))

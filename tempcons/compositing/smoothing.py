@@ -14,6 +14,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.faces.region import EYES, rectangle
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frames; together a triangle over the 3 frames before and after
@@ -41,6 +42,19 @@ def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
         return DIS.estimate(gray(here), gray(there))
 
     return motion
+
+
+def rigid(motion: Motion) -> Motion:
+    """The motion of glasses in aligned crops: that of the head around the eyes, without lids and rising cheeks."""
+
+    def of_head(here: int, there: int) -> np.ndarray:
+        flow = motion(here, there)
+        points = np.dstack(np.indices(flow.shape[:2], np.float32)[::-1])
+        before, after = (at[rectangle(EYES, len(flow))][::4, ::4].reshape(-1, 2) for at in (points, points + flow))
+        matrix, _ = cv2.estimateAffinePartial2D(before, after, method=cv2.LMEDS)
+        return cv2.transform(points, matrix) - points
+
+    return of_head
 
 
 def smooth_along_motion(frames: Iterable[Drawn], motion: Motion, gaps: Sequence[int] = GAPS) -> Iterator[Drawn]:
