@@ -49,7 +49,7 @@ def rigid(motion: Motion) -> Motion:
 
     def of_head(here: int, there: int) -> np.ndarray:
         flow = motion(here, there)
-        points = np.dstack(np.indices(flow.shape[:2], np.float32)[::-1])
+        points = np.dstack(np.meshgrid(*[np.arange(len(flow), dtype=np.float32)] * 2))
         before, after = (at[rectangle(EYES, len(flow))][::4, ::4].reshape(-1, 2) for at in (points, points + flow))
         matrix, _ = cv2.estimateAffinePartial2D(before, after, method=cv2.LMEDS)
         return cv2.transform(points, matrix) - points
