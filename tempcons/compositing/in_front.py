@@ -1,7 +1,7 @@
 """What is in front of the face: a hand, a microphone, hair in the wind.
 
 The codes of a clip hold the person alone. So the generator's frames differ from the source by much the same in all
-frames, and by something else where a thing hides the face for a while.
+frames, and by something else where a thing hides the face for a while; there the source is not as usual either.
 """
 
 from collections.abc import Callable
@@ -16,6 +16,7 @@ from tempcons.results import Aligned
 GRID, FRAMES = 128, 24  # px: side at which it is looked for; frames that show the usual difference
 BLUR, SMALLEST = 2.0, 9  # px: eyes and lips are never drawn quite as they are, and smaller than what this finds
 SURE, MAYBE = 22.0, 10.0  # levels: a thing reaches from where it is sure to where it may be
+COLOUR = 1.5  # how much more it counts than brightness, which the codes imitate in part
 HOLES, AROUND = 15, 5  # px
 
 
@@ -31,10 +32,11 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
     """
 
     def difference(at: int) -> np.ndarray:
+        """(GRID, GRID, 6): the source less what is drawn, and the source."""
         shown, person = (
             cv2.resize(take(at), (GRID, GRID), interpolation=cv2.INTER_AREA) for take in (aligned.frames.take, drawn)
         )
-        return cv2.GaussianBlur(shown.astype(np.float32) - person, (0, 0), BLUR)
+        return cv2.GaussianBlur(np.dstack([shown.astype(np.float32) - person, shown]), (0, 0), BLUR)
 
     usual: dict[int, np.ndarray] = {}
     for scene in aligned.scenes:
@@ -42,7 +44,8 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
         usual |= dict.fromkeys(scene, np.median([difference(at) for at in some], axis=0))
 
     def in_front(at: int) -> np.ndarray:
-        unusual = np.abs(difference(at) - usual[at]).max(2) * region_of(aligned, at, GRID, "face")
+        undrawn, changed = (_strength(part, usual[at][..., 3:]) for part in np.dsplit(difference(at) - usual[at], 2))
+        unusual = np.minimum(undrawn, changed) * region_of(aligned, at, GRID, "face")
         sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST))
         _, parts = cv2.connectedComponents((unusual > MAYBE).astype(np.uint8))
         found = (np.isin(parts, np.unique(parts[sure > 0])) & (parts > 0)).astype(np.float32)
@@ -50,3 +53,9 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
         return cv2.GaussianBlur(found, (0, 0), BLUR)
 
     return in_front
+
+
+def _strength(change: np.ndarray, colours: np.ndarray) -> np.ndarray:
+    """(N, N) levels of a change (N, N, 3) of some colours; what more or less light doesn't explain counts more."""
+    light = (change * colours).sum(2, keepdims=True) / (1 + (colours**2).sum(2, keepdims=True))
+    return np.maximum(np.abs(change).max(2), COLOUR * np.ptp(change - light * colours, axis=2))
