@@ -16,7 +16,7 @@ from tempcons.results import Aligned
 GRID, FRAMES = 128, 24  # px: side at which it is looked for; frames that show the usual difference
 BLUR, SMALLEST = 2.0, 9  # px: eyes and lips are never drawn quite as they are, and smaller than what this finds
 SURE, MAYBE = 22.0, 10.0  # levels: a thing reaches from where it is sure to where it may be
-COLOUR = 1.5  # how much more it counts than brightness, which the codes imitate in part
+COLOUR = 1.8  # how much more it counts than brightness, which the codes imitate in part
 HOLES, AROUND = 15, 5  # px
 
 

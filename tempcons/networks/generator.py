@@ -195,7 +195,7 @@ class FaceGenerator(nn.Module, ABC):
             assert mean is not None, "truncation needs the mean code"
             mean = mean.to(w)
             w = mean + truncation * (w - mean)
-        return w[:, None].expand(-1, self.n_latent, -1)
+        return w[:, None].repeat(1, self.n_latent, 1)
 
     @torch.no_grad()
     def sample_codes(

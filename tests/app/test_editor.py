@@ -8,7 +8,8 @@ from small_family import one_edit
 from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
-from tempcons.app.editor import FrameEditor, edit_of
+from tempcons.app.editor import FrameEditor
+from tempcons.app.sliders import edit_of
 from tempcons.frames import Frames, to_frames
 from tempcons.results import Aligned, Clip, Latents, Span
 
