@@ -198,6 +198,7 @@ class Change:
     domain: Domain
     part: Part  # what is around the "eyes", the "face", or the "head" with its hair
     glasses: Glasses = None
+    spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
     span: Span = field(default_factory=Span)  # when it shows
 
 

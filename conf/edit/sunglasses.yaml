@@ -1,4 +1,4 @@
 name: sunglasses
 description: dark glasses
-mobile: {kind: direction, weights: sunglasses, strength: 1.2, part: eyes}
+mobile: {kind: direction, weights: sunglasses, strength: 1.0, part: eyes}
 ffhq: {kind: direction, weights: sunglasses, part: eyes}

@@ -23,6 +23,7 @@ from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import changes_of
+from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.kept_noise import change_at_strength_1, for_edit
 from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import TAKE_OFF, shows
@@ -63,7 +64,8 @@ class FrameEditor:
         codes, (generator, before) = one.latents.codes, self.unedited(frame_id, edit)
         for part in edit.parts:
             codes, generator = load_edit(part, self.family).apply(codes, generator)
-        change, after = Change(**changes_of(edit, self.family.name)), drawn(generator, codes, self.family.device)
+        change = Change(**changes_of(edit, self.family.name), spares_eyes=all(map(self.spares_eyes, edit.parts)))
+        after = drawn(generator, codes, self.family.device)
         hidden = self.in_front(self.aligned.frame_ids.tolist().index(frame_id))
         return next(full_frames(one.clip, one.aligned, before, change, after, self.stitch, in_front=lambda at: hidden))
 
@@ -85,6 +87,11 @@ class FrameEditor:
         """What an edit changes in the whole clip, computed once."""
         kind = f"change {part.strength < 0} {part.cache_key(family.name) | {'strength': 0}}"
         return self.keep(kind, None, lambda: change_at_strength_1(part, codes, family))
+
+    def spares_eyes(self, part: EditConfig) -> bool:
+        """Whether an edit isn't about the eyes, computed once for each whole strength."""
+        usual = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
+        return self.keep(f"eyes {usual.cache_key(self.family.name)}", None, lambda: spares_eyes(usual, self.family))
 
     def has(self, edit: str) -> bool:
         """Whether the person has what an edit takes off."""

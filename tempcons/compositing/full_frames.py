@@ -93,7 +93,7 @@ def full_frames(
         drawn_px = max(after.size[0], CLOSE_UP if finer else 0)
         size = max(GRID, min(drawn_px, int(side_px(aligned.quads).max())))  # no finer than the face is in the frame
         gaps = GAPS if len(every.frame_ids) == len(aligned.frame_ids) else GAPS_BETWEEN_SOME
-        own_eyes = change.glasses is None and leaves_eyes(aligned, before, after)
+        own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes)
         shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
         faces = (partial(paste, layer=layer) for layer in carry(shown, aligned, every, change.glasses))

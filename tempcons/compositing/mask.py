@@ -16,6 +16,7 @@ from tempcons.results import Aligned, Change, Glasses
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
 RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels: arms of glasses show beyond the face's outline from the first on
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
+LIKE_HAIR = 60.0  # levels
 HAIR_FRAMES, LONG_HAIR = 5, 0.4  # frames; share of the hair's change that is next to the jaw too
 
 # From the position of a frame and a side in px to (side, side) in [0, 1]: how much of the edit shows.
@@ -90,6 +91,8 @@ def colours_long_hair(aligned: Aligned, before: Frames, after: Frames) -> bool:
     for at in spread(len(before), HAIR_FRAMES):
         old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
         face, head = (region_of(aligned, at, OUTLINE_GRID, region) for region in ("face", "head"))
-        changes.append([(new - old)[part].mean(0) for part in (head & ~face, around_jaw(face))])
+        crown = head & ~face & (abs(np.arange(OUTLINE_GRID) / OUTLINE_GRID - 0.5) < 0.15)
+        is_hair = abs(old - np.median(old[crown], axis=0)).max(2, keepdims=True) < LIKE_HAIR  # not the wall
+        changes.append([((new - old) * is_hair)[part].mean(0) for part in (head & ~face, around_jaw(face))])
     hair, lower = np.mean(changes, axis=0)
     return bool(lower @ hair > LONG_HAIR * hair @ hair)

@@ -9,6 +9,7 @@ import torch
 from tempcons.context import Context
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
+from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.load import load_edit
 from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
@@ -66,7 +67,7 @@ def edit(
         if generator is not unedited:
             save_generator(folder / f"{BEFORE}.safetensors", unedited)
         render_frames(generator, codes, folder / "frames.npy", family.device)
-        return {"weights": files}
+        return {"weights": files, "spares_eyes": all(spares_eyes(part, family) for part in config.parts)}
 
     depends = {
         "latents": latents.key,
@@ -92,6 +93,7 @@ def edit(
         windows=windows,
         scenes=tuple(aligned.scenes),
         folder=folder,
+        spares_eyes=context.cache.info(folder)["spares_eyes"],
         **changes_of(config, family.name),
     )
 
