@@ -161,7 +161,7 @@ def known_seconds(file: Path) -> dict[str, float]:
 
 
 class TimeLeftLog(logging.Handler):
-    """A context in which the log says how long the whole run still takes: at the start, and as it goes on.
+    """A context in which the log says how long the whole run still takes: at the start, and while it runs.
 
     Args:
         parts, frames: see :class:`Estimate`.

@@ -45,7 +45,7 @@ def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
 
 
 def rigid(motion: Motion) -> Motion:
-    """The motion of glasses in aligned crops: that of the head around the eyes, without lids and rising cheeks."""
+    """Flow (N, N, 2) in px of glasses in aligned crops: the head's around the eyes, without lids and cheeks."""
 
     def of_head(here: int, there: int) -> np.ndarray:
         flow = motion(here, there)

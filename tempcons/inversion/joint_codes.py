@@ -73,7 +73,7 @@ class JointCodes(PartialCheckpointModule):
     Args:
         generator, lpips: stay as they are.
         typical: coordinates of the codes.
-        constraint: codes to the nearest that are allowed.
+        constraint: projects codes (B, L, D) onto those that are allowed.
         start: (T, L, D) codes of an encoder.
         scores: (T, K) of the same frames, of mean 0 and about length 1.
     """

@@ -60,7 +60,7 @@ class ClipConfig:
         check_number("clip.fps", self.fps, 0, above=True)
 
     def frame_ids(self, times_s: np.ndarray) -> range:
-        """The frames to take of a source that shows them at these times."""
+        """Ids of the frames to take of a source that shows its frames at times (T,) in seconds."""
 
         def frame_at(place: int | float | str | None) -> int | None:
             if place is None or isinstance(place, int):
@@ -141,7 +141,7 @@ def _select(source: Path, config: ClipConfig) -> tuple[VideoInfo | list[Path], l
 
 
 def _last_needed(source: Path, config: ClipConfig) -> int | None:
-    """Id of the last frame of a part of a video; None where the part goes on to its end."""
+    """Id of the last frame of a part of a video; None where the part reaches its end."""
     if isinstance(config.start, int) and config.num_frames is not None and config.end is None:
         return config.start + (config.num_frames - 1) * config.stride
     times = probe(source, last=0).timestamps_s
