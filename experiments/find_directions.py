@@ -1,7 +1,7 @@
 """Directions in W+ for edits, by gradient descent: a classifier sees the attribute in any face, its other outputs stay.
 
     python -m experiments.find_directions --portraits DATA/ffhq128 --expressions DATA/faces128 \\
-        --out tempcons/assets/directions.safetensors
+        --out runs/found.safetensors
 """
 
 import argparse
@@ -13,8 +13,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from experiments.fit_encoder import ridge
-from experiments.judge import EXPRESSIONS, FACE, Judge, gray, in_batches, read_expressions, read_faces
+from experiments.judge import EXPRESSIONS, FACE, Judge, gray, in_batches, read_expressions, read_faces, ridge
 from tempcons.api import compose
 from tempcons.family import load_family
 from tempcons.networks.face_encoder import FaceEncoder

@@ -10,8 +10,7 @@ from pathlib import Path
 import torch
 from torch import Tensor
 
-from experiments.fit_encoder import ridge
-from experiments.judge import in_batches, read_faces
+from experiments.judge import in_batches, read_faces, ridge
 from tempcons.allocator import keep_freed_memory
 from tempcons.faces.attributes import features_of
 from tempcons.family import load_own_encoder

@@ -11,8 +11,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from experiments.fit_encoder import LICENCE, ridge
-from experiments.generated_faces import load_base
+from experiments.generated_faces import LICENCE, load_base
+from experiments.judge import ridge
 from tempcons.allocator import keep_freed_memory
 from tempcons.family import load_own_encoder
 from tempcons.weights.assets import load_asset, save_asset

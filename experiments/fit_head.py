@@ -14,8 +14,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from experiments.fit_encoder import LICENCE
-from experiments.generated_faces import LEVELS, load_base, sample_levels
+from experiments.generated_faces import LEVELS, LICENCE, load_base, sample_levels
 from experiments.judge import read_faces
 from tempcons.family import load_own_encoder
 from tempcons.networks.mobile_stylegan import HEAD_SIZE, SLOW, Head, MobileStyleGAN

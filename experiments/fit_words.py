@@ -16,8 +16,7 @@ from safetensors import safe_open
 from safetensors.torch import load_file, save_file
 from torch import Tensor, nn
 
-from experiments.fit_encoder import LICENCE
-from experiments.generated_faces import SIZE, load_base
+from experiments.generated_faces import LICENCE, SIZE, load_base
 from tempcons.networks.generator import FaceGenerator
 from tempcons.weights.assets import save_asset
 

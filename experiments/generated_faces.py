@@ -1,6 +1,6 @@
-"""Faces of the generator with the codes that they were drawn from: what the encoder and the edits are fitted on.
+"""Faces of the generator with their codes and features: what the thumbnail head and the encoder are fitted on.
 
-python -m experiments.generated_faces --count 3200 --out runs/faces.pt
+python -m experiments.generated_faces --count 2000 --out runs/faces.pt
 """
 
 import argparse
@@ -12,10 +12,13 @@ from torch import Tensor
 
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.thumbnail import FEATURES
 from tempcons.weights import registry
+from tempcons.weights.assets import load_asset
 from tempcons.weights.load import load_mobile_generator
 
-SIZE, BATCH = 256, 4  # px that are drawn, twice those of the pictures; pictures at once
+LICENCE = "NVIDIA Source Code License, non-commercial"
+SIZE = 256  # px that are drawn
 LEVELS = (4, 4, 10)  # rows of a code: pose and shape, features, colours
 MIXED, TRUNCATED = 0.35, 0.4  # shares of pictures whose levels have codes of their own; that are nearer to the mean
 
@@ -37,22 +40,29 @@ def sample_levels(generator: FaceGenerator, mean: Tensor, count: int) -> Tensor:
     return torch.where(torch.rand(count, 1, 1) < MIXED, mixed, same)
 
 
+def sample_code(generator: FaceGenerator, mean: Tensor, edits: Tensor) -> Tensor:
+    """(1, L, D) like an inversion's: its first rows differ, and it may have some of the edits (K, L, D)."""
+    shared, *own = generator.style(torch.randn(10, generator.z_dim)) - mean
+    rows = torch.stack(own)[torch.arange(generator.n_latent).clamp_max(8)]
+    shares = torch.rand(len(edits)) * (torch.rand(len(edits)) < 0.15)
+    return (mean + 0.8 * shared + 0.7 * torch.rand(1) * rows + torch.tensordot(shares, edits, dims=1))[None]
+
+
 @torch.no_grad()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--count", type=int, default=3200)
+    parser.add_argument("--count", type=int, default=2000, help="1.3 MB each")
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
-    torch.manual_seed(1)
+    torch.manual_seed(0)
     generator, mean = load_base(SIZE)
-    images, codes = [], []
-    for _ in range(args.count // BATCH):
-        levels = sample_levels(generator, mean, BATCH)
-        drawn = F.avg_pool2d(generator.synthesis(levels.repeat_interleave(torch.tensor(LEVELS), dim=1)), 2)
-        images.append(drawn.clamp(-1, 1).add(1).mul(127.5).round().byte())
-        codes.append(levels)
+    edits, faces = torch.stack(list(load_asset("directions").tensors.values())), []
+    for _ in range(args.count):
+        code = sample_code(generator, mean, edits)
+        features = generator.features(code, FEATURES)
+        faces.append((code, features[0].half(), F.avg_pool2d(generator.finish(features, code).clamp(-1, 1), 2)))
     args.out.parent.mkdir(parents=True, exist_ok=True)
-    torch.save({"images": torch.cat(images), "codes": torch.cat(codes), "mean": mean}, args.out)
+    torch.save(faces, args.out)
 
 
 if __name__ == "__main__":

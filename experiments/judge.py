@@ -11,13 +11,16 @@ import torch
 from PIL import Image
 from torch import Tensor
 
-from experiments.fit_encoder import ridge
-
 Rows = list[dict[str, str]]
 
 EXPRESSIONS = {"surprised": "surprise", "angry": "anger"}
 FACE = slice(32, 116), slice(22, 106)  # rows and columns of a portrait that the pictures of expressions show
 BATCH = 32
+
+
+def ridge(x: Tensor, y: Tensor, weight: float) -> Tensor:
+    """Least squares of y by x, pulled to 0."""
+    return torch.linalg.solve(x.T @ x + weight * torch.eye(x.shape[1], dtype=x.dtype), x.T @ y)
 
 
 def read_faces(folder: Path, keep: int = 1) -> tuple[Tensor, Rows]:

@@ -15,8 +15,7 @@ from kornia.filters import bilateral_blur, gaussian_blur2d
 from torch import Tensor
 from torchvision.utils import save_image
 
-from experiments.fit_encoder import LICENCE
-from experiments.generated_faces import load_base
+from experiments.generated_faces import LICENCE, load_base
 from tempcons.family import load_lpips
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.weights.assets import save_asset

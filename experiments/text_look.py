@@ -6,7 +6,7 @@ python -m experiments.text_look tempcons/assets/nada_pixar.safetensors "edit.tar
 import argparse
 from pathlib import Path
 
-from experiments.fit_encoder import LICENCE
+from experiments.generated_faces import LICENCE
 from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.context import Context

@@ -5,6 +5,7 @@ import io
 import logging
 import os
 import sys
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -19,6 +20,7 @@ from tempcons import api
 from tempcons.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
 from tempcons.sweep.job import Objectives, run, run_job
 
+LOOKS = 9  # at the load
 LOAD = Path("/proc/loadavg")  # its fourth field: threads that run, of all
 STEADY = """Take the flicker out of a video that any tool has edited frame by frame.
 
@@ -70,7 +72,11 @@ def spin_if_idle() -> None:
     Waking them takes a quarter of a training step or more; next to other work, spinning costs more than that.
     """
     with suppress(OSError):  # only Linux tells
-        if LOAD.read_text().split()[3].startswith("1/") and not os.nice(0):
+        alone = 0
+        for _ in range(LOOKS):  # the shell that started us may not sleep yet
+            alone += LOAD.read_text().split()[3].startswith("1/")
+            time.sleep(0.01)
+        if alone > LOOKS / 2 and not os.nice(0):
             os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
 
 

@@ -12,14 +12,17 @@ from tempcons.errors import ConfigError, WeightsError, check_number
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.thumbnail import ThumbnailHead, Thumbnails
 from tempcons.weights import registry
 from tempcons.weights.assets import list_assets, load_asset
 from tempcons.weights.load import load_encoder, load_generator, load_mobile_generator, load_raft, load_state_dict
 
 LPIPS = "alexnet"
 ENCODER = "encoder"  # comes with the package
-WITH_ENCODER = ("attributes", "glasses")  # read by an inversion that starts from it
+WITH_ENCODER = ("directions", "glasses")  # read by an inversion that starts from it
+IMITATED = "mobilestylegan-ffhq"  # by the thumbnail head
 # Weights of the official encoders by inversion (Sections 4.1 and 4.2).
 ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
 ALPHA_INTERP = 30.0  # distance of the local regularisation (Eq. 7); not given, so PTI's
@@ -84,6 +87,7 @@ class Family:
     generator: FaceGenerator
     # aligned images (B, 3, S, S) in [-1, 1] to codes (B, L, D); None if the inversion needs none
     encoder: nn.Module | None
+    thumbnail_head: ThumbnailHead | None  # None: there is none for this generator
     # plausible codes W_z (Eq. 7): (n, random source) to (n, L, D).
     sample_codes: Callable[[int, torch.Generator], Tensor]
     mean_code: Tensor  # (L, D)
@@ -101,6 +105,12 @@ class Family:
     def size(self) -> int:
         """Side of the generator's images in px."""
         return self.generator.size
+
+    def thumbnails(self, generator: FaceGenerator) -> Thumbnails | None:
+        """A quick stand-in for the family's generator, with any learned noise; None where there is none."""
+        if self.thumbnail_head is None or not isinstance(generator, MobileStyleGAN):
+            return None
+        return Thumbnails(generator, self.thumbnail_head)
 
     def cache_key(self, *parts: str) -> dict[str, Any]:
         """What a step depends on: of those in :attr:`keys`."""
@@ -130,7 +140,9 @@ def load_family(config: FamilyConfig, device: torch.device, encoder: str | None 
     if mean is None:
         raise WeightsError("family", f"{config.generator} has no mean code", "set family.generator to one that has")
     inversion: nn.Module | None = None
-    files = list(loaded.files)
+    is_imitated = config.generator == IMITATED and generator.channels == CHANNELS
+    head, head_files = load_thumbnail_head() if is_imitated else (None, [])
+    files = [*loaded.files, *head_files, load_asset("attributes").record]
     if encoder == ENCODER:
         inversion, own = load_own_encoder()
         files += own + [load_asset(name).record for name in WITH_ENCODER]
@@ -145,6 +157,7 @@ def load_family(config: FamilyConfig, device: torch.device, encoder: str | None 
         name=config.name,
         generator=generator,
         encoder=inversion,
+        thumbnail_head=head,
         sample_codes=partial(generator.sample_codes, truncation=TRUNCATION, mean=mean),
         mean_code=mean.expand(generator.n_latent, -1).clone(),
         alpha_interp=ALPHA_INTERP,
@@ -175,6 +188,13 @@ def load_own_encoder() -> tuple[FaceEncoder, Records]:
     """The encoder that comes with the package, and the record of its file."""
     file = load_asset(ENCODER, "encoder")
     network = FaceEncoder(**file.config)
+    network.load_state_dict(file.tensors)
+    return network.requires_grad_(False).eval(), [file.record]
+
+
+def load_thumbnail_head() -> tuple[ThumbnailHead, Records]:
+    """The thumbnail head that comes with the package, and the record of its file."""
+    file, network = load_asset("thumbnail", "thumbnail"), ThumbnailHead()
     network.load_state_dict(file.tensors)
     return network.requires_grad_(False).eval(), [file.record]
 

@@ -227,6 +227,12 @@ def spread(count: int, wanted: int) -> list[int]:
     return np.unique(np.linspace(0, count - 1, wanted).round().astype(int)).tolist()
 
 
+def around(middle: int, count: int, wanted: int) -> range:
+    """Successive positions around one of a clip of ``count`` frames: as many as are wanted, or all."""
+    first = max(0, min(middle - wanted // 2, count - wanted))
+    return range(first, min(first + wanted, count))
+
+
 def ahead(items: Iterable[Item]) -> Iterator[Item]:
     """The same items, none of them None; each is made in another thread while the one before it is used."""
     source = iter(items)

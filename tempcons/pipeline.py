@@ -26,7 +26,7 @@ from tempcons.editing.edit import changes_of, edit
 from tempcons.faces.align import align
 from tempcons.faces.choice import count_people
 from tempcons.family import load_family
-from tempcons.frames import Frames
+from tempcons.frames import Frames, around
 from tempcons.inversion.invert import invert
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.identity import load_face_network, with_identity
@@ -40,7 +40,7 @@ from tempcons.video.render import save_photo, write_full
 
 log = logging.getLogger(__name__)
 
-MEASURED = 60  # frames at most, where an edit isn't drawn on all
+MEASURED = 48  # frames at most, where an edit isn't drawn on all
 
 
 def run(config: Config, folder: Path) -> dict[str, float]:
@@ -56,23 +56,26 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     family = load_family(config.family, device, config.inversion.encoder)
     knows_faces = config.metrics.identity and not config.dry_run
     faces = load_face_network(device) if knows_faces else None  # before the steps, which take long
+    is_direct = len(clip.frames) == 1 or config.draft
+    logger = replace(config.logger, wandb="disabled") if is_direct else config.logger  # no curves, and seconds less
     with (
         explain_memory(config.trainer.name),
         time_left(config, clip),
-        RunLog(config.logger, folder, config.composed) as logs,
+        RunLog(logger, folder, config.composed) as logs,
     ):
         context = Context(family, cache, config.trainer, config.seed, logs.loggers, config.metrics.every_epochs)
         config.edit.span.check(clip.timestamps_s)  # before the long steps
         for person in (config, *config.others):
             words.announce(person.edit, family.name)
         config, *others = everybody(config, clip, context)
-        if len(clip.frames) == 1 or config.draft:
+        if is_direct:
             return edit_directly([config, *others], clip, context, folder)
         aligned, latents = invert_frames(config, clip, context)
         drawn = positions_to_draw(config, clip, aligned)
         some = latents.only(drawn), aligned.only(drawn)
         edited = edit(*some, config.edit, context, config.anchor, config.anchor_window)
-        phases = run_phases(config.phase, edited, config.recipe, context)
+        shown = around(edited.anchor, len(drawn), len(drawn) if config.draws_every_frame else MEASURED)
+        phases = run_phases(config.phase, edited, config.recipe, context, shown)
         quiet = replace(context, loggers=lambda phase: [], metrics_every=0)
         stitched, written = None, {}
         if config.phase == "full":
@@ -82,11 +85,13 @@ def run(config: Config, folder: Path) -> dict[str, float]:
             if not config.dry_run:
                 written = write_full(folder, stitched, clip, config.render, config.title)
                 log.info("%s is finished; now it is measured", written["full"])
+        if len(shown) < len(drawn):
+            edited, phases["phase2"] = edited.excerpt(shown), phases["phase2"].only(shown)
         videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
         baselines = run_baselines(config, edited, latents, quiet)
         trivial = controls(edited, context) if config.metrics.controls else {}
         measured = {**videos, **baselines, **trivial}
-        metrics = measure(edited, measured, context, None if config.draws_every_frame else MEASURED)
+        metrics = measure(edited, measured, context)
         if faces is not None:
             metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, faces, device)
         steps = StepResults(clip, aligned, latents, edited, phases, {**baselines, **videos}, metrics)
@@ -142,8 +147,8 @@ def edit_person(config: Config, clip: Clip, so_far: Clip, context: Context) -> C
     aligned, latents = invert_frames(config, clip, context)
     drawn = positions_to_draw(config, clip, aligned)
     edited = edit(latents.only(drawn), aligned.only(drawn), config.edit, context, None, config.anchor_window)
-    phases = run_phases(config.phase, edited, config.recipe, context)
-    return paste_faces(so_far, aligned, edited, [edited, *phases.values()][-1], config.stitch, context)
+    phases = run_phases(config.phase, edited, config.recipe, context, shown=range(1))
+    return paste_faces(so_far, aligned, edited, [edited, *phases.values()][-1], config.stitch, context, config.draft)
 
 
 def invert_frames(config: Config, clip: Clip, context: Context) -> tuple[Aligned, Latents]:
@@ -151,8 +156,7 @@ def invert_frames(config: Config, clip: Clip, context: Context) -> tuple[Aligned
     # A single frame has no cuts, and nothing in it moves.
     settings = config.align if len(clip.frames) > 1 else replace(config.align, scene_cuts=False, steady_s=0.0)
     aligned = align(clip, settings, context)
-    inversion = replace(config.inversion, noise=None, pivotal=None) if config.draft else config.inversion
-    return aligned, invert(aligned, inversion, context)
+    return aligned, invert(aligned, config.inversion, context, config.draft)
 
 
 def positions_to_draw(config: Config, clip: Clip, aligned: Aligned) -> np.ndarray:
@@ -164,14 +168,16 @@ def positions_to_draw(config: Config, clip: Clip, aligned: Aligned) -> np.ndarra
     return np.union1d(some, every[aligned.frame_ids == config.anchor])
 
 
-def run_phases(phase: str, edited: Edited, recipe: Recipe, context: Context) -> dict[str, Rendering]:
-    """Phase 1 ("latent"), phase 2 ("generator"), both, or neither ("direct")."""
+def run_phases(
+    phase: str, edited: Edited, recipe: Recipe, context: Context, shown: range | None = None
+) -> dict[str, Rendering]:
+    """Phase 1 ("latent"), phase 2 ("generator"), both, or neither ("direct"); of phase 1 the frames ``shown``."""
     found: dict[str, Rendering] = {}
     if phase == "direct":
         return found
     target, codes = solve_target(edited, recipe, context), edited.codes
     if phase != "generator":
-        refined = refine_latents(edited, target, recipe, context)
+        refined = refine_latents(edited, target, recipe, context, shown)
         found["phase1"], codes = refined, refined.codes
     if phase != "latent":
         found["phase2"] = tune_generator(edited, codes, target, recipe, context)

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
 import numpy as np
 from torch import Tensor
@@ -93,6 +93,10 @@ class Rendering:
     def key(self) -> str:
         """Of the frames, for steps that depend on them."""
         return self.folder.name
+
+    def only(self, positions: Positions) -> Self:
+        """Codes and images of some of the frames."""
+        return replace(self, codes=self.codes[positions], frames=self.frames.only(positions))
 
 
 @dataclass(frozen=True)
@@ -225,3 +229,16 @@ class Edited(Rendering, Change):
         """Position of the anchor; of several, the middlemost."""
         middle = (len(self.frame_ids) - 1) / 2
         return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))
+
+    def excerpt(self, some: range) -> Edited:
+        """Successive frames, with the anchor among them."""
+        edges = sorted({0, len(some), *(scene.start - some.start for scene in self.scenes if scene.start in some)})
+        scenes = tuple(range(*ends) for ends in pairwise(edges))
+        return replace(
+            self.only(some),
+            frame_ids=self.frame_ids[some],
+            unedited=self.unedited.only(some),
+            aligned=self.aligned.only(some),
+            windows=tuple(AnchorWindow(at, scene) for scene in scenes if (at := self.anchor - some.start) in scene),
+            scenes=scenes,
+        )

@@ -38,7 +38,8 @@ READING = (
 )
 LEARNING = (
     Part("align", "Finding the face", "align: done", 3),
-    Part("codes", "Learning the face", f"codes: epoch {OF}", 40, grows=False),
+    Part("rough_codes", "Learning the face", f"rough codes: epoch {OF}", 20, grows=False),
+    Part("codes", "Learning the face", f"codes: epoch {OF}", 20, grows=False),
     Part("invert", "Learning the face", f"noise up to 64 px: epoch {OF}", 17, grows=False),
     Part("invert", "Learning the face", f"noise up to 128 px: epoch {OF}", 14, grows=False),
     Part("invert", "Learning the face", "invert: done", 7, grows=False),

@@ -27,6 +27,7 @@ def small_family(name: str = "mobile") -> Family:
         name=name,
         generator=generator,
         encoder=None,
+        thumbnail_head=None,
         sample_codes=sample_codes,
         mean_code=torch.zeros(generator.n_latent, STYLE_DIM),
         alpha_interp=1.0,

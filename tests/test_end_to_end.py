@@ -180,7 +180,7 @@ def test_a_run_without_the_cache_gives_the_same_metrics(base, tmp_path):
         ("anchor=0", "target"),
         ("target_data=0.5", "target"),
         ("family.measuring_flow.kind=farneback", "target"),
-        ("family.flow.updates=2", "phase1"),
+        ("family.flow.updates=3", "phase1"),
         ("alpha=0.5", "phase1"),
         ("lambda_r=60", "phase2"),
         ("family.second_flow={kind: dis}", "metrics"),

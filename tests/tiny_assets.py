@@ -11,12 +11,12 @@ from safetensors.torch import save_file
 from tiny import STYLE_DIM, random_alexnet, tiny_mobile
 from torch import nn
 
-from tempcons.networks.face_encoder import FaceEncoder
+from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.weights import assets, registry
 from tempcons.weights.assets import save_asset, save_generator, saved_generator
 from tempcons.weights.load import LoadedGenerator
 
-DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger")
+DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger", "closed_eyes")
 LOOKS = ("sketch", "pixar")
 GENERATOR = "mobilestylegan-ffhq"
 
@@ -42,7 +42,7 @@ def write_assets(folder: Path) -> Path:
     first = torch.eye(1, generator.n_latent * STYLE_DIM)
     glasses = {"readouts": first, "directions": first, "usual": torch.zeros(1)}
     save_asset(folder / "glasses.safetensors", glasses, "glasses", {})
-    never = torch.zeros(encoder.reduce.in_features + 1)
+    never = torch.zeros(FEATURES + 1)
     save_asset(folder / "attributes.safetensors", {"glasses": never, "beard": never}, "classifiers", {})
     for name, changes in looks.items():
         save_asset(folder / f"nada_{name}.safetensors", changes, "generator_difference", {})

@@ -3,6 +3,6 @@
 name: mobile
 generator: mobilestylegan-ffhq
 size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU
-flow: {kind: raft_small, weights: flow, size: null, updates: 3}
+flow: {kind: raft_small, weights: flow, size: null, updates: 2}
 measuring_flow: {kind: dis}  # of the target and the tables
 second_flow: null  # {kind: farneback} measures along a second flow too

@@ -3,18 +3,19 @@
 name: joint
 pivot: encoder
 codes:
-  steps: 105
+  steps: 26
+  rough_ratio: 3.5  # steps on thumbnails before, for each of these
   components: 60
   moving_rows: 8
   lr: 6.0e-2
-  motion_lr: 2.0e-2
+  motion_lr: 1.3e-2
   lambda_typical: 2.6e-2
 noise:
-  steps: 55
+  steps: 48
   sizes: [16, 32, 64]
   changes: 6
   finest_size: 128
-  finest_ratio: 1.6
-  lr: 3.5e-2
+  finest_ratio: 1.3
+  lr: 4.0e-2
   lambda_l2: 20.0
   lambda_lpips: 1.0

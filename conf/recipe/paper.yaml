@@ -21,6 +21,8 @@ frozen_share: 0.4444      # out-of-domain the last 8 of 18 layers stay (Section 
 visibility: 10.0          # Section 3.2
 outside_power: 1.0        # Eq. 6
 detach_masks: true        # not given
+mapper: levels
+thumbnails: false
 mapper_init: zero         # not given
 phase1:
   lr: {in: 0.05, out: 0.005}

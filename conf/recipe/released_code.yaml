@@ -21,6 +21,8 @@ frozen_share: 0.0
 visibility: 5.0
 outside_power: 4.0
 detach_masks: false
+mapper: levels
+thumbnails: false
 mapper_init: random
 phase1:
   lr: {in: 1.0e-3, out: 1.0e-5}

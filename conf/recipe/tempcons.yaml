@@ -1,6 +1,6 @@
 # @package _global_
-# The paper's objective, with what improves it: neighbour pairs, a target solved along the flow, a term for detail, and
-# Muon for the generator's kernels. Values may differ by domain (in, out) or edit.
+# The paper's objective, with what improves it: neighbour pairs, a target solved along the flow, a term for detail, an
+# MLP that reads motion, and Muon for the generator's kernels. Values may differ by domain (in, out) or edit.
 recipe: tempcons
 alpha: {in: 0.04, out: 0.04, eyeglasses: 0.12}
 lambda_photo: 40.0
@@ -10,7 +10,7 @@ lambda_r: 50.0
 lambda_m: 0.0
 lambda_target: 200.0
 lambda_sharp: 4.0
-target_anchor: {in: 2.5, out: 7.0}
+target_anchor: {in: 2.5, out: 7.0, eyeglasses: 4.0}
 target_data: {in: 0.4, out: 0.7}
 pairs: both
 fixed_anchor: false
@@ -21,16 +21,18 @@ frozen_share: 0.0
 visibility: 10.0
 outside_power: 1.0
 detach_masks: true
+mapper: motion
 mapper_init: zero
+thumbnails: true
 phase1:
-  lr: 2.0
-  epochs: 1
+  lr: {in: 2.0, out: 2.0, eyeglasses: 0.7}
+  epochs: 2
   schedule: cosine
   kernel_lr: null
-  steps: 50
+  steps: {in: 28, out: 20}
 phase2:
   lr: 1.0e-3
   epochs: 1
   schedule: cosine
   kernel_lr: 2.0e-2
-  steps: {in: 35, out: 80}
+  steps: {in: 32, out: 80}

@@ -16,7 +16,7 @@ from tempcons.compositing.detail import Picture, load
 from tempcons.faces.crop import side_px
 from tempcons.faces.region import OUTLINE, region_of
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
-from tempcons.results import Aligned, Rendering
+from tempcons.results import Aligned, Glasses, Rendering
 from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
@@ -25,13 +25,19 @@ MARGIN = round(OUTLINE * BEFORE_HEAD) + 2  # px of the features: an edit reaches
 
 
 def close_up(
-    rendering: Rendering, aligned: Aligned, region: str, device: torch.device, precision: Precision = "32-true"
+    rendering: Rendering,
+    aligned: Aligned,
+    region: str,
+    device: torch.device,
+    precision: Precision = "32-true",
+    glasses: Glasses = None,
 ) -> Picture:
     """What a generator draws, at ``SIZE`` px if the face is that large and the generator has no finer frames yet.
 
     Args:
         aligned: where the face is in the frames of the rendering.
         region: of the crop, in which the edit shows; what is around it stays as it was learned.
+        glasses: that the edit puts on or takes off; their arms show too.
     """
     generator = rendering.generator
     is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE
@@ -42,7 +48,7 @@ def close_up(
     @torch.no_grad()
     def picture(at: int, size: int) -> np.ndarray:
         learned = rendering.frames.take(at).astype(np.float32)
-        rows, columns = window_around(aligned, at, region)
+        rows, columns = window_around(aligned, at, region, glasses)
         with autocast(device, precision):
             image = network.draw_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
@@ -54,12 +60,13 @@ def close_up(
     return picture
 
 
-def window_around(aligned: Aligned, at: int, region: str) -> tuple[slice, slice]:
-    """Rows and columns at ``SIZE`` px that hold a region; with the arms of glasses around the "eyes"."""
+def window_around(aligned: Aligned, at: int, region: str, glasses: Glasses) -> tuple[slice, slice]:
+    """Rows and columns at ``SIZE`` px that hold a region, and the arms of glasses."""
     shown = region_of(aligned, at, BEFORE_HEAD, region)
-    if region == "eyes":
-        shown = shown | region_of(aligned, at, BEFORE_HEAD, "arms off")
+    if glasses:
+        shown = shown | region_of(aligned, at, BEFORE_HEAD, f"arms {glasses}")
+    margin = 2 if region == "eyes" else MARGIN
     places = (np.flatnonzero(shown.any(axis)) for axis in (1, 0))
     scale = SIZE // BEFORE_HEAD
-    rows, columns = (slice(scale * max(0, at[0] - MARGIN), min(scale * (at[-1] + MARGIN), SIZE)) for at in places)
+    rows, columns = (slice(scale * max(0, at[0] - margin), min(scale * (at[-1] + margin), SIZE)) for at in places)
     return rows, columns

@@ -35,11 +35,13 @@ def paste_faces(
     last: Rendering,
     config: StitchConfig,
     context: Context,
+    draft: bool = False,
 ) -> Clip:
     """The clip with the :func:`full_frames` of an edit; cached.
 
     Args:
         last: the last phase, or ``edited`` where there was none.
+        draft: a large face is drawn no finer than it was learned.
 
     Raises:
         ConfigError: stitch tuning of an out-of-domain edit.
@@ -49,14 +51,14 @@ def paste_faces(
     if config.tuning is not None:
         after, key = tune_borders(clip, aligned, edited.domain, last, config, context)
     depends = {**asdict(config), "span": asdict(edited.span), "precision": context.trainer.used_precision}
-    depends |= {"clip": clip.key, "aligned": aligned.key, "before": edited.key, "after": key}
+    depends |= {"clip": clip.key, "aligned": aligned.key, "before": edited.key, "after": key, "draft": draft}
 
     def make(folder: Path) -> None:
         drawn, finer = aligned.at(edited.frame_ids), None
-        if config.detail and edited.domain == "in":
+        if config.detail and edited.domain == "in" and not draft:
             region = edited.part if config.region == "face" else config.region
             how = context.family.device, context.trainer.used_precision
-            finer = [close_up(one, drawn, region, *how) for one in (edited.unedited, last)]
+            finer = [close_up(one, drawn, region, *how, edited.glasses) for one in (edited.unedited, last)]
         frames = full_frames(clip, drawn, edited.unedited.frames, edited, after, config, finer, aligned)
         write_patches(folder / "patches.zip", clip.frames, track(frames, "pasting the face", len(clip.frames)))
 

@@ -20,7 +20,7 @@ from tempcons.training.callbacks import EpochRecord
 from tempcons.training.fit import fit
 
 # Settings of a recipe that the other phase alone reads: a sweep over lambda_r runs phase 1 once.
-ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper_init", "phase1")
+ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "phase1")
 ONLY_PHASE2 = (
     "lambda_r",
     "lambda_m",

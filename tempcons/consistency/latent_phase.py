@@ -7,6 +7,7 @@ from torch import Tensor, nn
 
 from tempcons.consistency.fit import fit_phase, phase_key
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
+from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
@@ -15,8 +16,12 @@ from tempcons.frames import Frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.thumbnail import Thumbnails
 from tempcons.results import Edited, Rendering
+from tempcons.training.module import scheduled
+from tempcons.training.typical_codes import typical_codes
 from tempcons.video.render import render_frames
+from tempcons.warp import at_size
 from tempcons.weights.assets import load_state, save_state
 
 
@@ -28,25 +33,41 @@ class LatentMLPPhase(ConsistencyPhase):
         mapper: f, (B, L, D) codes to (B, L, D) residuals.
         lpips: perceptual network of the losses.
         recipe: weights of the losses, and the step alpha.
+        thumbnails: stand in for the generator while the MLP learns; None: it draws itself.
     """
 
     trained = ("mapper",)
 
-    def __init__(self, generator: FaceGenerator, mapper: nn.Module, lpips: FeatureDistance, recipe: Recipe) -> None:
+    def __init__(
+        self,
+        generator: FaceGenerator,
+        mapper: nn.Module,
+        lpips: FeatureDistance,
+        recipe: Recipe,
+        thumbnails: Thumbnails | None = None,
+    ) -> None:
         super().__init__(lpips, recipe)
         self.generator = generator.requires_grad_(False).eval()
-        self.mapper = mapper
+        self.mapper, self.thumbnails = mapper, thumbnails
+
+    def at_drawn_size(self, batch: Batch) -> Batch:
+        """The batch with images as large as those of :meth:`draw`."""
+        size = (self.thumbnails or self.generator).size
+        return {name: torch.stack([at_size(two, size) for two in x]) if x.ndim == 5 else x for name, x in batch.items()}
+
+    def draw(self, refined: Tensor, codes: Tensor, direct: Tensor) -> Tensor:
+        """Images of refined codes (B, L, D); by thumbnails, the direct edit with what they show of the update."""
+        if self.thumbnails is None:
+            return self.generator.synthesis(refined)
+        return direct + self.thumbnails.synthesis(refined) - self.thumbnails.synthesis(codes)
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
-        r, codes = self.recipe, stack_pair(batch["codes"])
+        r, codes, batch = self.recipe, stack_pair(batch["codes"]), self.at_drawn_size(batch)
         residual = self.mapper(codes)
         refined = update_codes(codes, residual, r.alpha)
-        if r.fixed_anchor:
-            anchors = batch["direct"][:, 0]
-            images = torch.cat([anchors, self.generator.synthesis(refined[len(anchors) :])])
-        else:
-            images = self.generator.synthesis(refined)
+        direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0
+        images = torch.cat([direct[:fixed], self.draw(refined[fixed:], codes[fixed:], direct[fixed:])])
         pair, flow = self.pair(images, batch)
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),
@@ -67,10 +88,22 @@ class LatentMLPPhase(ConsistencyPhase):
         return self.generator.synthesis(self.refine(codes))
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        return self.optimiser(self.mapper.parameters(), self.recipe.phase1)
+        settings, steps = self.recipe.phase1, int(self.trainer.estimated_stepping_batches)
+        if isinstance(self.mapper, MotionMapper):
+            return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule, WARM_UP)
+        return self.optimiser(self.mapper.parameters(), settings)
 
 
-def refine_latents(edited: Edited, target: Frames | None, recipe: Recipe, context: Context) -> Rendering:
+def new_mapper(edited: Edited, recipe: Recipe) -> nn.Module:
+    """The recipe's MLP, untrained."""
+    if recipe.mapper == "motion":
+        return MotionMapper(edited.codes, typical_codes(edited.generator), recipe.mapper_init)
+    return LevelsMapper(edited.generator.style_dim, edited.generator.n_latent, init=recipe.mapper_init)
+
+
+def refine_latents(
+    edited: Edited, target: Frames | None, recipe: Recipe, context: Context, shown: range | None = None
+) -> Rendering:
     """Phase 1: the direct edit's codes, refined so that the frames agree along their flow.
 
     Args:
@@ -78,22 +111,24 @@ def refine_latents(edited: Edited, target: Frames | None, recipe: Recipe, contex
         target: frames that the recipe pulls to; None for the paper's.
         recipe: weights of the losses.
         context: networks, cache, trainer, seed and loggers.
+        shown: positions of the only frames to draw, as phase 2 needs the codes alone; None: all.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
     """
-    family = context.family
+    family, shown = context.family, shown or range(len(edited.codes))
 
     def make(folder: Path) -> None:
         torch.manual_seed(context.seed)  # the steps before may have come from the cache
-        mapper = LevelsMapper(edited.generator.style_dim, edited.generator.n_latent, init=recipe.mapper_init)
-        module = LatentMLPPhase(edited.generator, mapper, family.perceptual, recipe)
+        is_imitated = recipe.thumbnails and edited.domain == "in" and family.flow_size <= Thumbnails.size
+        thumbnails = family.thumbnails(edited.generator) if is_imitated else None
+        module = LatentMLPPhase(edited.generator, new_mapper(edited, recipe), family.perceptual, recipe, thumbnails)
         fit_phase("phase1", module, edited, edited.codes, target, context, folder)
         codes = module.refine(edited.codes)
         save_state(folder / "codes.safetensors", {"codes": codes}, {})
-        render_frames(edited.generator, codes, folder / "frames.npy", family.device)
+        render_frames(edited.generator, codes[shown], folder / "frames.npy", family.device)
 
-    depends = {"edited": edited.key, **phase_key("phase1", recipe, context)}
+    depends = {"edited": edited.key, "shown": shown, **phase_key("phase1", recipe, context)}
     folder = context.cache.get("phase1", depends, make, resumable=True)
     codes = load_state(folder / "codes.safetensors")[0]["codes"]
     frames = Frames.open(folder / "frames.npy")

@@ -14,7 +14,7 @@ from tempcons.warp import at_size
 from tempcons.weights.assets import load_state, save_state
 
 FILE = "masks.safetensors"
-COUNT = 4
+COUNT = 2
 
 
 @dataclass(frozen=True)

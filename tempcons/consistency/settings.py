@@ -11,7 +11,7 @@ from tempcons.training.settings import Schedule
 class PhaseSettings:
     """How one phase is optimised."""
 
-    lr: float  # learning rate of Adam
+    lr: float  # learning rate of Adam, or of the "motion" mapper's plain descent
     epochs: int  # an epoch visits every pair once, or as many as ``steps`` allow
     schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short rise, then down to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
@@ -47,6 +47,8 @@ class Recipe:
     detach_masks: bool  # masks carry no gradient; else the loss also falls by masking pixels away
     # first weights of the MLP, "zero" (phase 1 starts at the direct edit) or "random"
     mapper_init: Literal["zero", "random"]
+    mapper: Literal["levels", "motion"] = "levels"  # the MLP reads whole codes (the paper), or how they differ
+    thumbnails: bool = False  # phase 1 learns on thumbnails, where the generator has them
     phase1: PhaseSettings
     phase2: PhaseSettings
 

@@ -31,12 +31,14 @@ def edit(
     context: Context,
     anchor: int | None = None,
     anchor_window: int | None = None,
+    draws_unedited: bool = True,
 ) -> Edited:
     """The direct edit of an inverted clip: codes, generator and frames, which the phases read.
 
     Args:
         anchor: frame id of the anchor; None: the middle frame of each scene.
         anchor_window: frames that share an anchor; None: all of a scene.
+        draws_unedited: if not, the source stands for the frames without the edit; detail transfer needs them drawn.
 
     Raises:
         ConfigError: the anchor is not among the frames.
@@ -58,7 +60,8 @@ def edit(
     def make(folder: Path) -> dict[str, Any]:
         codes, unedited = latents.codes, kept_noise.for_edit(config, latents, family)
         generator = unedited
-        render_frames(generator, codes, folder / f"{BEFORE}.npy", family.device)
+        if draws_unedited:
+            render_frames(generator, codes, folder / f"{BEFORE}.npy", family.device)
         with torch.no_grad():
             for one in edits:
                 codes, generator = one.apply(codes, generator)
@@ -71,6 +74,7 @@ def edit(
 
     depends = {
         "latents": latents.key,
+        "draws_unedited": draws_unedited,
         "edits": [part.cache_key(family.name) for part in config.parts],
         "sha256": [record["sha256"] for record in files],
         **family.cache_key("networks"),
@@ -80,7 +84,7 @@ def edit(
     unedited = Rendering(
         codes=latents.codes,
         generator=saved_generator(own) if own.exists() else generator,
-        frames=Frames.open(folder / f"{BEFORE}.npy"),
+        frames=Frames.open(folder / f"{BEFORE}.npy") if draws_unedited else aligned.frames,
         folder=folder,
     )
     return Edited(

@@ -9,9 +9,11 @@ from tempcons.networks.perceptual import FeatureDistance
 
 FACE, AROUND = (0.62, 0.78), 0.55  # half axes of an oval in half sides of the crop; how much counts outside it
 FACE_CENTRE = 0.08  # below the middle
-INNER, INNER_PX = ((0.375, 0.84375), (0.28125, 0.71875)), (180, 168)  # eyes, nose and mouth; where LPIPS sees them
+INNER = (0.375, 0.84375), (0.28125, 0.71875)  # eyes, nose and mouth
+INNER_PX, ENLARGED = 180, 1.5  # their height where LPIPS sees them; times their own at most
+SMALLEST_PX = 64  # of what LPIPS is given
 LIDS, LIPS = ((0.43, 0.52), (0.3, 0.7)), ((0.66, 0.82), (0.38, 0.62))
-LIDS_AND_LIPS = 4.0  # times as much as the skin around them
+LIDS_AND_LIPS = 8.0  # times as much as the skin around them
 
 
 def face_weight(images: Tensor, around: float) -> Tensor:
@@ -41,4 +43,5 @@ def expression_distance(inner: Tensor, real: Tensor, lpips: FeatureDistance) -> 
 
 
 def _enlarged_lpips(inner: Tensor, real: Tensor, lpips: FeatureDistance) -> Tensor:
-    return lpips(*(F.interpolate(some, INNER_PX, mode="bilinear") for some in (inner, real))).mean()
+    scale = min(INNER_PX / inner.shape[-2], max(ENLARGED, SMALLEST_PX / inner.shape[-1]))
+    return lpips(*(F.interpolate(some, scale_factor=scale, mode="bilinear") for some in (inner, real))).mean()

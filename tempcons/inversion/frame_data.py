@@ -8,6 +8,7 @@ from tempcons.frames import Frames
 
 EPOCH_STEPS = 50  # between two checkpoints
 ENOUGH = 72  # frames that differ most: a longer clip is learned from them, in no more steps
+ALIKE, MOST_REPEATS = 0.7, 4  # distance of scores, which are about 1 long; of a rare frame
 
 
 class FrameDataset(Dataset):
@@ -43,3 +44,10 @@ def most_different(values: Tensor, count: int) -> list[int]:
         nearest = torch.minimum(nearest, (values - values[chosen[-1]]).square().sum(1))
         nearest[chosen] = -1
     return sorted(chosen)
+
+
+def with_rare_ones_repeated(scores: Tensor, positions: list[int]) -> list[int]:
+    """Positions in scores (T, K), each the more often the fewer are like it: a blink has two frames of a hundred."""
+    alike = torch.exp(-torch.cdist(scores[positions], scores[positions]).square() / ALIKE**2).sum(1)
+    repeats = (alike.median() / alike).round().clamp(1, MOST_REPEATS).long()
+    return torch.tensor(positions).repeat_interleave(repeats).tolist()

@@ -29,10 +29,10 @@ class UsualGlasses(nn.Module):
 
 
 @torch.no_grad()
-def settle_glasses(start: Tensor, frames: Frames, encoder: nn.Module | None) -> tuple[Tensor, nn.Module]:
-    """Codes (T, L, D) to start aligned frames from, and a constraint on them; another encoder's are left alone."""
+def settle_glasses(frames: Frames, encoder: nn.Module | None) -> tuple[Tensor | float, nn.Module]:
+    """What to add (L, D) to the encoder's codes of aligned frames, and a constraint; neither with another encoder."""
     if not isinstance(encoder, FaceEncoder):
-        return start, nn.Identity()
+        return 0.0, nn.Identity()
     if shows(frames, "glasses"):
-        return start + STRENGTH * load_asset("directions", "directions").tensors["eyeglasses"], nn.Identity()
-    return start, UsualGlasses(**load_asset("glasses", "glasses").tensors)
+        return STRENGTH * load_asset("directions", "directions").tensors["eyeglasses"], nn.Identity()
+    return 0.0, UsualGlasses(**load_asset("glasses", "glasses").tensors)

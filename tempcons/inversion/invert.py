@@ -27,17 +27,21 @@ from tempcons.weights.assets import load_state, save_generator, save_state, save
 log = logging.getLogger(__name__)
 
 BATCH = 8
-MEASURED = 24  # frames
+MEASURED = 16  # frames
 
 
-def invert(aligned: Aligned, config: InversionConfig, context: Context) -> Latents:
-    """Codes of every aligned frame, and the generator that renders them.
+def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: bool = False) -> Latents:
+    """Codes of every aligned frame, and the generator that renders them; of a ``draft`` rough codes alone.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, (codes, codes_key) = context.family, find_codes(aligned, config, context)
-    if config.noise is None and config.pivotal is None:
+    family = context.family
+    in_two_passes = config.codes is not None and config.codes.rough_ratio and family.thumbnail_head is not None
+    rough = find_codes(aligned, config, context, is_rough=True) if in_two_passes else None
+    last = rough if draft and rough else find_codes(aligned, config, context, rough)
+    codes, codes_key = load_state(last / "codes.safetensors")[0]["codes"], last.name
+    if draft or (config.noise is None and config.pivotal is None):
         return Latents(codes, aligned.frame_ids, family.generator, codes_key)
 
     def make(folder: Path) -> dict[str, Any]:
@@ -69,8 +73,15 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context) -> Laten
     return Latents(codes, aligned.frame_ids, saved_generator(folder / "generator.safetensors"), folder.name)
 
 
-def find_codes(aligned: Aligned, config: InversionConfig, context: Context) -> tuple[Tensor, str]:
-    """(T, L, D) codes that the family's own generator draws the frames from, and their key."""
+def find_codes(
+    aligned: Aligned, config: InversionConfig, context: Context, before: Path | None = None, is_rough: bool = False
+) -> Path:
+    """The folder of codes (T, L, D) that the family's own generator draws the frames from.
+
+    Args:
+        before: the folder of rough codes to go on from.
+        is_rough: they are learned on thumbnails.
+    """
     family, trainer = context.family, context.trainer
 
     def start(frames: Frames) -> Tensor:
@@ -80,8 +91,10 @@ def find_codes(aligned: Aligned, config: InversionConfig, context: Context) -> t
 
     def make(folder: Path) -> None:
         family.to_device()
-        frames = aligned.frames
-        codes = start(frames) if config.codes is None else project_clip(start, frames, config.codes, context, folder)
+        if config.codes is None:
+            codes = start(aligned.frames)
+        else:
+            codes = project_clip(before or start, aligned.frames, config.codes, context, folder, is_rough)
         save_state(folder / "codes.safetensors", {"codes": codes}, {})
 
     depends = {
@@ -93,8 +106,7 @@ def find_codes(aligned: Aligned, config: InversionConfig, context: Context) -> t
         "seed": context.seed,
         **family.cache_key("networks", "perceptual"),
     }
-    folder = context.cache.get("codes", depends, make, resumable=True)
-    return load_state(folder / "codes.safetensors")[0]["codes"], folder.name
+    return context.cache.get("rough_codes" if is_rough else "codes", depends, make, resumable=True)
 
 
 @torch.no_grad()

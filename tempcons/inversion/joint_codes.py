@@ -4,7 +4,9 @@
 
 z is shared by all frames. s_tk are principal components over time of the aligned frames, so that the codes follow the
 face without jitter. Only z and the directions d_k are learned, from all frames together. All are kept close to the
-generator's own distribution (:mod:`~tempcons.inversion.typical_codes`), where edits work best.
+generator's own distribution (:mod:`~tempcons.training.typical_codes`), where edits work best.
+
+A rough pass on thumbnails goes most of the way; a shorter one with the generator itself follows.
 """
 
 from collections.abc import Callable
@@ -19,29 +21,43 @@ from tempcons.context import Context
 from tempcons.faces.region import rectangle
 from tempcons.frames import Frames
 from tempcons.inversion.face_distance import INNER, expression_distance, face_distance
-from tempcons.inversion.frame_data import ENOUGH, frame_loader, most_different
+from tempcons.inversion.frame_data import ENOUGH, frame_loader, most_different, with_rare_ones_repeated
 from tempcons.inversion.glasses import settle_glasses
 from tempcons.inversion.motion import motion_scores
-from tempcons.inversion.preconditioner import Preconditioner
 from tempcons.inversion.settings import JointConfig, steps_for
-from tempcons.inversion.typical_codes import SAMPLES, TypicalCodes, atypicality
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.thumbnail import Thumbnails
 from tempcons.training.fit import fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
+from tempcons.training.preconditioner import Preconditioner
+from tempcons.training.typical_codes import TypicalCodes, atypicality, typical_codes
+from tempcons.warp import at_size
+from tempcons.weights.assets import load_state, save_state
 
-FARTHEST, START = 3.0, 0.5  # an encoder's coordinates are cut at so many standard deviations; the share that is taken
+FARTHEST, START = 3.0, 0.7  # an encoder's coordinates are cut at so many standard deviations; share of their mean
 RIDGE = 1.0  # of the fit of the directions to an encoder's codes, which jitter
-BATCH = 3  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
+BATCH, ROUGH_BATCH = 3, 4  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
 INNER_SHARE = 0.15  # what these count for the shared code, as they show neither hair nor outline
 MOST_KINDS = 4.0  # of motion, counted by the stable rank of the scores
 MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
+LATER_RATE, LATER_WARM_UP = 0.6, 3  # after a rough pass: share of its rates; steps
+STATE = "state.safetensors"  # of a rough pass
 
 
 def project_clip(
-    encode: Callable[[Frames], Tensor], frames: Frames, config: JointConfig, context: Context, folder: Path
+    start: Callable[[Frames], Tensor] | Path,
+    frames: Frames,
+    config: JointConfig,
+    context: Context,
+    folder: Path,
+    is_rough: bool = False,
 ) -> Tensor:
-    """Codes (T, L, D) that draw the person in aligned frames; they start at an encoder's.
+    """Codes (T, L, D) that draw the person in aligned frames.
+
+    Args:
+        start: an encoder, or the folder of a rough pass.
+        is_rough: learn on thumbnails, which the family must have.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
@@ -50,14 +66,23 @@ def project_clip(
     some = most_different(scores, ENOUGH)
     scores = scores - scores[some].mean(0)
     scores /= scores[some].square().sum(1).mean().sqrt().clamp_min(1e-2)
-    noise = torch.randn(SAMPLES, family.generator.z_dim, generator=torch.Generator().manual_seed(0))
-    typical = TypicalCodes(family.generator.style(noise.to(family.device)).cpu())
-    steps, networks = steps_for(len(some), config.steps), (family.generator, family.perceptual)
-    start = typical(START * typical.whiten(encode(frames.only(some))).clamp(-FARTHEST, FARTHEST))
-    start, constraint = settle_glasses(start, frames, family.encoder)
-    module = JointCodes(*networks, typical, constraint, start, scores[some], config, steps)
-    loader = frame_loader(scores[some], frames.only(some), BATCH, context.seed)
-    fit(module, loader, folder, context.trainer.alone(), "codes", steps=steps, metric="distance")
+    # Where there is no rough pass, the generator itself takes its steps too.
+    share = config.rough_ratio if is_rough else 1 if isinstance(start, Path) else 1 + config.rough_ratio
+    steps, typical = steps_for(len(some), share * config.steps), typical_codes(family.generator)
+    glasses, constraint = settle_glasses(frames, family.encoder)
+    drawing = (is_rough and family.thumbnails(family.generator)) or family.generator
+    module = JointCodes(drawing, family.perceptual, typical, constraint, scores[some], config, steps)
+    if isinstance(start, Path):
+        module.go_on_from(start / STATE)
+    else:
+        encoded = typical.whiten(start(frames.only(some))).clamp(-FARTHEST, FARTHEST)
+        module.start_at(typical.whiten(typical(encoded - (1 - START) * encoded.mean(0)) + glasses), scores[some])
+    shown = with_rare_ones_repeated(scores, some)
+    loader = frame_loader(scores[shown], frames.only(shown), module.batch, context.seed)
+    name = "rough codes" if is_rough else "codes"
+    fit(module, loader, folder, context.trainer.alone(), name, steps=steps, metric="distance")
+    if is_rough:
+        save_state(folder / STATE, module.trained_state(), {})
     module.requires_grad_(False)
     return torch.cat([module.to_codes(module.shared + module.motion(part)) for part in scores.split(ENOUGH)])
 
@@ -74,19 +99,17 @@ class JointCodes(PartialCheckpointModule):
         generator, lpips: stay as they are.
         typical: coordinates of the codes.
         constraint: projects codes (B, L, D) onto those that are allowed.
-        start: (T, L, D) codes of an encoder.
-        scores: (T, K) of the same frames, of mean 0 and about length 1.
+        scores: (T, K) of the frames, of mean 0 and about length 1.
     """
 
     trained = ("shared", "directions", "preconditioner")
 
     def __init__(
         self,
-        generator: FaceGenerator,
+        generator: FaceGenerator | Thumbnails,
         lpips: FeatureDistance,
         typical: TypicalCodes,
         constraint: nn.Module,
-        start: Tensor,
         scores: Tensor,
         config: JointConfig,
         steps: int,
@@ -94,14 +117,25 @@ class JointCodes(PartialCheckpointModule):
         super().__init__()
         self.generator, self.lpips, self.to_codes = generator, lpips, nn.Sequential(typical, constraint)
         self.config, self.steps = config, steps
-        coordinates = typical.whiten(start).clamp(-FARTHEST, FARTHEST)
-        mean = coordinates.mean(0)
-        moving = (coordinates - mean)[:, : config.moving_rows].flatten(1)
-        directions = torch.linalg.solve(scores.T @ scores + RIDGE * torch.eye(scores.shape[1]), scores.T @ moving)
-        self.shared = nn.Parameter(mean)
-        self.directions = nn.Parameter(directions.unflatten(1, (-1, start.shape[2])).contiguous())
+        self.shared = nn.Parameter(torch.zeros(generator.n_latent, len(typical.mean)))
+        self.directions = nn.Parameter(torch.zeros(scores.shape[1], *self.shared[: config.moving_rows].shape))
+        self.batch = ROUGH_BATCH if isinstance(generator, Thumbnails) else BATCH
+        self.rate, self.rise = 1.0, WARM_UP
         self.kinds_of_motion = min(MOST_KINDS, len(scores) / float(torch.linalg.matrix_norm(scores, 2) ** 2 + 1e-6))
-        self.preconditioner = Preconditioner(typical, len(mean), MEMORY)
+        self.preconditioner = Preconditioner(typical, generator.n_latent, MEMORY)
+
+    @torch.no_grad()
+    def start_at(self, coordinates: Tensor, scores: Tensor) -> None:
+        """Begin near an encoder's coordinates (T, L, D) of frames with scores (T, K)."""
+        coordinates = coordinates.clamp(-FARTHEST, FARTHEST)
+        moving = (coordinates - self.shared.copy_(coordinates.mean(0)))[:, : self.config.moving_rows].flatten(1)
+        directions = torch.linalg.solve(scores.T @ scores + RIDGE * torch.eye(scores.shape[1]), scores.T @ moving)
+        self.directions.copy_(directions.view_as(self.directions))
+
+    def go_on_from(self, path: Path) -> None:
+        """Begin where a rough pass ended, with its gradients in mind and shorter steps."""
+        self.load_state_dict(load_state(path)[0], strict=False)
+        self.rate, self.rise = LATER_RATE, LATER_WARM_UP
 
     def motion(self, scores: Tensor) -> Tensor:
         """(B, L, D) sum_k s_tk d_k of frames with scores (B, K)."""
@@ -110,8 +144,8 @@ class JointCodes(PartialCheckpointModule):
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
         """Distance of the drawn faces to the clip's, and how far the codes are from typical ones."""
-        scores, frames = batch
-        shared = with_gradient_share(self.shared[None], scores.new_tensor([1.0] + [INNER_SHARE] * (BATCH - 1)))
+        scores, frames = batch[0], at_size(batch[1], self.generator.size)
+        shared = with_gradient_share(self.shared[None], scores.new_tensor([1.0] + [INNER_SHARE] * (len(scores) - 1)))
         # As in normalised least mean squares: a rare frame has long scores, and its step would go too far.
         motion = with_gradient_share(self.motion(scores), 2 / (1 + scores.square().sum(1)))
         codes = self.to_codes(self.preconditioner(shared + motion))
@@ -127,6 +161,6 @@ class JointCodes(PartialCheckpointModule):
         A face that moves in several ways shows each in few frames, and needs longer steps; on a calm one they jitter.
         """
         rates = {"shared": self.config.lr, "directions": self.config.motion_lr * self.kinds_of_motion}
-        count = BATCH * self.shared.numel()  # of the numbers that the gradient is a mean over
-        groups = [{"params": [getattr(self, name)], "lr": lr * count} for name, lr in rates.items()]
-        return scheduled(torch.optim.SGD(groups), self.steps, "cosine", rise=WARM_UP)
+        count = self.batch * self.shared.numel()  # of the numbers that the gradient is a mean over
+        groups = [{"params": [getattr(self, name)], "lr": self.rate * lr * count} for name, lr in rates.items()]
+        return scheduled(torch.optim.SGD(groups), self.steps, "cosine", rise=self.rise)

@@ -11,7 +11,7 @@ from tempcons.inversion.face_distance import face_weight
 GRID = 128  # px: side at which eyes and mouth are seen; the head at half of it
 SAMPLE, BATCH = 400, 16  # frames at most in which the components are found; frames that are read at once
 AROUND = 0.1  # what counts next to the face
-WHITENED = 0.2  # 0 leaves components as strong as they are, 1 makes all alike
+WHITENED = 0.35  # 0 leaves components as strong as they are, 1 makes all alike
 
 
 def motion_scores(frames: Frames, components: int) -> Tensor:

@@ -10,7 +10,7 @@ SOURCES = ("encoder", "e4e", "restyle_psp", "restyle_e4e", OPTIMISATION)
 WITH_A_START = ("joint", "pti")  # methods that start from the codes of ``pivot``
 
 
-def steps_for(frames: int, steps: int, growth: float = 0.25) -> int:
+def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
     """Optimiser steps for a clip of ``frames`` frames, where one of 32 takes ``steps``."""
     return max(1, round(steps * (frames / 32) ** growth))
 
@@ -25,6 +25,7 @@ class JointConfig:
     lr: float  # peak learning rate of what all frames share
     motion_lr: float  # of what moves, for each way in which it does
     lambda_typical: float  # pull towards the generator's usual codes, where edits work best
+    rough_ratio: float = 0.0  # steps on thumbnails before them, for each of ``steps``; 0: there are none
 
     def __post_init__(self) -> None:
         _check("inversion.codes", self, ("steps", "components", "moving_rows"))

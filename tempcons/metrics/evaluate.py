@@ -168,19 +168,10 @@ class Evaluator:
         return images[:1], images[1:]
 
 
-def measure(
-    edited: Edited, videos: Mapping[str, Frames], context: Context, most: int | None = None
-) -> dict[str, VideoMetrics]:
-    """Metrics of ``videos``, "direct" among them, each cached by itself, so that the jobs of a sweep share them.
-
-    With ``most``, only so many successive frames are measured, around the anchor.
-    """
-    family, total = context.family, len(edited.frames)
-    most = min(most or total, total)
-    first = max(0, min(edited.anchor - most // 2, total - most))
-    some = range(first, first + most)
-    direct, anchor = edited.frames.only(some), edited.anchor - first
-    cuts = [scene.start - first for scene in edited.scenes if scene.start in some[1:]]
+def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> dict[str, VideoMetrics]:
+    """Metrics of ``videos``, "direct" among them, each cached by itself, so that the jobs of a sweep share them."""
+    family, direct, anchor = context.family, edited.frames, edited.anchor
+    cuts = [scene.start for scene in edited.scenes[1:]]
     depends = {
         "direct": direct.digest,
         "anchor": anchor,
@@ -193,9 +184,6 @@ def measure(
     evaluator = Evaluator(direct, flows, family.perceptual, anchor, cuts, family.flow_size, family.device)
 
     def of(name: str, frames: Frames) -> VideoMetrics:
-        check_same_clip(frames, edited.frames, name, "direct edit")
-        frames = frames.only(some)
-
         def make(_: Path) -> dict[str, Any]:
             family.to_device()
             return asdict(evaluator.measure(frames, name))
@@ -203,7 +191,7 @@ def measure(
         folder = context.cache.get("metrics", {**depends, "frames": frames.digest}, make)
         metrics = VideoMetrics(**context.cache.info(folder))
         for row in metrics.per_frame:
-            row["frame"] = int(edited.frame_ids[some[row["frame"]]])
+            row["frame"] = int(edited.frame_ids[row["frame"]])
         if metrics.problem:
             log.warning("%s can't be measured: %s", name, metrics.problem)
         return metrics
@@ -212,11 +200,11 @@ def measure(
     return {name: metrics.relative_to(found["direct"]) for name, metrics in found.items()}
 
 
-def conditions(edited: Edited, family: Family, frames: int) -> dict[str, Any]:
-    """What the metrics of a run depend on, for ``metrics.json`` and the page; ``frames`` were measured."""
+def conditions(edited: Edited, family: Family) -> dict[str, Any]:
+    """What the metrics of a run depend on, for ``metrics.json`` and the page."""
     height, width = reduced_size(edited.frames.size, family.flow_size)
     return {
-        "frames": frames,
+        "frames": len(edited.frames),
         "anchor": int(edited.frame_ids[edited.anchor]),
         "warping_error": f"Xu et al. 2022, Eq. 9; summed over channels, [0, 1], {width}x{height} px",
         "flow": f"{family.measuring_flow.name} on the video itself",

@@ -12,6 +12,7 @@ SIZE = 160  # px of the trunk's input
 COLOURS = (0.485, 0.456, 0.406), (0.229, 0.224, 0.225)  # mean and standard deviation of ImageNet's
 # Blocks of a stage, kernel, stride, expansion, channels.
 STAGES = [(1, 3, 1, 1, 16), (2, 3, 2, 6, 24), (2, 5, 2, 6, 40), (3, 3, 2, 6, 80), (3, 5, 1, 6, 112), (4, 5, 2, 6, 192)]
+FEATURES, DETAILS = 9 * (40 + 112 + 192), 16 * 40 + 12 * 112 + 100 * 3  # lengths; see FaceEncoder
 
 
 class SameConv(nn.Conv2d):
@@ -43,7 +44,7 @@ class InvertedResidual(nn.Module):
 class FaceEncoder(nn.Module):
     """(B, 3, S, S) images in [-1, 1] to (B, L, D) codes.
 
-    Rows fall into three levels, which have a code each: pose and shape, features, colours.
+    Rows fall into levels, which have a code each.
 
     Args:
         levels: number of rows of each.
@@ -51,9 +52,9 @@ class FaceEncoder(nn.Module):
         rank: of the linear layer from features to codes.
     """
 
-    TAPS = (5, 11, 15)  # layers of the trunk that the codes are read from, on a grid of 3 x 3
+    TAPS = (5, 11, 15)  # layers of the trunk that the codes are read from: 20, 10 and 5 px
 
-    def __init__(self, levels: tuple[int, ...] = (4, 4, 10), style_dim: int = 512, rank: int = 384) -> None:
+    def __init__(self, levels: tuple[int, ...] = (*[1] * 8, 10), style_dim: int = 512, rank: int = 320) -> None:
         super().__init__()
         self.levels, self.style_dim = tuple(levels), style_dim
         self.trunk = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())])
@@ -62,20 +63,26 @@ class FaceEncoder(nn.Module):
             for number in range(count):
                 self.trunk.append(InvertedResidual(before, channels, kernel, 1 if number else stride, expansion))
                 before = channels
-        self.reduce = nn.Linear(9 * (40 + 112 + 192), rank)
+        self.reduce = nn.Linear(FEATURES + DETAILS, rank)
         self.codes = nn.Linear(rank, len(levels) * style_dim)
 
     def features(self, images: Tensor) -> Tensor:
-        """(B, K) features of images (B, 3, S, S)."""
+        """(B, FEATURES) of images (B, 3, S, S), on a grid of 3 x 3."""
+        return self.with_details(images)[:, :FEATURES]
+
+    def with_details(self, images: Tensor) -> Tensor:
+        """(B, FEATURES + DETAILS): after the features, finer ones of eyes, mouth and inner face, and the colours."""
         x = F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)
         shift, scale = x.new_tensor(COLOURS)[..., None, None]
-        x, taps = ((x + 1) / 2 - shift) / scale, []
+        x, taps = (((x + 1) / 2 - shift) / scale).contiguous(memory_format=torch.channels_last), []
         for number, layer in enumerate(self.trunk):
             x = layer(x)
             if number in self.TAPS:
-                taps.append(F.adaptive_avg_pool2d(x, 3).flatten(1))
-        return torch.cat(taps, dim=1)
+                taps.append(x)
+        eyes, mouth, inner = taps[0][..., 8:11, 6:14], taps[0][..., 13:18, 8:12], taps[1][..., 3:9, 3:7]
+        grids = [(tap, (3, 3)) for tap in taps] + [(eyes, (3, 2)), (mouth, (5, 2)), (inner, (6, 2)), (images, (10, 10))]
+        return torch.cat([F.adaptive_avg_pool2d(part, grid).flatten(1) for part, grid in grids], dim=1)
 
     def forward(self, images: Tensor) -> Tensor:
-        codes = self.codes(self.reduce(self.features(images))).unflatten(1, (-1, self.style_dim))
+        codes = self.codes(self.reduce(self.with_details(images))).unflatten(1, (-1, self.style_dim))
         return codes.repeat_interleave(torch.tensor(self.levels, device=codes.device), dim=1)

@@ -193,8 +193,16 @@ class MobileStyleGAN(FaceGenerator):
             w: (B, L, D) codes.
             size: of the whole images in px; None: the generator's own.
         """
-        size, noises = size or self.size, self._stored_noises(w)
+        size = size or self.size
         last = BEFORE_HEAD if self.with_head and size == HEAD_SIZE else min(size, max(self.channels))
+        x, window = self.features_around(w, rows, columns, size, last)
+        return self._image(x, w, last, size)[(..., *window)]
+
+    def features_around(
+        self, w: Tensor, rows: slice, columns: slice, size: int, last: int
+    ) -> tuple[Tensor, tuple[slice, slice]]:
+        """The features of ``last`` px that reach a window of images of ``size`` px, and its place in what they draw."""
+        noises = self._stored_noises(w)
         (x,), top, left = self._grown(w, noises, 4), 0, 0
         for row, side, block in self._blocks(4, last):
             down, across = (_reaching(part, size, side // 2) for part in (rows, columns))
@@ -203,8 +211,7 @@ class MobileStyleGAN(FaceGenerator):
             cut = [noise[..., top : 2 * down.stop, left : 2 * across.stop] for noise in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], cut)
         top, left = top * size // last, left * size // last
-        image = self._image(x, w, last, size)
-        return image[..., rows.start - top : rows.stop - top, columns.start - left : columns.stop - left]
+        return x, (slice(rows.start - top, rows.stop - top), slice(columns.start - left, columns.stop - left))
 
     def draw(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features

@@ -14,7 +14,6 @@ from tempcons.warp import pixel_grid, warp
 
 # The network computes flow for cells of 8 x 8 px; its correlation pyramid needs 16 cells on a side.
 CELL, SMALLEST_SIDE = 8, 128
-UPSCALE = 2  # of small images
 
 # Lucas-Kanade steps of :func:`sharpen`: the standard deviation in px of each one's window, and that of the
 # blur of the flow after each.
@@ -80,15 +79,13 @@ class RaftFlow(nn.Module):
 
 
 class SmallImageRaftFlow(RaftFlow):
-    """RAFT-small for images of about 128 px: enlarged, aligned with its cells, sharpened at full resolution.
+    """RAFT-small for images of about 128 px: aligned with its cells, sharpened at full resolution.
 
     The network says where a face has moved, and needs few updates, as the sharpening says where exactly. Gradients
-    reach the images through the sharpening alone, which takes a tenth of the time.
+    reach the images through the sharpening alone.
 
     Its strided convolutions look at every eighth pixel, cell i at pixel 8 i. The paper's enlargement moves
     flow by up to 7 px from there, which matters little at its sizes and much at these.
-
-    The network is a ``raft_small`` that was trained on images seen like this.
     """
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
@@ -99,17 +96,15 @@ class SmallImageRaftFlow(RaftFlow):
         return forward, backward
 
     def _prepare(self, images: Tensor) -> Tensor:
-        """Enlarged images, padded so that there is a cell at or beyond the last pixel."""
-        large = F.interpolate(images, scale_factor=UPSCALE, mode="bilinear")
-        below, right = (max(SMALLEST_SIDE - side, (1 - side) % CELL + CELL - 1) for side in large.shape[-2:])
-        return F.pad(large, (0, right, 0, below), mode="replicate")
+        """Images, padded so that there is a cell at or beyond the last pixel."""
+        below, right = (max(SMALLEST_SIDE - side, (1 - side) % CELL + CELL - 1) for side in images.shape[-2:])
+        return F.pad(images, (0, right, 0, below), mode="replicate")
 
     def _to_pixels(self, flow: Tensor, hidden: Tensor, height: int, width: int) -> Tensor:
-        """Flow in cells to flow in pixels (2B, 2, H, W), cell i at pixel 8 i of the enlarged image."""
+        """Flow in cells to flow in pixels (2B, 2, H, W), cell i at pixel 8 i."""
         size = [CELL * (cells - 1) + 1 for cells in flow.shape[-2:]]
         large = CELL * F.interpolate(flow, size=size, mode="bilinear", align_corners=True)
-        large = large[..., : height * UPSCALE, : width * UPSCALE]
-        return F.avg_pool2d(large, UPSCALE) / UPSCALE
+        return large[..., :height, :width]
 
 
 def sharpen(flow: Tensor, a: Tensor, b: Tensor) -> Tensor:

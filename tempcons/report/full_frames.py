@@ -8,10 +8,12 @@ from typing import Any
 import numpy as np
 
 from tempcons.compositing.full_frames import full_frames
+from tempcons.compositing.in_front import find_in_front
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.edit import edit
+from tempcons.frames import around
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
 from tempcons.progress import track
 from tempcons.report.page import write_copy
@@ -28,10 +30,18 @@ def compare_whole(config: Config, steps: StepResults, stitched: Clip, context: C
     would be without the phases.
     """
     clip, aligned, latents = piece(steps, steps.edited.frame_ids[steps.edited.anchor], COMPARED)
-    edited = edit(latents, aligned, config.edit, context)
+    drawn = steps.edited
+    if np.isin(aligned.frame_ids, drawn.frame_ids).all():
+        first = int(np.searchsorted(drawn.frame_ids, aligned.frame_ids[0]))
+        edited = drawn.excerpt(range(first, first + len(aligned.frame_ids)))
+    else:
+        edited = edit(latents, aligned, config.edit, context, draws_unedited=False)
 
     def direct(stitch: StitchConfig) -> Iterator[np.ndarray]:
-        return full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, stitch)
+        hidden = find_in_front(steps.aligned.at(drawn.frame_ids), drawn.unedited.frames.take)
+        nearest = abs(aligned.frame_ids[:, None] - drawn.frame_ids).argmin(1).tolist()
+        videos = edited.unedited.frames, edited, edited.frames
+        yield from full_frames(clip, aligned, *videos, stitch, in_front=lambda at: hidden(nearest[at]))
 
     videos = {"source": clip.frames.stream(), "direct": direct(replace(config.stitch, detail=False))}
     if config.metrics.controls and config.stitch.detail and edited.domain == "in":
@@ -41,12 +51,11 @@ def compare_whole(config: Config, steps: StepResults, stitched: Clip, context: C
     return compare_full_frames(videos, depends, clip, aligned, context)
 
 
-def piece(steps: StepResults, around: int, length: int) -> tuple[Clip, Aligned, Latents]:
+def piece(steps: StepResults, frame_id: int, length: int) -> tuple[Clip, Aligned, Latents]:
     """``length`` frames of a run around one of them."""
     clip, aligned, latents = steps.clip, steps.aligned, steps.latents
-    middle = int(np.searchsorted(clip.frame_ids, around))
-    first = max(0, min(middle - length // 2, len(clip.frame_ids) - length))
-    at = np.arange(first, min(first + length, len(clip.frame_ids)))
+    middle = int(np.searchsorted(clip.frame_ids, frame_id))
+    at = around(middle, len(clip.frame_ids), length)
     faces = np.flatnonzero(np.isin(aligned.frame_ids, clip.frame_ids[at]))
     return clip.only(at), aligned.only(faces), latents.only(faces)
 

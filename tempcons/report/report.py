@@ -54,7 +54,7 @@ class StepResults:
     clip: Clip
     aligned: Aligned
     latents: Latents
-    edited: Edited
+    edited: Edited  # the frames that are measured
     phases: Mapping[str, Rendering]  # by name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
     metrics: Mapping[str, VideoMetrics]  # of these and of the controls
@@ -96,12 +96,13 @@ class Run:
 
 def gather(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], context: Context) -> Run:
     """Contents of the report; ``whole`` is from :func:`tempcons.report.full_frames.compare_whole`."""
+    first, last = np.searchsorted(steps.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
     return Run(
         title=config.title,
         videos={"input": steps.edited.aligned, **steps.videos},
-        fps=steps.clip.fps * len(steps.edited.frame_ids) / len(steps.aligned.frame_ids),
+        fps=steps.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
         metrics=steps.metrics,
-        conditions=conditions(steps.edited, context.family, len(steps.metrics["direct"].per_frame)),
+        conditions=conditions(steps.edited, context.family),
         manifest=made_of(config, steps.clip, context),
         settings=config.composed,
         slice_row=config.metrics.slice_row,

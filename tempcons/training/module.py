@@ -15,9 +15,12 @@ class PartialCheckpointModule(pl.LightningModule):
 
     trained: tuple[str, ...]
 
+    def trained_state(self) -> dict[str, torch.Tensor]:
+        """The part of the state that changes."""
+        return {name: value for name, value in self.state_dict().items() if name.split(".")[0] in self.trained}
+
     def on_save_checkpoint(self, checkpoint: dict[str, Any]) -> None:
-        state = checkpoint["state_dict"]
-        checkpoint["state_dict"] = {k: v for k, v in state.items() if k.split(".")[0] in self.trained}
+        checkpoint["state_dict"] = self.trained_state()
 
     def on_load_checkpoint(self, checkpoint: dict[str, Any]) -> None:
         checkpoint["state_dict"] = {**self.state_dict(), **checkpoint["state_dict"]}

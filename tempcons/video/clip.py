@@ -34,6 +34,7 @@ FEWEST = 2  # frames that can be consistent over time
 FOLDER_FPS = 25.0
 ROUNDED_S = 1e-3  # times in files are, by so much
 COPIES = 2  # of the whole frames at most: the clip's and the result's
+FACE_MB = 0.5  # of crops and edited patches, for each frame of a video that isn't copied
 WORTH_SAYING_MB = 500
 
 
@@ -187,8 +188,8 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
 
     can_seek = isinstance(found, VideoInfo) and found.pts is not None and not found.has_alpha
     is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= PACKED_ABOVE
+    check_space(folder, len(ids), size, is_copied)
     if is_copied:
-        check_space(folder, len(ids), size)
         write_frames(folder / "frames.npy", (len(ids), *size), map(opaque, track(frames, "reading frames", len(ids))))
     return {
         "is_copied": is_copied,
@@ -211,15 +212,16 @@ def read_alpha(clip: Clip) -> Iterator[np.ndarray]:
     return (np.full(p.shape[:2], 255, np.uint8) if p.shape[2] == 3 else p[..., 3] for p in pictures)
 
 
-def check_space(folder: Path, total: int, size: tuple[int, int]) -> None:
-    """Say how much of the disk a clip and its edited copy need.
+def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool = True) -> None:
+    """Say how much of the disk a clip and its edit need.
 
     Raises:
         InputError: there is less.
     """
     whole = 3 * total * math.prod(size)
     share = PACKED_SHARE if whole > PACKED_ABOVE else 1
-    needed, free = COPIES * share * whole / 1e6, shutil.disk_usage(folder).free / 1e6
+    needed = COPIES * share * whole / 1e6 if is_copied else FACE_MB * total
+    free = shutil.disk_usage(folder).free / 1e6
     if needed > free:
         found = f"{total} frames of {size[1]}x{size[0]} need {needed:.1f} MB in the cache, {free:.1f} MB are free"
         raise InputError("clip", found, "free some space, set output.cache to another disk, or clip.num_frames")

@@ -7,6 +7,7 @@ import torch
 from tiny import tiny_codes, tiny_generator
 
 from tempcons.compositing.close_up import SIZE, close_up
+from tempcons.faces.region import region_of
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.results import Aligned, Rendering
@@ -36,7 +37,8 @@ def test_a_large_face_is_drawn_finer_in_the_light_of_its_learned_frames() -> Non
     assert fine.shape == (SIZE, SIZE, 3) and fine.std() > 0 and coarse.std() == 0
     np.testing.assert_allclose(fine.reshape(256, 2, 256, 2, 3).mean((1, 3)), 100, atol=1)
     assert abs(fine.mean() - 100) < 1 and generator.size == 256
-    np.testing.assert_allclose(eyes[200:260], fine[200:260], atol=1e-3)  # what is around them isn't drawn anew
+    shown = region_of(aligned_of(learned, 600), 0, SIZE, "eyes")
+    np.testing.assert_allclose(eyes[shown], fine[shown], atol=1e-3)  # what is around them isn't drawn anew
     assert (eyes[440:] == 100).all()
 
 

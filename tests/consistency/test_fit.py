@@ -100,7 +100,7 @@ def test_a_phase_learns_and_leaves_the_direct_edit(tmp_path, phase):
 @pytest.mark.parametrize("domain", ["in", "out"])
 def test_masks_of_a_few_frames_are_kept_for_people_to_see(tmp_path, domain):
     masks = load_masks(fitted("phase2", tmp_path, domain=domain, phase2=PhaseSettings(1e-3, 1)).folder)
-    assert list(masks) == [40, 42, 46, 48]
+    assert list(masks) == [40, 48]
     for mask in masks.values():
         assert (mask.difference is None) == (domain == "out")
         assert (mask.visible == 1).all() and 0 <= mask.fused.min() <= mask.fused.max() <= 1

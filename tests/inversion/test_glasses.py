@@ -28,13 +28,13 @@ def test_what_can_be_taken_off_is_seen(family, edit, attribute):
 
 def test_codes_start_with_glasses_where_the_frames_show_some(family):
     mean = family.mean_code[None]
-    start, constraint = settle_glasses(mean, drawn(family, mean, strength=1.25), family.encoder)
-    assert shows(drawn(family, constraint(start)), "glasses")
+    added, constraint = settle_glasses(drawn(family, mean, strength=1.25), family.encoder)
+    assert shows(drawn(family, constraint(mean + added)), "glasses")
 
 
 def test_codes_of_a_bare_face_cannot_rule_glasses_out(family):
     far = family.mean_code[None] - load_asset("directions").tensors["eyeglasses"]
-    start, constraint = settle_glasses(far, drawn(family, far), family.encoder)
-    assert torch.equal(start, far) and not shows(drawn(family, far, strength=1.25), "glasses")
+    added, constraint = settle_glasses(drawn(family, far), family.encoder)
+    assert added == 0 and not shows(drawn(family, far, strength=1.25), "glasses")
     assert [shows(drawn(family, constraint(far), strength=s), "glasses") for s in (0, 1.25)] == [False, True]
     torch.testing.assert_close(constraint(constraint(far)), constraint(far), atol=1e-3, rtol=0)

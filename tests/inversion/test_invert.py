@@ -20,12 +20,12 @@ from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise, with_motion
 from tempcons.inversion.motion import motion_scores
-from tempcons.inversion.preconditioner import DAMPING, Preconditioner
 from tempcons.inversion.projection import projector_rate
 from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
-from tempcons.inversion.typical_codes import TypicalCodes
 from tempcons.results import Aligned, Latents
 from tempcons.training.callbacks import SaveEpoch
+from tempcons.training.preconditioner import DAMPING, Preconditioner
+from tempcons.training.typical_codes import TypicalCodes
 
 
 @pytest.fixture(scope="module")

@@ -59,10 +59,10 @@ def test_cells_of_the_small_image_network_are_at_every_eighth_pixel(size):
     """Linear flow, sampled where the cells look, comes back exactly."""
     network, truth = SmallImageRaftFlow(raft_small(weights=None)), moved_pair(size, 1.5)[2]
     cells = network._prepare(torch.zeros(1, 3, size, size)).shape[-1] // 8
-    position = (8 * pixel_grid(cells, cells, truth) + 0.5) / 2 - 0.5
+    position = 8 * pixel_grid(cells, cells, truth)
     turn = torch.tensor([[0.03, -0.02], [0.02, 0.01]])
     at_cells = torch.einsum("ij,bjhw->bihw", turn, position - size / 2) + 1.5
-    found = network._to_pixels(at_cells * 2 / 8, torch.empty(0), size, size)
+    found = network._to_pixels(at_cells / 8, torch.empty(0), size, size)
     torch.testing.assert_close(found, truth, atol=1e-4, rtol=1e-4)
 
 

@@ -11,7 +11,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.inversion.typical_codes import TypicalCodes
+from tempcons.training.typical_codes import TypicalCodes
 
 DAMPING = 1e-3  # for each remembered gradient, which has length 1
 
@@ -39,7 +39,8 @@ class Preconditioner(nn.Module):
 
     def forward(self, coordinates: Tensor) -> Tensor:
         same = coordinates.clone()
-        same.register_hook(lambda batch: torch.stack([self.precondition(one) for one in batch]) / len(batch))
+        if same.requires_grad:
+            same.register_hook(lambda batch: torch.stack([self.precondition(one) for one in batch]) / len(batch))
         return same
 
     def precondition(self, gradient: Tensor) -> Tensor:

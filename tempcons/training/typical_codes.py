@@ -10,9 +10,9 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.networks.generator import LEAKY_SLOPE
+from tempcons.networks.generator import LEAKY_SLOPE, FaceGenerator
 
-SAMPLES = 20_000
+SAMPLES = 10_000
 SMALLEST = 1e-4  # of the largest variance: a direction that codes hardly take is not stretched further
 
 
@@ -42,6 +42,13 @@ class TypicalCodes(nn.Module):
         """Codes at coordinates."""
         with torch.autocast(coordinates.device.type, enabled=False):
             return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
+
+
+@torch.no_grad()
+def typical_codes(generator: FaceGenerator) -> TypicalCodes:
+    """The coordinates of a generator's codes, on the CPU; the same each time."""
+    noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
+    return TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
 
 
 def atypicality(coordinates: Tensor) -> Tensor:
