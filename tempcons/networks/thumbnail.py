@@ -1,6 +1,6 @@
-"""Thumbnails of the small generator's images, in a tenth of the time.
+"""Thumbnails of the small generator's images, in a fifth of the time.
 
-Pose, shape and expression are settled in its features of 32 px; nine tenths of the arithmetic come after them. A narrow
+Pose, shape and expression are settled in its features of 32 px; most of the arithmetic comes after them. A narrow
 network has learned to imitate those blocks at 128 px, closely enough to lead codes most of their way.
 """
 
