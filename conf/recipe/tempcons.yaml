@@ -9,7 +9,7 @@ lambda_rf: 0.1
 lambda_r: 50.0
 lambda_m: 0.0
 lambda_target: 200.0
-lambda_sharp: 4.0
+lambda_sharp: 8.0
 target_anchor: {in: 2.5, out: 7.0, eyeglasses: 4.0}
 target_data: {in: 0.4, out: 0.7}
 pairs: both

@@ -27,9 +27,10 @@ def sharpness_loss(images: Tensor, reference: Tensor) -> Tensor:
     """How much local detail of images (B, 3, H, W) falls below the reference's, relative to it. Not in the paper.
 
     Detail is the root mean square Laplacian over 8 x 8 px, so that it has to be where the reference has it, without
-    being tied to it pixel by pixel.
+    being tied to it pixel by pixel. It is that of means of 2 x 2 px: a generator would make it up with a checkerboard.
     """
-    detail, target = (F.avg_pool2d(laplacian(x).square().mean(1, keepdim=True), 8) for x in (images, reference))
+    means = (F.avg_pool2d(x, 2, stride=1) for x in (images, reference))
+    detail, target = (F.avg_pool2d(laplacian(x).square().mean(1, keepdim=True), 8) for x in means)
     missing = F.relu(target.sqrt() - (detail + 1e-8).sqrt())
     return missing.mean() / target.sqrt().mean().clamp_min(1e-6)
 

@@ -39,3 +39,10 @@ def test_gradients_are_finite_where_nothing_differs():
     codes = torch.zeros(1, 2, 2, requires_grad=True)
     losses.nearby_codes(codes, codes.detach(), 1.0).sum().backward()
     assert gradient(images).isfinite().all() and gradient(codes).isfinite().all()
+
+
+def test_a_checkerboard_is_no_detail():
+    sharp, flat = torch.rand(1, 3, 18, 18), torch.zeros(1, 3, 18, 18)
+    stripes = torch.arange(18) % 2 - 0.5
+    for grid in (stripes, stripes[:, None], 2 * stripes * stripes[:, None]):
+        assert losses.sharpness_loss(flat + grid, sharp).item() == pytest.approx(1, abs=1e-3)
