@@ -23,7 +23,7 @@ from tempcons.progress import track
 from tempcons.results import Edited
 from tempcons.warp import at_size
 
-STEPS, LEARNING_RATE = 60, 0.02
+STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # of Adam, for so few steps
 SQUARED_WEIGHT = 10.0
 BATCH = 8
 
@@ -103,7 +103,7 @@ def consistent_video(
     neighbours = PairsAlongFlow(direct, source, neighbour_pairs([range(count)]), flow)
     anchors = PairsAlongFlow(direct, source, [(anchor, i) for i in range(count) if i != anchor], flow)
     video = direct.clone().requires_grad_(True)
-    optimiser = torch.optim.Adam([video], lr=LEARNING_RATE)
+    optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS)
     for step in track(range(STEPS), "solving the target", STEPS):
         optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
         optimiser.zero_grad()
