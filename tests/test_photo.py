@@ -26,7 +26,7 @@ def test_a_photo_gives_one_picture(tmp_path, capsys, name):
     np.save(tmp_path / "points.npy", points)
     places = [f"output.root={tmp_path}/outputs", f"output.cache={tmp_path}/cache"]
     given = [f"clip.path={tmp_path}/{name}", f"align.landmarks_path={tmp_path}/points.npy", "logger.wandb=disabled"]
-    edit = ["edit=beard", "edit.strength=2"]  # of a random direction, which has to show beyond what JPEG changes
+    edit = ["edit=beard", "edit.strength=4"]  # of a random direction, which has to show beyond what JPEG changes
     with random_weights(tmp_path / "weights"):
         ended = train([*given, *places, *edit, "inversion=encoder", "trainer=cpu"], capsys)
     assert ended.code == 0, ended.err

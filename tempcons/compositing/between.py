@@ -20,6 +20,7 @@ from tempcons.results import Aligned, Glasses, Part
 APART_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # at most, from one drawn frame to the next
 CHANGE, CHANGE_PX = 8.0, 128  # levels that eyes or mouth may change in between; side at which that is measured
 UNLIKE = 12.0  # levels: a frame in which the source looks this different counts half
+REACH = 0.04  # of the crop's side: farther than a face moves in it from one drawn frame to the next
 
 
 def frames_to_draw(aligned: Aligned, fps: float, part: Part = "face") -> np.ndarray:
@@ -54,30 +55,36 @@ def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned, glasses: Gl
     Between two drawn frames it is the mean of both, moved with the face. The nearer one counts more, and so does the
     one in which the source looks as it does here.
     """
-
-    def seen(at: int, size: int) -> np.ndarray:
-        """(size, size) levels of the source."""
-        return cv2.resize(gray_crop(aligned.frames, at).astype(np.float32), (size, size))
-
     motion = layer_motion(aligned, glasses)
-    earlier: Drawn | None = None
-    for at, layer in zip(np.searchsorted(aligned.frame_ids, drawn.frame_ids).tolist(), layers, strict=True):
-        size = len(layer.keep)
-        later = Drawn(np.dstack([layer.keep, layer.add, seen(at, size)]), at)
-        if earlier is not None:
-            for here in range(earlier.at + 1, at):
-                yield _between(earlier, later, here, seen(here, size), motion)
-        yield layer
+    positions = np.searchsorted(aligned.frame_ids, drawn.frame_ids).tolist()
+    earlier: tuple[int, Layer] | None = None
+    for later in zip(positions, layers, strict=True):
+        if earlier is not None and later[0] - earlier[0] > 1:
+            yield from _between(dict([earlier, later]), aligned.frames, motion)
+        yield later[1]
         earlier = later
 
 
-def _between(earlier: Drawn, later: Drawn, here: int, source: np.ndarray, motion: Motion) -> Layer:
-    """The mean of two frames' layers; their last channel, and ``source``, is what the clip shows there."""
-    total, weights = np.zeros_like(earlier.values[..., :4]), np.zeros_like(source[..., None])
-    for frame, other in ((earlier, later), (later, earlier)):
-        values = warped(frame, here, motion)
-        unlike = blur((values[..., 4] - source) ** 2, 2) / UNLIKE**2
-        weight = (abs(other.at - here) / (1 + unlike))[..., None]
-        total, weights = total + weight * values[..., :4], weights + weight
-    mean = total / weights
-    return Layer(mean[..., 0], mean[..., 1:])
+def _between(ends: dict[int, Layer], frames: Frames, motion: Motion) -> Iterator[Layer]:
+    """The layers between those at two positions; only the window in which these change something is calculated."""
+    (first, last), [size] = ends, {len(layer.keep) for layer in ends.values()}
+    boxes, reach = np.array([layer.box for layer in ends.values()]), round(REACH * size)
+    (left, top), (right, bottom) = (boxes[:, :2].min(0) - reach).clip(0), boxes[:, 2:].max(0) + reach
+    window = slice(top, bottom), slice(left, right)
+
+    def seen(at: int) -> np.ndarray:
+        """(size, size) levels of the source."""
+        return cv2.resize(gray_crop(frames, at).astype(np.float32), (size, size))
+
+    values = {at: Drawn(np.dstack([layer.keep, layer.add]), at) for at, layer in ends.items()}
+    sources = {at: Drawn(seen(at)[..., None], at) for at in ends}
+    for here in range(first + 1, last):
+        source, moved, weights = seen(here)[window], [], []
+        for at, other in ((first, last), (last, first)):
+            unlike = blur((warped(sources[at], here, motion, window)[..., 0] - source) ** 2, 2) / UNLIKE**2
+            moved.append(warped(values[at], here, motion, window))
+            weights.append(abs(other - here) / (1 + unlike))
+        mean = moved[0] + (weights[1] / sum(weights))[..., None] * (moved[1] - moved[0])
+        layer = Layer(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
+        layer.keep[window], layer.add[window] = mean[..., 0], mean[..., 1:]
+        yield layer

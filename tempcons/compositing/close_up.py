@@ -12,7 +12,7 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.detail import Picture, load
+from tempcons.compositing.detail import Picture, blur, load
 from tempcons.faces.crop import side_px
 from tempcons.faces.region import OUTLINE, region_of
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
@@ -21,6 +21,7 @@ from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
 LARGE = 1.25  # times the learned size
+LIGHT = 4.0  # px of blur: what is finer comes from the last blocks alone, as the head's lines are paler
 MARGIN = round(OUTLINE * BEFORE_HEAD) + 2  # px of the features: an edit reaches as far as the outline that it meets
 
 
@@ -53,8 +54,7 @@ def close_up(
             image = network.draw_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
         shown = cv2.resize(learned, (SIZE, SIZE))
-        coarse = cv2.resize(fine, None, fx=HEAD_SIZE / SIZE, fy=HEAD_SIZE / SIZE, interpolation=cv2.INTER_AREA)
-        shown[rows, columns] += np.subtract(fine, cv2.resize(coarse, fine.shape[1::-1]))
+        shown[rows, columns] = fine + blur(shown[rows, columns] - fine, LIGHT)
         return cv2.resize(shown, (size, size), interpolation=cv2.INTER_AREA)
 
     return picture
@@ -65,7 +65,7 @@ def window_around(aligned: Aligned, at: int, region: str, glasses: Glasses) -> t
     shown = region_of(aligned, at, BEFORE_HEAD, region)
     if glasses:
         shown = shown | region_of(aligned, at, BEFORE_HEAD, f"arms {glasses}")
-    margin = 2 if region == "eyes" else MARGIN
+    margin = round(LIGHT) if region == "eyes" else MARGIN  # four times that in the image
     places = (np.flatnonzero(shown.any(axis)) for axis in (1, 0))
     scale = SIZE // BEFORE_HEAD
     rows, columns = (slice(scale * max(0, at[0] - margin), min(scale * (at[-1] + margin), SIZE)) for at in places)

@@ -6,7 +6,8 @@ smile, eyes under dark glasses. There a itself is shown, in the source's light:
 
     out = k (source + a - b) + (1 - k) (a + blur(source - b)),    k: share of the source that stays
 
-Eyes that an edit leaves open are the source's own, as the generator's look another way.
+Eyes that an edit leaves open are the source's own, as the generator's look another way. Rims of glasses that come are
+opaque, whatever is behind them.
 
 All of this is smoothed over time along the source's motion, so that it flickers less than the generator does.
 """
@@ -35,6 +36,10 @@ LOOKED_AT = 5  # frames of a clip, to tell whether eyes change
 EYES_CHANGE = 0.45  # share of their structure; where less of it changes, eyes are as open as they were
 DARK = 25.0, 60.0  # levels by which a lens darkens what is behind it
 RIM = 13  # px; wider than a rim
+BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
+CONTRAST = 0.07, 0.3  # logarithm of how much darker a line is: it begins to be a rim, and is opaque
+JOINED, SMALLEST_RIM = 0.085, 120  # contrast that joins lines; px in one piece, of which lashes and nostrils have fewer
+AROUND_EYES = slice(72, 168)  # rows whose flow tells how the head moves
 VANISHED, AROUND_RIMS = (5.0, 12.0), 31  # levels by which a place is brighter without its rim; px
 STICKS = 1.5  # levels: weaker structure of a change sticks to the generator's grid while the face moves
 
@@ -71,8 +76,8 @@ def detail_layers(
 
 def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
     """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
-    motion = motion_of(partial(gray_crop, aligned.frames))
-    return rigid(motion) if glasses == "on" else motion
+    gray = partial(gray_crop, aligned.frames)
+    return rigid(motion_of(gray, rows=AROUND_EYES)) if glasses == "on" else motion_of(gray)
 
 
 def _changed(
@@ -84,16 +89,18 @@ def _changed(
     light = resized(blur(load(aligned.frames, at, GRID) - coarse_old, LIGHT), size)
     change = new - old
     if glasses == "on":
-        keep = 1 - behind_dark_lenses(coarse_old, coarse_new)
+        rims = new_rims(aligned, at, coarse_old, coarse_new, size)[..., None]
+        keep = (1 - rims) * resized(1 - behind_dark_lenses(coarse_old, coarse_new), size)
+        light = light * (1 - rims)
         change = change - fine_part(change).clip(0)
     elif glasses == "off":
         keep = 1 - where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
         change = change - fine_part(change)
     else:
         keep = share_kept(coarse_old, coarse_new)
-    if own_eyes:  # the generator's look another way
+    if own_eyes or glasses == "on":  # the generator's look another way
         eyes = blur(region_of(aligned, at, GRID, "both eyes").astype(np.float32), FINE)[..., None]
-        keep = np.maximum(keep, eyes)
+        keep = np.maximum(keep, eyes) if own_eyes else keep
         change = change - resized(eyes, size) * fine_part(change)
     return np.dstack([resized(keep, size), change, new + light])
 
@@ -113,6 +120,22 @@ def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> 
     brighter = blur(fine_part(after - before).mean(2).clip(0), 1)
     gone = cv2.dilate(_ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
     return blur(gone, 1.5)[..., None]
+
+
+def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, size: int = GRID) -> np.ndarray:
+    """(size, size) in [0, 1]: rims and arms of glasses that come, which are long dark lines that weren't there.
+
+    Args:
+        before, after: (GRID, GRID, 3) levels of the frame at this position.
+    """
+    old, new = (np.log(blur(image.mean(2).clip(0), 0.6) + BLACK) for image in (before, after))
+    lines = np.minimum(*(cv2.morphologyEx(image, cv2.MORPH_BLACKHAT, disc(RIM)) for image in (new, new - old)))
+    may_be = region_of(aligned, at, GRID, "eyes") | region_of(aligned, at, GRID, "arms on")
+    lines *= blur((may_be & ~region_of(aligned, at, GRID, "both eyes")).astype(np.float32), 1)
+    _, pieces = cv2.connectedComponents((lines > JOINED).astype(np.uint8))
+    is_long = np.bincount(pieces.ravel(), (lines > np.mean(CONTRAST)).ravel()) >= SMALLEST_RIM
+    lines *= cv2.dilate(is_long[pieces].astype(np.uint8), disc(3))
+    return _ramp(resized(lines, size)[..., 0], CONTRAST)
 
 
 def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:

@@ -6,12 +6,12 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import blur, fine_part, load
+from tempcons.compositing.detail import GRID, behind_dark_lenses, blur, disc, fine_part, load, new_rims
 from tempcons.compositing.in_front import InFront, find_in_front
 from tempcons.compositing.settings import StitchConfig
 from tempcons.faces.region import around_jaw, dilated, fit_outline, region_of, smoothstep, soften
 from tempcons.frames import Frames, spread
-from tempcons.results import Aligned, Change, Glasses
+from tempcons.results import Aligned, Change
 
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
 RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels: arms of glasses show beyond the face's outline from the first on
@@ -45,9 +45,9 @@ def edit_mask(
 
     def mask(at: int, size: int) -> np.ndarray:
         shown = blend_mask(aligned, after, config, at, size)
-        if change.glasses:  # their arms show beyond the face's outline
-            arms = arms_of_glasses(aligned, before, after, change.glasses, at)
-            shown = np.maximum(shown, cv2.resize(arms, (size, size)))
+        if change.glasses:  # they reach beyond the face's outline
+            glasses = (glasses_that_come if change.glasses == "on" else arms_that_go)(aligned, before, after, at)
+            shown = np.maximum(shown, cv2.resize(glasses, (size, size)))
         return shown * (1 - cv2.resize(hidden(at), (size, size)))
 
     return mask
@@ -71,15 +71,19 @@ def blend_mask(aligned: Aligned, after: Frames, config: StitchConfig, at: int, s
     return cv2.resize(mask, (size, size))
 
 
-def arms_of_glasses(aligned: Aligned, before: Frames, after: Frames, glasses: Glasses, at: int) -> np.ndarray:
-    """(N, N) in [0, 1]: arms that come, up to an ear that shows, or are around where some go."""
+def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
+    """(N, N) in [0, 1]: rims, arms and dark lenses; through a clear one the source's own background shows."""
+    old, new = (load(frames, at, GRID) for frames in (before, after))
+    lenses = behind_dark_lenses(old, new)[..., 0] * soften(region_of(aligned, at, GRID, "eyes"), ARMS_FEATHER)
+    return np.maximum(lenses, cv2.dilate(new_rims(aligned, at, old, new), disc(3)))
+
+
+def arms_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
+    """(N, N) in [0, 1]: around the arms of glasses that are taken off."""
     old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
-    change = fine_part(new - old).mean(2)
-    change = blur((-change if glasses == "on" else change).clip(0), RIM_PX)
-    arms = smoothstep((change - RIMS[0]) / (RIMS[1] - RIMS[0]))
-    if glasses == "off":
-        arms = cv2.dilate(arms, np.ones((AROUND_ARMS, AROUND_ARMS)))
-    return arms * soften(region_of(aligned, at, OUTLINE_GRID, f"arms {glasses}"), ARMS_FEATHER)
+    brighter = blur(fine_part(new - old).mean(2).clip(0), RIM_PX)
+    arms = cv2.dilate(smoothstep((brighter - RIMS[0]) / (RIMS[1] - RIMS[0])), np.ones((AROUND_ARMS, AROUND_ARMS)))
+    return arms * soften(region_of(aligned, at, OUTLINE_GRID, "arms off"), ARMS_FEATHER)
 
 
 def colours_long_hair(aligned: Aligned, before: Frames, after: Frames) -> bool:

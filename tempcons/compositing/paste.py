@@ -6,13 +6,15 @@ Masks and images live on the crop's grid, (N, N). A pixel where nothing is paste
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 
 import cv2
 import numpy as np
 
-from tempcons.faces.crop import crop_to_source, side_px
+from tempcons.faces.crop import crop_to_source, side_px, transform
 
-MARGIN_PX = 2
+MARGIN_PX = 2  # of the frame
+REACH_PX = 2  # of the crop: of bicubic interpolation
 
 
 @dataclass(frozen=True)
@@ -25,6 +27,13 @@ class Layer:
     def faded(self, mask: np.ndarray) -> Layer:
         """The same where a mask (N, N) in [0, 1] is 1; the source where it is 0."""
         return Layer(1 - mask * (1 - self.keep), self.add * mask[..., None])
+
+    @cached_property
+    def box(self) -> np.ndarray:
+        """(4,) left, top, right, bottom in px around all that it changes; the middle where that is nothing."""
+        changes = (self.keep != 1) | cv2.transform(np.abs(self.add), np.ones((1, 3))).astype(bool)
+        left, top, width, height = cv2.boundingRect(changes.astype(np.uint8))
+        return np.array([left, top, left + width, top + height]) if width else np.full(4, len(changes) // 2)
 
 
 def window_of(quad: np.ndarray, size: tuple[int, int]) -> tuple[slice, slice]:
@@ -47,7 +56,9 @@ def unalign(image: np.ndarray, quad: np.ndarray, window: tuple[slice, slice]) ->
 
 def paste(frame: np.ndarray, quad: np.ndarray, layer: Layer) -> np.ndarray:
     """The frame (H, W, 3) uint8 with a layer in its quad (4, 2)."""
-    window = window_of(quad, frame.shape[:2])
+    around = layer.box + REACH_PX * np.array([-1, -1, 1, 1])
+    corners = transform(crop_to_source(quad, len(layer.keep)), around[[[0, 1], [0, 3], [2, 3], [2, 1]]])
+    window = window_of(corners, frame.shape[:2])
     result = frame.copy()
     if not frame[window].size:
         return result

@@ -25,6 +25,8 @@ KEPT = 128  # flows; a second smoothing asks for the same ones a few frames late
 DIS = DISFlow(upscale=1)
 
 Motion = Callable[[int, int], np.ndarray]
+Window = tuple[slice, slice]
+WHOLE = slice(None), slice(None)
 
 
 class Drawn(NamedTuple):
@@ -34,12 +36,20 @@ class Drawn(NamedTuple):
     at: int
 
 
-def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
-    """The (H, W, 2) flow in px from one frame to another, by their positions, from (H, W) uint8 gray images."""
+def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT, rows: slice = slice(None)) -> Motion:
+    """The (H, W, 2) flow in px from one frame to another, by their positions, from (H, W) uint8 gray images.
+
+    Args:
+        kept: flows that are remembered.
+        rows: in which it is estimated; it is 0 in the others.
+    """
 
     @lru_cache(kept)
     def motion(here: int, there: int) -> np.ndarray:
-        return DIS.estimate(gray(here), gray(there))
+        first, second = gray(here), gray(there)
+        flow = np.zeros((*first.shape, 2), np.float32)
+        flow[rows] = DIS.estimate(first[rows], second[rows])
+        return flow
 
     return motion
 
@@ -47,6 +57,7 @@ def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
 def rigid(motion: Motion) -> Motion:
     """Flow (N, N, 2) in px of glasses in aligned crops: the head's around the eyes, without lids and cheeks."""
 
+    @lru_cache(2)  # a layer and the source under it are moved one after the other
     def of_head(here: int, there: int) -> np.ndarray:
         flow = motion(here, there)
         points = np.dstack(np.meshgrid(*[np.arange(len(flow), dtype=np.float32)] * 2))
@@ -83,15 +94,15 @@ def _agreement(here: np.ndarray, there: np.ndarray) -> np.ndarray:
     return np.exp(-((difference / DIFFERENT**2) ** 2))[..., None]
 
 
-def warped(frame: Drawn, to: int, motion: Motion) -> np.ndarray:
-    """The values of a frame, warped onto another one."""
+def warped(frame: Drawn, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:
+    """The values of a frame, warped onto another one; only these rows and columns of it."""
     flow, size = motion(to, frame.at), len(frame.values)
-    return warp_image(frame.values, cv2.resize(flow, (size, size)) * (size / len(flow)))
+    return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)), window)
 
 
-def warp_image(image: np.ndarray, flow: np.ndarray) -> np.ndarray:
-    """image(p + flow(p)) for a float32 image (H, W, C) and flow (H, W, 2) in px; the border is repeated."""
-    y, x = np.mgrid[: flow.shape[0], : flow.shape[1]].astype(np.float32)
-    x, y = x + flow[..., 0], y + flow[..., 1]
+def warp_image(image: np.ndarray, flow: np.ndarray, window: Window = WHOLE) -> np.ndarray:
+    """image(p + flow(p)) in a window, of a float32 image (H, W, C) and flow (H, W, 2) in px; the border is repeated."""
+    rows, columns = (np.arange(side, dtype=np.float32)[part] for side, part in zip(flow.shape, window, strict=False))
+    x, y = flow[window][..., 0] + columns, flow[window][..., 1] + rows[:, None]
     parts = np.split(image, range(4, image.shape[2], 4), axis=2)  # OpenCV moves four channels at most
     return np.dstack([cv2.remap(part, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE) for part in parts])

@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.detail import GRID, detail_layers, leaves_eyes, load
+from tempcons.compositing.detail import GRID, detail_layers, leaves_eyes, load, new_rims, resized
 from tempcons.compositing.paste import paste
 from tempcons.faces.crop import corners
 from tempcons.faces.region import soften
@@ -120,6 +120,19 @@ def test_eyes_behind_glasses_that_come_stay_as_sharp_as_they_are(source) -> None
     result = transfer(shown, small(shown), small(dull), glasses="on")[1]
     assert np.median(result[190:210, 190:210]) < 50  # 30, in the light of the edit
     assert result[150, 150:250].mean() < 90
+
+
+def test_rims_that_come_are_opaque_and_a_short_line_is_none(source) -> None:
+    flat = np.full_like(source, 150)
+    drawn = flat.copy()
+    cv2.rectangle(drawn, (140, 160), (270, 250), (40, 40, 40), 12)
+    cv2.line(drawn, (320, 250), (326, 250), (40, 40, 40), 8)
+    result = transfer(source, small(flat), small(drawn), glasses="on")[1]
+    assert fine(result)[249:252, 160:250].std(1).mean() < 0.3 * fine(source)[249:252, 160:250].std(1).mean()
+    rims = new_rims(
+        aligned_of(small(source)[None]), 0, *(resized(one.astype(np.float32), GRID) for one in (flat, drawn)), SIDE
+    )
+    assert rims[250, 160:250].min() > 0.9 and not rims[240:260, 310:335].any()
 
 
 def test_eyes_look_where_the_source_looks_unless_an_edit_closes_them(source) -> None:

@@ -6,7 +6,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from scipy.ndimage import gaussian_filter
 
-from tempcons.compositing.paste import Layer, paste, paste_feathered, paste_poisson
+from tempcons.compositing.paste import Layer, paste, paste_feathered, paste_poisson, unalign
 from tempcons.faces.crop import corners, crop_face
 from tempcons.faces.region import soften
 
@@ -87,3 +87,14 @@ def test_blending_hides_the_border(mode: str) -> None:
         return float(np.abs(np.diff(added[35:85, 48:53], axis=1)).max(1).mean())
 
     assert step(blended) < 0.5 * step(plain)
+
+
+@pytest.mark.parametrize("half", [12.0, 100.0])
+def test_a_small_change_is_pasted_as_with_the_whole_crop(half: float) -> None:
+    frame, quad, mask = natural(240, 260), square(130, 120, half, 0.4), np.zeros((64, 64), np.float32)
+    layer = Layer(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
+    np.testing.assert_array_equal(paste(frame, quad, layer.faded(mask)), frame)
+    mask[20:30, 8:40] = 1
+    shown = unalign(mask, quad, np.s_[0:240, 0:260])[..., None]
+    wanted = ((1 - shown.clip(0, 1)) * frame + 250 * shown).clip(0, 255)
+    np.testing.assert_allclose(paste(frame, quad, layer.faded(mask)), wanted, atol=1)
