@@ -34,6 +34,7 @@ FACE, HEAD = ((0.27, 0.86), (0.28, 0.72)), ((0.05, 0.88), (0.24, 0.76))
 EYES = [((0.45, 0.5), (0.33, 0.43)), ((0.45, 0.5), (0.57, 0.67))]
 LIDS = [((0.43, 0.51), (0.31, 0.45)), ((0.43, 0.51), (0.55, 0.69))]
 LIPS = (0.71, 0.77), (0.41, 0.59)
+LIGHT = 7.0  # px of blur
 LIDS_DOWN = (0, 56, 61, 62, 63.5, SIZE), (0, 0, -3.8, -3, 0, 0)  # rows in px, and how far above they are taken from
 
 
@@ -48,6 +49,11 @@ def inside(*parts: Rectangle, blur: float = 1.0) -> Tensor:
 def within(mask: Tensor) -> Collage:
     """The edit where a mask is 1."""
     return lambda before, after: torch.lerp(before, after, mask)
+
+
+def in_the_same_light(collage: Collage) -> Collage:
+    """Without what the edit does to whole parts of the face: photographs of anger are darker than others."""
+    return lambda before, after: collage(before, (after - gaussian_blur(after - before, LIGHT)).clamp(-1, 1))
 
 
 def lids_down(before: Tensor, after: Tensor) -> Tensor:
@@ -91,7 +97,9 @@ def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
         "younger": face * not_eyes,
         "older": inside(HEAD, blur=2) * not_eyes,
     }
-    new = {name: descend(found[name], within(part), 1.5 + 12 * lids, family) for name, part in parts.items()}
+    collages = {name: within(part) for name, part in parts.items()}
+    collages["angry"] = in_the_same_light(collages["angry"])
+    new = {name: descend(found[name], collage, 1.5 + 12 * lids, family) for name, collage in collages.items()}
     return new | {"closed_eyes": descend(0 * found["smile"], lids_down, 0.5 + 60 * lids, family, 0.02)}
 
 
