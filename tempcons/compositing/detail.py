@@ -91,7 +91,7 @@ def _changed(
     if glasses == "on":
         rims = new_rims(aligned, at, coarse_old, coarse_new, size)[..., None]
         keep = (1 - rims) * resized(1 - behind_dark_lenses(coarse_old, coarse_new), size)
-        light = light * (1 - rims)
+        light = light * (1 - rims * (1 - (new / (old + BLACK)).clip(0, 1)))  # a dark rim takes less of it
         change = change - fine_part(change).clip(0)
     elif glasses == "off":
         keep = 1 - where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
@@ -130,8 +130,8 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
     """
     old, new = (np.log(blur(image.mean(2).clip(0), 0.6) + BLACK) for image in (before, after))
     lines = np.minimum(*(cv2.morphologyEx(image, cv2.MORPH_BLACKHAT, disc(RIM)) for image in (new, new - old)))
-    may_be = region_of(aligned, at, GRID, "eyes") | region_of(aligned, at, GRID, "arms on")
-    lines *= blur((may_be & ~region_of(aligned, at, GRID, "both eyes")).astype(np.float32), 1)
+    may_be = region_of(aligned, at, GRID, "glasses") & ~region_of(aligned, at, GRID, "both eyes")
+    lines *= blur(may_be.astype(np.float32), 1)
     _, pieces = cv2.connectedComponents((lines > JOINED).astype(np.uint8))
     is_long = np.bincount(pieces.ravel(), (lines > np.mean(CONTRAST)).ravel()) >= SMALLEST_RIM
     lines *= cv2.dilate(is_long[pieces].astype(np.uint8), disc(3))

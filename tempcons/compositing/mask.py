@@ -16,6 +16,7 @@ from tempcons.results import Aligned, Change
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
 RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels: arms of glasses show beyond the face's outline from the first on
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
+BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
 LIKE_HAIR = 60.0  # levels
 HAIR_FRAMES, LONG_HAIR = 5, 0.4  # frames; share of the hair's change that is next to the jaw too
 
@@ -74,8 +75,12 @@ def blend_mask(aligned: Aligned, after: Frames, config: StitchConfig, at: int, s
 def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
     """(N, N) in [0, 1]: rims, arms and dark lenses; through a clear one the source's own background shows."""
     old, new = (load(frames, at, GRID) for frames in (before, after))
-    lenses = behind_dark_lenses(old, new)[..., 0] * soften(region_of(aligned, at, GRID, "eyes"), ARMS_FEATHER)
-    return np.maximum(lenses, cv2.dilate(new_rims(aligned, at, old, new), disc(3)))
+    lenses = behind_dark_lenses(old, new)[..., 0] * soften(region_of(aligned, at, GRID, "glasses"), ARMS_FEATHER)
+    glasses = np.maximum(lenses, new_rims(aligned, at, old, new))
+    # An ear that the edit has moved is a dark line on the wall too.
+    is_ear = smoothstep((new[..., 0] - new[..., 2] - SKIN[0]) / (SKIN[1] - SKIN[0]))
+    glasses[BELOW_ARMS] *= 1 - (is_ear * (1 - soften(region_of(aligned, at, GRID, "face"), ARMS_FEATHER)))[BELOW_ARMS]
+    return cv2.dilate(glasses, disc(3))
 
 
 def arms_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:

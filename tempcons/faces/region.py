@@ -20,9 +20,14 @@ HAIR = 1.2, 1.33  # size of the head with its hair, in that of the face
 OUTLINE = 0.06  # how far a border moves to meet an outline, as a share of the crop's side
 EYE = 0.25, 0.11  # half width and half height, in eye distances
 # From the eyes towards the mouth, and to either side, in the larger of the eye and the eye-to-mouth distance: what is
-# around the eyes, from ear to ear and from above the brows to the nose; and where the arms of glasses are that an edit
-# puts on, or that somebody may wear.
-AROUND_EYES = {"eyes": (-0.55, 0.7, 1.45), "arms on": (-0.25, 0.12, 0.8), "arms off": (-0.25, 0.28, 1.7)}
+# around the eyes, from ear to ear and from above the brows to the nose; where the rims and arms of glasses are that an
+# edit puts on, and the arms of those that somebody may wear.
+AROUND_EYES = {
+    "eyes": (-0.55, 0.7, 1.45),
+    "rims": (-0.25, 0.65, 1.15),
+    "arms on": (-0.25, 0.12, 0.8),
+    "arms off": (-0.25, 0.28, 1.7),
+}
 EAR = 4.0, 0.9  # how much farther an arm shows, by how far the nose points to the other side, and at most
 FAR_LENS = 3.0, 0.5  # likewise how much lower, on the side of the nose, where a lens stands out from the face
 BROWS = slice(17, 27)  # of 68 points
@@ -37,6 +42,8 @@ def region_of(aligned: Aligned, at: int, size: int, region: str) -> np.ndarray:
         return np.ones((size, size), bool)
     if region == "both eyes":
         return both_eyes(aligned.landmarks[at], aligned.quads[at], size)
+    if region == "glasses":
+        return region_of(aligned, at, size, "rims") | region_of(aligned, at, size, "arms on")
     if region in AROUND_EYES:
         return around_eyes(aligned.landmarks[at], aligned.quads[at], size, region)
     found = face_region(aligned.landmarks[at], aligned.quads[at], size)
