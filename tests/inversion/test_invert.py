@@ -15,7 +15,7 @@ from tempcons.errors import ConfigError
 from tempcons.family import Family
 from tempcons.frames import Frames, to_frames
 from tempcons.inversion import frame_data
-from tempcons.inversion.frame_data import most_different
+from tempcons.inversion.frame_data import most_different, with_rare_ones_repeated
 from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise, with_motion
@@ -216,3 +216,9 @@ def test_a_faint_blink_has_a_component_next_to_a_restless_wall():
     frames[17, 29:32, 22:28] = 140
     _, eyes, mouth = motion_scores(Frames(frames), 3).abs().T
     assert eyes.argmax() == 17 and eyes.max() > 0.9 and mouth.max() < 0.01
+
+
+def test_a_blink_is_shown_more_often_than_the_frames_around_it():
+    scores = torch.zeros(10, 2)
+    scores[4, 0] = 3
+    assert with_rare_ones_repeated(scores, [0, 2, 4, 6, 8, 9]) == [0, 2, 4, 4, 4, 4, 6, 8, 9]
