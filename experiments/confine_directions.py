@@ -30,7 +30,7 @@ Collage = Callable[[Tensor, Tensor], Tensor]
 ROWS, STEPS, BATCH, RATE, MEMORY = 8, 90, 4, 0.028, 256
 GLASSES, JAW = ((0.39, 0.6), (0.2, 0.8)), ((0.62, 1.0), (0.18, 0.82))
 ARMS, CHEEKS = ((0.4, 0.5), (0.06, 0.94)), ((0.55, 0.86), (0.29, 0.71))
-FACE = (0.27, 0.86), (0.28, 0.72)
+FACE, HEAD = ((0.27, 0.86), (0.28, 0.72)), ((0.05, 0.88), (0.24, 0.76))
 EYES = [((0.45, 0.5), (0.33, 0.43)), ((0.45, 0.5), (0.57, 0.67))]
 LIDS = [((0.43, 0.51), (0.31, 0.45)), ((0.43, 0.51), (0.55, 0.69))]
 LIPS = (0.71, 0.77), (0.41, 0.59)
@@ -84,7 +84,7 @@ def descend(found: Tensor, collage: Collage, weight: Tensor, family: Family, pea
 
 
 def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
-    """New directions (L, D) by name; not of old age, whose wrinkles thumbnails don't show."""
+    """New directions (L, D) by name."""
     glasses, face = inside(GLASSES, ARMS, blur=1.5), inside(FACE, blur=2)
     lids, not_eyes, not_lips = inside(*LIDS), 1 - inside(*EYES), 1 - inside(LIPS)
     parts = {
@@ -95,10 +95,12 @@ def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
         "angry": face * not_eyes,
         "surprised": face,
         "younger": face * not_eyes,
+        "older": inside(HEAD, blur=2) * not_eyes,
     }
     collages = {name: within(part) for name, part in parts.items()}
     collages["angry"] = in_the_same_light(collages["angry"])
     new = {name: descend(found[name], collage, 1.5 + 12 * lids, family) for name, collage in collages.items()}
+    new["older"] = (found["older"] + new["older"]) / 2  # thumbnails show no wrinkles, and all the way these go
     return new | {"closed_eyes": descend(0 * found["smile"], lids_down, 0.5 + 60 * lids, family, 0.02)}
 
 
