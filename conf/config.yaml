@@ -27,7 +27,7 @@ phase: full
 seed: 0
 # draw the edit on every frame; else on about every third, and carry it to those between along the source's motion
 every_frame: false
-# the whole video before the phases; the full run goes on from its codes
+# the whole video before the phases; the full run continues from its codes
 draft: false
 # frame id of the anchor; null: the middle frame of each scene
 anchor: null

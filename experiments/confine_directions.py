@@ -100,7 +100,7 @@ def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
     collages = {name: within(part) for name, part in parts.items()}
     collages["angry"] = in_the_same_light(collages["angry"])
     new = {name: descend(found[name], collage, 1.5 + 12 * lids, family) for name, collage in collages.items()}
-    new["older"] = (found["older"] + new["older"]) / 2  # thumbnails show no wrinkles, and all the way these go
+    new["older"] = (found["older"] + new["older"]) / 2  # fully confined, it loses its wrinkles
     return new | {"closed_eyes": descend(0 * found["smile"], lids_down, 0.5 + 60 * lids, family, 0.02)}
 
 

@@ -39,7 +39,7 @@ RIM = 13  # px; wider than a rim
 BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
 CONTRAST = 0.07, 0.3  # logarithm of how much darker a line is: it begins to be a rim, and is opaque
 JOINED, SMALLEST_RIM = 0.085, 120  # contrast that joins lines; px in one piece, of which lashes and nostrils have fewer
-AROUND_EYES = slice(72, 168)  # rows whose flow tells how the head moves
+EYE_ROWS = slice(72, 168)  # rows whose flow tells how the head moves
 VANISHED, AROUND_RIMS = (5.0, 12.0), 31  # levels by which a place is brighter without its rim; px
 STICKS = 1.5  # levels: weaker structure of a change sticks to the generator's grid while the face moves
 
@@ -77,7 +77,7 @@ def detail_layers(
 def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
     """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
     gray = partial(gray_crop, aligned.frames)
-    return rigid(motion_of(gray, rows=AROUND_EYES)) if glasses == "on" else motion_of(gray)
+    return rigid(motion_of(gray, rows=EYE_ROWS)) if glasses == "on" else motion_of(gray)
 
 
 def _changed(

@@ -14,7 +14,7 @@ from tempcons.frames import Frames, spread
 from tempcons.results import Aligned, Change
 
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
-RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels: arms of glasses show beyond the face's outline from the first on
+RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels by which a place is brighter where an arm of glasses was
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
 BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
 LIKE_HAIR = 60.0  # levels

@@ -95,7 +95,7 @@ def _agreement(here: np.ndarray, there: np.ndarray) -> np.ndarray:
 
 
 def warped(frame: Drawn, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:
-    """The values of a frame, warped onto another one; only these rows and columns of it."""
+    """(h, w, C) values of a frame, warped onto a window of the frame at position ``to``."""
     flow, size = motion(to, frame.at), len(frame.values)
     return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)), window)
 

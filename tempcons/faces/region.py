@@ -37,7 +37,7 @@ EYES, MOUTH = ((0.40, 0.55), (0.22, 0.78)), ((0.63, 0.84), (0.34, 0.66))
 
 
 def region_of(aligned: Aligned, at: int, size: int, region: str) -> np.ndarray:
-    """(S, S) bool of one aligned frame: the whole "crop", the "head", the "face", or what is around its "eyes"."""
+    """(S, S) bool of one aligned frame: "crop", "head", "face", "both eyes", "glasses", or one of AROUND_EYES."""
     if region == "crop":
         return np.ones((size, size), bool)
     if region == "both eyes":
