@@ -2,17 +2,19 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 
 import cv2
 import numpy as np
 
+from tempcons.compositing.arms import with_arms
 from tempcons.compositing.between import carry
+from tempcons.compositing.blinks import find_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
 from tempcons.compositing.close_up import close_up
 from tempcons.compositing.detail import GRID, Picture, detail_layers, leaves_eyes, load
-from tempcons.compositing.in_front import InFront
+from tempcons.compositing.in_front import InFront, find_in_front
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import paste, paste_feathered, paste_poisson
 from tempcons.compositing.patches import read_patches, write_patches
@@ -89,7 +91,8 @@ def full_frames(
     """
     every = every or aligned
     colours = look_colours(aligned.frames, after) if config.recolour and change.domain == "out" else None
-    mask = edit_mask(aligned, before, after, change, config, in_front)
+    hidden = lru_cache(1)(in_front or find_in_front(aligned, before.take))
+    mask = edit_mask(aligned, before, after, change, config, hidden)
     if config.detail and change.domain == "in":
         drawn = finer or [partial(load, before), partial(load, after)]
         drawn_px = max(after.size[0], CLOSE_UP if finer else 0)
@@ -98,6 +101,11 @@ def full_frames(
         own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes)
         shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
+        if change.glasses == "on":
+            shown = (with_arms(layer, aligned, at, hidden(at)) for at, layer in enumerate(shown))
+        elif change.glasses is None and not own_eyes:
+            blink = find_blinks(aligned)
+            shown = (layer.faded(1 - cv2.resize(blink(at), (size, size))) for at, layer in enumerate(shown))
         faces = (partial(paste, layer=layer) for layer in carry(shown, aligned, every, change.glasses))
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.detail import GRID, behind_dark_lenses, blur, disc, fine_part, load, new_rims
-from tempcons.compositing.in_front import InFront, find_in_front
+from tempcons.compositing.in_front import InFront
 from tempcons.compositing.settings import StitchConfig
 from tempcons.faces.region import around_jaw, dilated, fit_outline, region_of, smoothstep, soften
 from tempcons.frames import Frames, spread
@@ -25,24 +25,17 @@ Mask = Callable[[int, int], np.ndarray]
 
 
 def edit_mask(
-    aligned: Aligned,
-    before: Frames,
-    after: Frames,
-    change: Change,
-    config: StitchConfig,
-    in_front: InFront | None = None,
+    aligned: Aligned, before: Frames, after: Frames, change: Change, config: StitchConfig, hidden: InFront
 ) -> Mask:
     """The :func:`blend_mask` of each frame, without the hands and other things in front of the face.
 
     Args:
         aligned: the source's crops, with landmarks.
         before, after: the generator's frames without and with the edit, one for each of ``aligned``.
-        in_front: what hides the face; None: as these frames tell.
     """
     if config.region == "face" and config.tuning is None:
         hair = change.domain == "in" and change.part == "head"
         config = replace(config, region="face" if hair and colours_long_hair(aligned, before, after) else change.part)
-    hidden = in_front or find_in_front(aligned, before.take)
 
     def mask(at: int, size: int) -> np.ndarray:
         shown = blend_mask(aligned, after, config, at, size)

@@ -56,6 +56,12 @@ def rectangle(part: Rectangle, size: int) -> tuple[slice, slice]:
     return slice(top, bottom), slice(left, right)
 
 
+def nose_aside(landmarks: np.ndarray) -> float:
+    """How far a face is turned: eye distances by which the nose's tip is to the right of between the eyes."""
+    eyes, eye_to_eye, _ = face_axes(landmarks)
+    return float((landmarks[2 if len(landmarks) == 5 else 30] - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye))
+
+
 def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str = "eyes") -> np.ndarray:
     """(S, S) bool: one of :data:`AROUND_EYES`."""
     top, bottom, side = AROUND_EYES[region]
@@ -67,8 +73,7 @@ def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str 
     u = (x * across[0] + y * across[1]) / (np.linalg.norm(across) * width)
     v = (x * down[0] + y * down[1]) / (down @ down)
     if region == "arms on":
-        nose = landmarks[2 if len(landmarks) == 5 else 30]
-        aside = (nose - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye)
+        aside = nose_aside(landmarks)
         side = side + (-EAR[0] * aside * np.sign(u)).clip(0, EAR[1])
         far_lens = (FAR_LENS[0] * aside * np.sign(u)).clip(0, FAR_LENS[1])
         side, bottom = side + far_lens / 2, bottom + far_lens
@@ -77,12 +82,17 @@ def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str 
 
 def both_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
     """(S, S) bool: both eyes with their lids, as ellipses."""
+    across, down, _ = from_between_eyes(landmarks, quad, size)
+    return np.hypot((abs(across) - 0.5) / EYE[0], down / EYE[1]) < 1
+
+
+def from_between_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int) -> tuple[np.ndarray, np.ndarray, float]:
+    """(S, S) how far each pixel is to the right of between the eyes, and below, in eye distances; one of them in px."""
     matrix = source_to_crop(quad, size)
     middle, eye_to_eye, _ = face_axes(landmarks)
     across = matrix[:, :2] @ eye_to_eye
-    y, x = np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]
-    u, v = (x * across[0] + y * across[1]) / (across @ across), (y * across[0] - x * across[1]) / (across @ across)
-    return np.hypot((abs(u) - 0.5) / EYE[0], v / EYE[1]) < 1
+    y, x = (np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]) / (across @ across)
+    return x * across[0] + y * across[1], y * across[0] - x * across[1], float(np.linalg.norm(across))
 
 
 def with_hair(face: np.ndarray) -> np.ndarray:
@@ -118,7 +128,7 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
         points = np.concatenate([landmarks, landmarks[BROWS] - FOREHEAD * eye_to_mouth])
     else:  # of a face seen from the side, the egg alone would leave out the nose
         across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
-        aside = (landmarks[2] - eyes) @ eye_to_eye / (eye_to_eye @ eye_to_eye)  # 0 from the front
+        aside = nose_aside(landmarks)
         half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
         middle = eyes + FACE_CENTRE * eye_to_mouth - TURN * aside * eye_to_eye
         y, x = np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]
@@ -163,5 +173,5 @@ def soften(region: np.ndarray, feather: float) -> np.ndarray:
 
 def smoothstep(x: np.ndarray) -> np.ndarray:
     """0 up to 0, 1 from 1 on, and smooth between."""
-    x = x.clip(0, 1)
+    x = np.clip(x, 0, 1)
     return x * x * (3 - 2 * x)

@@ -1,0 +1,95 @@
+"""Blinks and glasses in whole frames, on a drawn face whose frame is its crop."""
+
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pytest
+from composed import parsed
+
+from tempcons.compositing.blinks import find_blinks
+from tempcons.compositing.full_frames import full_frames
+from tempcons.compositing.mask import glasses_that_come
+from tempcons.faces.crop import corners
+from tempcons.frames import Frames
+from tempcons.results import Aligned, Change, Clip
+
+SIDE, SKIN, DARK = 256, (190, 150, 130), (30, 30, 30)
+LEFT, RIGHT, ROW = 110, 160, 120  # of the eyes
+GLASSES = Change(domain="in", part="eyes", glasses="on")
+
+
+def face(opening: int = 5, iris: tuple[int, int, int] = DARK) -> np.ndarray:
+    image = np.full((SIDE, SIDE, 3), SKIN, np.uint8)
+    for x in (LEFT, RIGHT):
+        cv2.ellipse(image, (x, ROW), (11, opening), 0, 0, 360, (230, 230, 230), -1)
+        cv2.ellipse(image, (x, ROW), (11, opening), 0, 0, 360, (90, 60, 50), 1)
+        cv2.circle(image, (x, ROW), opening, iris, -1)
+    return image
+
+
+def with_glasses(stump: bool = True) -> np.ndarray:
+    image = face()
+    cv2.rectangle(image, (LEFT - 20, ROW - 8), (RIGHT + 20, ROW + 20), DARK, 2)
+    return cv2.line(image, (LEFT - 20, ROW - 6), (LEFT - 40, ROW - 6), DARK, 2) if stump else image
+
+
+def aligned_of(frames: list[np.ndarray], nose: int = 0) -> Aligned:
+    middle, count = (LEFT + RIGHT) / 2, len(frames)
+    points = np.array([[LEFT, ROW], [RIGHT, ROW], [middle + nose, 150], [middle - 20, 180], [middle + 20, 180]])
+    quad = corners(np.full(2, SIDE / 2 - 0.5), np.array([SIDE / 2, 0.0]))
+    points, quads = (np.repeat(values[None], count, 0) for values in (points, quad))
+    return Aligned(Frames(np.stack(frames)), np.arange(count), points, quads, np.ones(count, bool), (), "aligned")
+
+
+def pasted(aligned: Aligned, after: np.ndarray, change: Change, hidden: np.ndarray | None = None) -> np.ndarray:
+    """Whole frames, of a generator that draws the source as it is, and one picture with the edit."""
+    ids, frames = aligned.frame_ids, aligned.frames
+    clip = Clip(frames, ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "clip")
+    edited, hidden = Frames(np.stack([after] * len(ids))), np.zeros((8, 8), np.float32) if hidden is None else hidden
+    return np.stack([*full_frames(clip, aligned, frames, change, edited, parsed().stitch, in_front=lambda at: hidden)])
+
+
+@pytest.mark.parametrize("iris", [DARK, (130, 150, 170)], ids=["brown", "blue"])
+def test_a_blink_is_found_and_narrow_eyes_are_none(iris):
+    blink = find_blinks(aligned_of([face(5, iris)] * 3 + [face(0, iris)]))
+    assert not blink(0).any() and blink(3)[ROW, [LEFT, RIGHT]].min() > 0.99 and not blink(3)[160:].any()
+    assert not find_blinks(aligned_of([face(1, iris)] * 4))(0).any()
+
+
+def test_eyes_that_an_edit_opens_wide_still_blink():
+    source, wide = [face()] * 3 + [face(0)] + [face()] * 3, face(10)
+    result, eye = pasted(aligned_of(source), wide, Change(domain="in", part="face")), np.s_[112:129, 100:121]
+    assert np.abs(result[0][eye].astype(int) - wide[eye]).mean() < 12
+    assert np.abs(result[3][eye].astype(int) - source[3][eye]).mean() < 3
+
+
+def arm_reaches(frame: np.ndarray) -> int:
+    """The column farthest to the left in which a dark line is next to the eyes."""
+    return int(np.flatnonzero((frame[ROW - 12 : ROW + 6].mean(2) < 90).any(0))[0])
+
+
+def test_the_arm_of_a_turned_head_reaches_the_ear():
+    turned, ear = aligned_of([face()], nose=15), (LEFT + RIGHT) / 2 - 2.15 * (RIGHT - LEFT)
+    [frame] = pasted(turned, with_glasses(), GLASSES)
+    assert ear < arm_reaches(frame) < ear + 8
+    assert (frame[ROW - 12 : ROW + 6, arm_reaches(frame) : LEFT].mean(2) < 90).any(0).all(), "without a gap"
+    assert (frame[:, RIGHT + 30 :] == SKIN).all(), "the other one is behind the head"
+
+
+def test_no_arm_is_drawn_from_the_front_or_without_a_stump_or_over_a_hand():
+    front, turned = (aligned_of([face()], nose) for nose in (0, 15))
+    assert arm_reaches(pasted(front, with_glasses(), GLASSES)[0]) > LEFT - 44
+    assert arm_reaches(pasted(turned, with_glasses(stump=False), GLASSES)[0]) > LEFT - 24
+    hand = np.zeros((SIDE, SIDE), np.float32)
+    hand[:, :55] = 1
+    assert arm_reaches(pasted(turned, with_glasses(), GLASSES, hand)[0]) == 55
+
+
+def test_of_what_glasses_change_only_their_lines_show():
+    after = with_glasses()
+    cv2.line(after, (60, 200), (200, 200), DARK, 2)
+    aligned = aligned_of([face()], nose=15)
+    shown = glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)
+    assert shown[ROW + 20, LEFT:RIGHT].min() > 0.9 and shown[ROW - 6, LEFT - 36 : LEFT - 20].min() > 0.9
+    assert not shown[190:].any() and not shown[ROW + 10, LEFT:RIGHT].any()
