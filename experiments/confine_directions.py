@@ -101,6 +101,9 @@ def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
     collages["angry"] = in_the_same_light(collages["angry"])
     new = {name: descend(found[name], collage, 1.5 + 12 * lids, family) for name, collage in collages.items()}
     new["older"] = (found["older"] + new["older"]) / 2  # fully confined, it loses its wrinkles
+    # A smile drops the jaw, and one that speaks would gape. The opposite of surprise lifts it.
+    lifted = descend(new["smile"] - 0.4 * new["surprised"], collages["smile"], 1.5 + 12 * lids, family)
+    new["smile"] = (new["smile"] + lifted) / 2
     return new | {"closed_eyes": descend(0 * found["smile"], lids_down, 0.5 + 60 * lids, family, 0.02)}
 
 

@@ -177,4 +177,6 @@ def _excess(flow_ab: Tensor, back: Tensor) -> Tensor:
 def at_size(images: Tensor, size: int) -> Tensor:
     """(B, C, H, W) square images at a smaller side, averaged over areas; as they are where they have it."""
     factor = size / images.shape[-1]
+    if factor < 1 and images.shape[-1] % size == 0:  # the same, several times as fast
+        return F.avg_pool2d(images, images.shape[-1] // size)
     return images if factor >= 1 else rescale(images, factor, interpolation="area")

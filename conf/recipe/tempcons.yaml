@@ -4,7 +4,7 @@
 recipe: tempcons
 alpha: {in: 0.04, out: 0.04, eyeglasses: 0.12}
 lambda_photo: 40.0
-lambda_eps: 10.0
+lambda_eps: 1.0  # the paper's 10 also stills the head
 lambda_rf: 0.1
 lambda_r: 50.0
 lambda_m: 0.0
@@ -25,11 +25,11 @@ mapper: motion
 mapper_init: zero
 thumbnails: true
 phase1:
-  lr: {in: 2.0, out: 2.0, eyeglasses: 0.7}
+  lr: {in: 6.0, out: 6.0, eyeglasses: 2.0}
   epochs: 2
   schedule: cosine
   kernel_lr: null
-  steps: {in: 28, out: 20}
+  steps: {in: 36, out: 20}
 phase2:
   lr: 1.0e-3
   epochs: 1

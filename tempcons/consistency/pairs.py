@@ -15,6 +15,8 @@ from tempcons.training.gpu import gpu_problem
 Batch = dict[str, Tensor]
 Pair = tuple[int, int]
 
+ANCHOR_VISITS = {"anchor": 1, "neighbour": 0, "both": 2}  # in an epoch: neighbours differ little, and teach less
+
 
 def anchor_pairs(windows: Sequence[AnchorWindow]) -> list[Pair]:
     """(anchor, i) for every other frame of a window, and (anchor, next anchor) of windows that overlap."""
@@ -34,7 +36,7 @@ class PairDataset(Dataset):
     """Codes and images of pairs of frames, by position: what :class:`AnchorPairDataModule` batches."""
 
     def __init__(self, edited: Edited, codes: Tensor, pairs: str, target: Frames | None) -> None:
-        self.pairs = anchor_pairs(edited.windows) if pairs in ("anchor", "both") else []
+        self.pairs = anchor_pairs(edited.windows) * ANCHOR_VISITS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
         self.codes, self.frame_ids = codes, edited.frame_ids
         self.videos = {"direct": edited.frames}
@@ -61,7 +63,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
     Args:
         edited: the direct edit.
         codes: (T, L, D) codes to train on: the edit's in phase 1, those of phase 1 in phase 2.
-        pairs: "anchor", "neighbour" or "both".
+        pairs: "anchor", "neighbour" or "both", of which anchors' pairs are visited twice.
         target: frames that the phases are pulled to.
         pairs_per_step: B, on each device.
         seed: of the order, which depends on seed and epoch alone, so that a resumed run sees the same pairs.

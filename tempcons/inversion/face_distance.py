@@ -7,7 +7,7 @@ from torch import Tensor
 from tempcons.faces.region import rectangle
 from tempcons.networks.perceptual import FeatureDistance
 
-FACE, AROUND = (0.62, 0.78), 0.55  # half axes of an oval in half sides of the crop; how much counts outside it
+FACE, AROUND = (0.62, 0.78), 0.7  # half axes of an oval in half sides of the crop; how much counts outside it
 FACE_CENTRE = 0.08  # below the middle
 INNER = (0.375, 0.84375), (0.28125, 0.71875)  # eyes, nose and mouth
 INNER_PX, ENLARGED = 180, 1.5  # their height where LPIPS sees them; times their own at most

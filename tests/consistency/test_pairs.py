@@ -54,11 +54,11 @@ def visited(pairs: str, epoch: int = 0, seed: int = 0, pairs_per_step: int = 1) 
 
 
 @pytest.mark.parametrize("pairs_per_step", [1, 3])
-def test_an_epoch_visits_every_pair_once(pairs_per_step):
+def test_an_epoch_visits_every_pair(pairs_per_step):
     anchors = [(ANCHOR, i) for i in IDS if i != ANCHOR]
     assert sorted(visited("anchor", pairs_per_step=pairs_per_step)) == anchors
     assert sorted(visited("neighbour")) == list(pairwise(IDS))
-    assert sorted(visited("both")) == sorted(anchors + list(pairwise(IDS)))
+    assert sorted(visited("both")) == sorted(2 * anchors + list(pairwise(IDS)))
 
 
 def test_the_order_depends_on_seed_and_epoch_alone():
