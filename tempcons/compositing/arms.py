@@ -31,15 +31,16 @@ def with_arms(layer: Layer, aligned: Aligned, at: int, hidden: np.ndarray) -> La
     out, ear = -np.sign(aside) * across, EAR[0] + EAR[1] * abs(aside)
 
     near = (out > HINGE) & (out < ear) & (down > ROWS[0]) & (down < ROWS[1])
-    source = load(aligned.frames, at, size)[near]
-    shown = (layer.keep[near][:, None] * source + layer.add[near]).clip(0)
-    darker = np.log((source.mean(1).clip(0) + BLACK) / (shown.mean(1) + BLACK))
+    source = load(aligned.frames, at, size).clip(0)
+    shown = (layer.keep[near][:, None] * source[near] + layer.add[near]).clip(0)
+    darker = np.log((source[near].mean(1) + BLACK) / (shown.mean(1) + BLACK))
     stump = smoothstep((darker - DARKER[0]) / (DARKER[1] - DARKER[0]))
     if not stump.any():
         return layer
     tip = stump * (out[near] - HINGE) ** 2
     start, height = (np.average(values[near], weights=tip) for values in (out, down))
     colour = np.average(shown, axis=0, weights=stump * darker**2).astype(np.float32)
+    colour = np.minimum(colour, source)  # it is lost in dark hair
 
     beside = abs(down - height * (ear - out) / (ear - start + FADE))  # the line from there to the height of the eyes
     opaque = smoothstep((WIDTH / 2 - beside) * px / 2 + 0.5) * smoothstep(stump.sum() / px**2 / SMALLEST)

@@ -35,7 +35,8 @@ AROUND = 7  # px: what is around a gone part goes too
 LOOKED_AT = 5  # frames of a clip, to tell whether eyes change
 EYES_CHANGE = 0.45  # share of their structure; where less of it changes, eyes are as open as they were
 DARK = 25.0, 60.0  # levels by which a lens darkens what is behind it
-RIM = 13  # px; wider than a rim
+LENSES = 200.0, 500.0  # px that it darkens: fewer are a spot behind a clear one
+RIM, BELOW_RIMS = 13, 4  # px: wider than a rim; rows under the last one that a rim runs along
 BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
 CONTRAST = 0.07, 0.3  # logarithm of how much darker a line is: it begins to be a rim, and is opaque
 JOINED, SMALLEST_RIM = 0.085, 120  # contrast that joins lines; px in one piece, of which lashes and nostrils have fewer
@@ -135,6 +136,8 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
     _, pieces = cv2.connectedComponents((lines > JOINED).astype(np.uint8))
     is_long = np.bincount(pieces.ravel(), (lines > np.mean(CONTRAST)).ravel()) >= SMALLEST_RIM
     lines *= cv2.dilate(is_long[pieces].astype(np.uint8), disc(3))
+    across = np.flatnonzero((lines > JOINED).sum(1) > RIM)
+    lines[across.max(initial=0) + BELOW_RIMS :] = 0  # the outline of a cheek, which the edit has moved
     return _ramp(resized(lines, size)[..., 0], CONTRAST)
 
 
@@ -142,6 +145,7 @@ def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: where glasses that come hide the eyes."""
     darker = blur((before - after).mean(2), FINE)
     dark = cv2.morphologyEx(_ramp(darker, DARK), cv2.MORPH_OPEN, disc(RIM))
+    dark *= _ramp(dark.sum(), LENSES)
     return blur(cv2.morphologyEx(dark, cv2.MORPH_CLOSE, disc(RIM)), FINE)[..., None]
 
 

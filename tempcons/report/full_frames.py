@@ -13,7 +13,7 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.edit import edit
-from tempcons.frames import around
+from tempcons.frames import ahead, around
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
 from tempcons.progress import track
 from tempcons.report.page import write_copy
@@ -88,7 +88,7 @@ def compare_full_frames(
         found = {}
         for name, frames in videos.items():
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
-            measured = track(metrics.watch(frames), f"measuring full frames, {name}", len(crops))
+            measured = track(metrics.watch(ahead(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_copy(folder / f"{name}.mp4", with_face, clip.frames.size, clip.fps)
             found[name] = metrics.compute()

@@ -89,7 +89,8 @@ def test_no_arm_is_drawn_from_the_front_or_without_a_stump_or_over_a_hand():
 def test_of_what_glasses_change_only_their_lines_show():
     after = with_glasses()
     cv2.line(after, (60, 200), (200, 200), DARK, 2)
+    cv2.line(after, (RIGHT + 10, ROW + 20), (RIGHT + 10, ROW + 34), DARK, 2)  # a cheek's outline
     aligned = aligned_of([face()], nose=15)
     shown = glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)
     assert shown[ROW + 20, LEFT:RIGHT].min() > 0.9 and shown[ROW - 6, LEFT - 36 : LEFT - 20].min() > 0.9
-    assert not shown[190:].any() and not shown[ROW + 10, LEFT:RIGHT].any()
+    assert not shown[ROW + 27 :].any() and not shown[ROW + 10, LEFT:RIGHT].any()
