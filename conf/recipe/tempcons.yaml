@@ -35,4 +35,4 @@ phase2:
   epochs: 1
   schedule: cosine
   kernel_lr: 2.0e-2
-  steps: {in: 32, out: 80}
+  steps: {in: 24, out: 80}
