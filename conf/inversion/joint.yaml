@@ -3,7 +3,7 @@
 name: joint
 pivot: encoder
 codes:
-  steps: 26
+  steps: 26  # up to twice as many for a face that moves in many ways
   rough_ratio: 3.5  # steps on thumbnails before, for each of these
   components: 60
   moving_rows: 8

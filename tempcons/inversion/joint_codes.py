@@ -23,7 +23,7 @@ from tempcons.frames import Frames
 from tempcons.inversion.face_distance import INNER, expression_distance, face_distance
 from tempcons.inversion.frame_data import ENOUGH, frame_loader, most_different, with_rare_ones_repeated
 from tempcons.inversion.glasses import settle_glasses
-from tempcons.inversion.motion import motion_scores
+from tempcons.inversion.motion import kinds_of_motion, motion_scores
 from tempcons.inversion.settings import JointConfig, steps_for
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
@@ -39,7 +39,7 @@ FARTHEST, START = 3.0, 0.7  # an encoder's coordinates are cut at so many standa
 RIDGE = 1.0  # of the fit of the directions to an encoder's codes, which jitter
 BATCH, ROUGH_BATCH = 3, 4  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
 INNER_SHARE = 0.15  # what these count for the shared code, as they show neither hair nor outline
-MOST_KINDS = 4.0  # of motion, counted by the stable rank of the scores
+CALM = 3.2  # kinds of motion; a face with more, as one that speaks, gets more steps of the generator itself
 MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
 LATER_RATE, LATER_WARM_UP = 0.6, 3  # after a rough pass: share of its rates; steps
 STATE = "state.safetensors"  # of a rough pass
@@ -66,8 +66,9 @@ def project_clip(
     some = most_different(scores, ENOUGH)
     scores = scores - scores[some].mean(0)
     scores /= scores[some].square().sum(1).mean().sqrt().clamp_min(1e-2)
+    fine = max(1.0, kinds_of_motion(scores[some]) / CALM)
     # Where there is no rough pass, the generator itself takes its steps too.
-    share = config.rough_ratio if is_rough else 1 if isinstance(start, Path) else 1 + config.rough_ratio
+    share = config.rough_ratio if is_rough else fine if isinstance(start, Path) else fine + config.rough_ratio
     steps, typical = steps_for(len(some), share * config.steps), typical_codes(family.generator)
     glasses, constraint = settle_glasses(frames, family.encoder)
     drawing = (is_rough and family.thumbnails(family.generator)) or family.generator
@@ -121,7 +122,7 @@ class JointCodes(PartialCheckpointModule):
         self.directions = nn.Parameter(torch.zeros(scores.shape[1], *self.shared[: config.moving_rows].shape))
         self.batch = ROUGH_BATCH if isinstance(generator, Thumbnails) else BATCH
         self.rate, self.rise = 1.0, WARM_UP
-        self.kinds_of_motion = min(MOST_KINDS, len(scores) / float(torch.linalg.matrix_norm(scores, 2) ** 2 + 1e-6))
+        self.kinds_of_motion = kinds_of_motion(scores)
         self.preconditioner = Preconditioner(typical, generator.n_latent, MEMORY)
 
     @torch.no_grad()

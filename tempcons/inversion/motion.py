@@ -12,6 +12,7 @@ GRID = 128  # px: side at which eyes and mouth are seen; the head at half of it
 SAMPLE, BATCH = 400, 16  # frames at most in which the components are found; frames that are read at once
 AROUND = 0.1  # what counts next to the face
 WHITENED = 0.35  # 0 leaves components as strong as they are, 1 makes all alike
+MOST_KINDS = 6.0
 
 
 def motion_scores(frames: Frames, components: int) -> Tensor:
@@ -23,6 +24,11 @@ def motion_scores(frames: Frames, components: int) -> Tensor:
         return torch.cat([(part - mean) @ axes for part, (mean, axes) in zip(_parts(batch), found, strict=True)], dim=1)
 
     return torch.cat([scores(batch) for batch in _batches(frames)])
+
+
+def kinds_of_motion(scores: Tensor) -> float:
+    """In how many ways a face moves, at most MOST_KINDS: the stable rank of its scores (T, K); 0 if it is still."""
+    return min(MOST_KINDS, float(scores.square().sum() / (torch.linalg.matrix_norm(scores, 2) ** 2 + 1e-6)))
 
 
 def _batches(frames: Frames) -> list[Frames]:
