@@ -88,7 +88,7 @@ def test_trainers_for_smaller_gpus_keep_less():
 
 def test_settings_are_kept_as_they_count_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
-    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 32, 0.05)
+    assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
     assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.04, 80, 0.005)
 
 

@@ -44,6 +44,6 @@ def with_arms(layer: Layer, aligned: Aligned, at: int, hidden: np.ndarray) -> La
 
     beside = abs(down - height * (ear - out) / (ear - start + FADE))  # the line from there to the height of the eyes
     opaque = smoothstep((WIDTH / 2 - beside) * px / 2 + 0.5) * smoothstep(stump.sum() / px**2 / SMALLEST)
-    opaque *= smoothstep((out - start) / FADE + 1) * smoothstep((ear - out) / FADE) * smoothstep(abs(aside) / FADE)
+    opaque *= smoothstep((out - start) / FADE + 1) * smoothstep((ear - out) / FADE) * smoothstep(np.abs(aside) / FADE)
     arm = (opaque * (1 - cv2.resize(hidden, (size, size)))).astype(np.float32)
     return Layer(layer.keep * (1 - arm), layer.add + arm[..., None] * (colour - layer.add))

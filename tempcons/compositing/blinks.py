@@ -1,13 +1,13 @@
 """Blinks, which stay whatever an edit draws there. An open eye has edges in all directions, a closed one is a line."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import cv2
 import numpy as np
 
 from tempcons.compositing.detail import BLACK, GRID, blur, disc, load
 from tempcons.faces.region import from_between_eyes, region_of, smoothstep
-from tempcons.frames import spread
+from tempcons.frames import Frames, StreamedFrames, spread
 from tempcons.results import Aligned
 
 IRIS = 0.15, 0.1  # half width and half height of where it may be, in eye distances
@@ -26,6 +26,18 @@ def find_blinks(aligned: Aligned) -> Callable[[int], np.ndarray]:
         return float(closed) * blur(eyes, FEATHER)
 
     return blink
+
+
+def with_blinks(frames: Frames, direct: Frames, aligned: Aligned) -> Frames:
+    """Frames of the phases, which take a blink for flicker, with the direct edit's eyes while the source blinks."""
+    blink = find_blinks(aligned)
+
+    def frames_from(first: int) -> Iterator[np.ndarray]:
+        for at in range(first, len(frames)):
+            share = cv2.resize(blink(at), frames.size[::-1])
+            yield cv2.blendLinear(direct.take(at), frames.take(at), share, 1 - share)
+
+    return Frames(StreamedFrames((len(frames), *frames.size), frames_from))
 
 
 def openness(aligned: Aligned, at: int) -> float:

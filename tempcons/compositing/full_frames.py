@@ -10,7 +10,7 @@ import numpy as np
 
 from tempcons.compositing.arms import with_arms
 from tempcons.compositing.between import carry
-from tempcons.compositing.blinks import find_blinks
+from tempcons.compositing.blinks import find_blinks, with_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
 from tempcons.compositing.close_up import close_up
 from tempcons.compositing.detail import GRID, Picture, detail_layers, leaves_eyes, load
@@ -61,7 +61,8 @@ def paste_faces(
             region = edited.part if config.region == "face" else config.region
             how = context.family.device, context.trainer.used_precision
             finer = [close_up(one, drawn, region, *how, edited.glasses) for one in (edited.unedited, last)]
-        frames = full_frames(clip, drawn, edited.unedited.frames, edited, after, config, finer, aligned)
+        shown = with_blinks(after, edited.frames, drawn) if edited.domain == "out" else after
+        frames = full_frames(clip, drawn, edited.unedited.frames, edited, shown, config, finer, aligned)
         write_patches(folder / "patches.zip", clip.frames, track(frames, "pasting the face", len(clip.frames)))
 
     folder = context.cache.get("stitch", depends, make)

@@ -12,7 +12,7 @@ class PhaseSettings:
     """How one phase is optimised."""
 
     lr: float  # learning rate of Adam, or of the "motion" mapper's plain descent
-    epochs: int  # an epoch visits every pair once, or as many as ``steps`` allow
+    epochs: int  # an epoch visits every pair, or as many as ``steps`` allow
     schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short rise, then down to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
@@ -35,7 +35,7 @@ class Recipe:
     # weights with which the target is solved (:mod:`tempcons.consistency.target`)
     target_anchor: float
     target_data: float
-    pairs: Literal["anchor", "neighbour", "both"]  # "anchor" (the paper), "neighbour" or "both"
+    pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" visits those twice
     # phase 1 moves the other frame of a pair only; the anchor stays as the direct edit has it
     fixed_anchor: bool = False
     pairs_per_step: int  # frame pairs on each device in one step

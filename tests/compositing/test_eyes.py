@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 from composed import parsed
 
-from tempcons.compositing.blinks import find_blinks
+from tempcons.compositing.blinks import find_blinks, with_blinks
 from tempcons.compositing.full_frames import full_frames
 from tempcons.compositing.mask import glasses_that_come
 from tempcons.faces.crop import corners
@@ -62,6 +62,14 @@ def test_eyes_that_an_edit_opens_wide_still_blink():
     result, eye = pasted(aligned_of(source), wide, Change(domain="in", part="face")), np.s_[112:129, 100:121]
     assert np.abs(result[0][eye].astype(int) - wide[eye]).mean() < 12
     assert np.abs(result[3][eye].astype(int) - source[3][eye]).mean() < 3
+
+
+def test_a_look_blinks_as_its_direct_edit_does():
+    source = aligned_of([face()] * 3 + [face(0)])
+    direct, steady = Frames(source.frames.array // 2), Frames(np.stack([face() // 2 + 3] * 4))
+    shown = with_blinks(steady, direct, source).take(slice(None))
+    assert (shown[:3] == steady.array[:3]).all() and (shown[3, 160:] == steady.array[3, 160:]).all()
+    np.testing.assert_allclose(shown[3, 115:126, 100:121].astype(int), direct.array[3, 115:126, 100:121], atol=1)
 
 
 def arm_reaches(frame: np.ndarray) -> int:

@@ -19,7 +19,7 @@ from tempcons.inversion.frame_data import most_different, with_rare_ones_repeate
 from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise, with_motion
-from tempcons.inversion.motion import motion_scores
+from tempcons.inversion.motion import MOST_KINDS, kinds_of_motion, motion_scores
 from tempcons.inversion.projection import projector_rate
 from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
 from tempcons.results import Aligned, Latents
@@ -222,3 +222,10 @@ def test_a_blink_is_shown_more_often_than_the_frames_around_it():
     scores = torch.zeros(10, 2)
     scores[4, 0] = 3
     assert with_rare_ones_repeated(scores, [0, 2, 4, 6, 8, 9]) == [0, 2, 4, 4, 4, 4, 6, 8, 9]
+
+
+def test_kinds_of_motion_count_components_that_are_about_as_strong():
+    scores = torch.eye(20)
+    assert kinds_of_motion(scores[:, :3]) == pytest.approx(3, abs=1e-3)
+    assert kinds_of_motion(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
+    assert kinds_of_motion(scores) == MOST_KINDS and kinds_of_motion(0 * scores) == 0
