@@ -42,6 +42,7 @@ CONTRAST = 0.07, 0.3  # logarithm of how much darker a line is: it begins to be 
 JOINED, SMALLEST_RIM = 0.085, 120  # contrast that joins lines; px in one piece, of which lashes and nostrils have fewer
 EYE_ROWS = slice(72, 168)  # rows whose flow tells how the head moves
 VANISHED, AROUND_RIMS = (5.0, 12.0), 31  # levels by which a place is brighter without its rim; px
+GLINT, BRIGHTER = (3, 13), (6.0, 14.0)  # px: thicker than a rim's glint, and shorter; levels
 STICKS = 1.5  # levels: weaker structure of a change sticks to the generator's grid while the face moves
 
 
@@ -96,6 +97,7 @@ def _changed(
         change = change - fine_part(change).clip(0)
     elif glasses == "off":
         keep = 1 - where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
+        keep = keep * (1 - glints_on_lids(aligned, at))
         change = change - fine_part(change)
     else:
         keep = share_kept(coarse_old, coarse_new)
@@ -121,6 +123,15 @@ def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> 
     brighter = blur(fine_part(after - before).mean(2).clip(0), 1)
     gone = cv2.dilate(_ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
     return blur(gone, 1.5)[..., None]
+
+
+def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
+    """(GRID, GRID, 1) in [0, 1]: where a rim of metal crosses an eye: a bright line, longer than its white."""
+    source = load(aligned.frames, at, GRID).mean(2)
+    lines = cv2.morphologyEx(source, cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
+    long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))
+    eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND))
+    return blur(cv2.dilate(_ramp(long, BRIGHTER), np.ones(GLINT)) * eyes, 0.7)[..., None]
 
 
 def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, size: int = GRID) -> np.ndarray:

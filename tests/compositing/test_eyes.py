@@ -8,6 +8,7 @@ import pytest
 from composed import parsed
 
 from tempcons.compositing.blinks import find_blinks, with_blinks
+from tempcons.compositing.detail import glints_on_lids
 from tempcons.compositing.full_frames import full_frames
 from tempcons.compositing.mask import glasses_that_come
 from tempcons.faces.crop import corners
@@ -102,3 +103,9 @@ def test_of_what_glasses_change_only_their_lines_show():
     shown = glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)
     assert shown[ROW + 20, LEFT:RIGHT].min() > 0.9 and shown[ROW - 6, LEFT - 36 : LEFT - 20].min() > 0.9
     assert not shown[ROW + 27 :].any() and not shown[ROW + 10, LEFT:RIGHT].any()
+
+
+def test_a_rim_that_glints_on_a_lid_is_told_from_the_white_of_an_eye():
+    source = cv2.line(face(), (LEFT - 25, ROW - 6), (LEFT + 20, ROW - 6), (250, 230, 190), 1)
+    glints = glints_on_lids(aligned_of([source]), 0)
+    assert glints[ROW - 6, LEFT - 8 : LEFT + 8].min() > 0.9 and not glints[ROW:].any() and not glints[:, 140:].any()
