@@ -7,7 +7,7 @@ way. Lengths are in eye distances, as the frame shows them.
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import BLACK, load
+from tempcons.compositing.detail import BLACK, load, ramp
 from tempcons.compositing.paste import Layer
 from tempcons.faces.region import from_between_eyes, nose_aside, smoothstep
 from tempcons.results import Aligned
@@ -34,7 +34,7 @@ def with_arms(layer: Layer, aligned: Aligned, at: int, hidden: np.ndarray) -> La
     source = load(aligned.frames, at, size).clip(0)
     shown = (layer.keep[near][:, None] * source[near] + layer.add[near]).clip(0)
     darker = np.log((source[near].mean(1) + BLACK) / (shown.mean(1) + BLACK))
-    stump = smoothstep((darker - DARKER[0]) / (DARKER[1] - DARKER[0]))
+    stump = ramp(darker, DARKER)
     if not stump.any():
         return layer
     tip = stump * (out[near] - HINGE) ** 2
@@ -42,8 +42,8 @@ def with_arms(layer: Layer, aligned: Aligned, at: int, hidden: np.ndarray) -> La
     colour = np.average(shown, axis=0, weights=stump * darker**2).astype(np.float32)
     colour = np.minimum(colour, source)  # it is lost in dark hair
 
-    beside = abs(down - height * (ear - out) / (ear - start + FADE))  # the line from there to the height of the eyes
-    opaque = smoothstep((WIDTH / 2 - beside) * px / 2 + 0.5) * smoothstep(stump.sum() / px**2 / SMALLEST)
+    off_line = abs(down - height * (ear - out) / (ear - start + FADE))  # it ends at the height of the eyes
+    opaque = smoothstep((WIDTH / 2 - off_line) * px / 2 + 0.5) * smoothstep(stump.sum() / px**2 / SMALLEST)
     opaque *= smoothstep((out - start) / FADE + 1) * smoothstep((ear - out) / FADE) * smoothstep(np.abs(aside) / FADE)
     arm = (opaque * (1 - cv2.resize(hidden, (size, size)))).astype(np.float32)
     return Layer(layer.keep * (1 - arm), layer.add + arm[..., None] * (colour - layer.add))

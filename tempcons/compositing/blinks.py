@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import BLACK, GRID, blur, disc, load
-from tempcons.faces.region import from_between_eyes, region_of, smoothstep
+from tempcons.compositing.detail import BLACK, GRID, blur, disc, load, ramp
+from tempcons.faces.region import from_between_eyes, region_of
 from tempcons.frames import Frames, StreamedFrames, spread
 from tempcons.results import Aligned
 
@@ -21,7 +21,9 @@ def find_blinks(aligned: Aligned) -> Callable[[int], np.ndarray]:
     usual = np.percentile([openness(aligned, at) for at in spread(len(aligned.frame_ids), FRAMES)], USUAL)
 
     def blink(at: int) -> np.ndarray:
-        closed = smoothstep((CLOSED[1] * usual - openness(aligned, at)) / ((CLOSED[1] - CLOSED[0]) * usual + 1e-6))
+        closed = 1 - ramp((openness(aligned, at) + 1e-6) / (usual + 1e-6), CLOSED)
+        if not closed:
+            return np.zeros((GRID, GRID), np.float32)
         eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND))
         return float(closed) * blur(eyes, FEATHER)
 
@@ -29,7 +31,11 @@ def find_blinks(aligned: Aligned) -> Callable[[int], np.ndarray]:
 
 
 def with_blinks(frames: Frames, direct: Frames, aligned: Aligned) -> Frames:
-    """Frames of the phases, which take a blink for flicker, with the direct edit's eyes while the source blinks."""
+    """Frames of the phases, which take a blink for flicker, with the direct edit's eyes while the source blinks.
+
+    Args:
+        frames, direct: (T, S, S, 3) uint8, one for each of ``aligned``.
+    """
     blink = find_blinks(aligned)
 
     def frames_from(first: int) -> Iterator[np.ndarray]:

@@ -121,7 +121,7 @@ def leaves_eyes(aligned: Aligned, before: Frames, after: Frames) -> bool:
 def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes (GRID, GRID)."""
     brighter = blur(fine_part(after - before).mean(2).clip(0), 1)
-    gone = cv2.dilate(_ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
+    gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
     return blur(gone, 1.5)[..., None]
 
 
@@ -131,7 +131,7 @@ def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
     lines = cv2.morphologyEx(source, cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
     long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))
     eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND))
-    return blur(cv2.dilate(_ramp(long, BRIGHTER), np.ones(GLINT)) * eyes, 0.7)[..., None]
+    return blur(cv2.dilate(ramp(long, BRIGHTER), np.ones(GLINT)) * eyes, 0.7)[..., None]
 
 
 def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, size: int = GRID) -> np.ndarray:
@@ -149,14 +149,14 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
     lines *= cv2.dilate(is_long[pieces].astype(np.uint8), disc(3))
     across = np.flatnonzero((lines > JOINED).sum(1) > RIM)
     lines[across.max(initial=0) + BELOW_RIMS :] = 0  # the outline of a cheek, which the edit has moved
-    return _ramp(resized(lines, size)[..., 0], CONTRAST)
+    return ramp(resized(lines, size)[..., 0], CONTRAST)
 
 
 def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: where glasses that come hide the eyes."""
     darker = blur((before - after).mean(2), FINE)
-    dark = cv2.morphologyEx(_ramp(darker, DARK), cv2.MORPH_OPEN, disc(RIM))
-    dark *= _ramp(dark.sum(), LENSES)
+    dark = cv2.morphologyEx(ramp(darker, DARK), cv2.MORPH_OPEN, disc(RIM))
+    dark *= ramp(dark.sum(), LENSES)
     return blur(cv2.morphologyEx(dark, cv2.MORPH_CLOSE, disc(RIM)), FINE)[..., None]
 
 
@@ -167,8 +167,8 @@ def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """
     old, new = fine_part(before), fine_part(after)
     common, all_of_it = (blur((old * other).mean(2), FINE) + NOISE**2 for other in (new, old))
-    change, left = np.sqrt(blur(((new - old) ** 2).mean(2), FINE)), _ramp(common / all_of_it, LEFT)
-    gone = cv2.dilate(_ramp(change, GONE) * (1 - left), disc(AROUND))
+    change, left = np.sqrt(blur(((new - old) ** 2).mean(2), FINE)), ramp(common / all_of_it, LEFT)
+    gone = cv2.dilate(ramp(change, GONE) * (1 - left), disc(AROUND))
     return 1 - blur(gone, FINE)[..., None]
 
 
@@ -177,7 +177,8 @@ def disc(width: int) -> np.ndarray:
     return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
 
 
-def _ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
+def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
+    """0 up to the first end, 1 from the second on, and smooth between."""
     return smoothstep((values - ends[0]) / (ends[1] - ends[0]))
 
 

@@ -12,7 +12,7 @@ GRID = 128  # px: side at which eyes and mouth are seen; the head at half of it
 SAMPLE, BATCH = 400, 16  # frames at most in which the components are found; frames that are read at once
 AROUND = 0.1  # what counts next to the face
 WHITENED = 0.35  # 0 leaves components as strong as they are, 1 makes all alike
-MOST_KINDS = 6.0
+MOST_KINDS = 6.0  # of motion; rate and steps of the codes grow with them
 
 
 def motion_scores(frames: Frames, components: int) -> Tensor:
