@@ -6,12 +6,11 @@ import hashlib
 import math
 import mmap
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import islice
 from pathlib import Path
 from threading import Lock
-from typing import Any, TypeVar
+from typing import Any
 
 import av
 import numpy as np
@@ -26,7 +25,6 @@ PACKED_LONGER = 320  # frames, of any size
 PACKED_SHARE = 0.5  # of the frames' size, at most for most cameras
 PACKED_RATE = 25  # any
 SKIPPED = 8  # frames at most are decoded in place of a seek
-Item = TypeVar("Item")
 Positions = Sequence[int] | np.ndarray
 
 
@@ -231,13 +229,3 @@ def around(middle: int, count: int, wanted: int) -> range:
     """Successive positions around one of a clip of ``count`` frames: as many as are wanted, or all."""
     first = max(0, min(middle - wanted // 2, count - wanted))
     return range(first, min(first + wanted, count))
-
-
-def ahead(items: Iterable[Item]) -> Iterator[Item]:
-    """The same items, none of them None; each is made in another thread while the one before it is used."""
-    source = iter(items)
-    with ThreadPoolExecutor(1) as other:
-        coming = other.submit(next, source, None)
-        while (item := coming.result()) is not None:
-            coming = other.submit(next, source, None)
-            yield item

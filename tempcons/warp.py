@@ -106,7 +106,12 @@ def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     Source: Xu et al. 2022, Section 3.2 (there with flows written as maps).
     """
     back, _ = warp(flow_ba, flow_ab)
-    return torch.linalg.vector_norm(flow_ab + back, dim=1, keepdim=True)
+    return length(flow_ab + back)
+
+
+def length(flow: Tensor) -> Tensor:
+    """(B, 1, H, W) lengths of a flow (B, 2, H, W)."""
+    return torch.linalg.vector_norm(flow.permute(0, 2, 3, 1).contiguous(), dim=3)[:, None]  # the last axis is faster
 
 
 def visible_xu(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:

@@ -8,7 +8,7 @@ import pytest
 from tiny import ROOT
 
 LAYERS = """
-    errors old_names progress step_code allocator
+    errors old_names progress step_code allocator threads
     quoting settings_files people_settings
     cli cache warp
     frames time_left

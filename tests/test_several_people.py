@@ -22,7 +22,7 @@ WIDTH = 64
 def two_faces(device: torch.device):
     """A detector that sees a face in each half, the left one more clearly."""
 
-    def detect(frame: np.ndarray) -> list[Detection]:
+    def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
         places = ((FACE, 1.0), (FACE + np.array([WIDTH, 0]), 0.9))
         return [Detection(np.concatenate([p.min(0) - 3, p.max(0) + 3]), score, p) for p, score in places]
 

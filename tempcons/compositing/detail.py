@@ -21,8 +21,9 @@ import numpy as np
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.smoothing import GAPS, Drawn, Motion, motion_of, rigid, smooth_along_motion
 from tempcons.faces.region import region_of, smoothstep
-from tempcons.frames import Frames, ahead, spread
+from tempcons.frames import Frames, spread
 from tempcons.results import Aligned, Glasses
+from tempcons.threads import ahead, in_threads
 
 GRID = 256  # px: side at which structure is measured; lengths below are in its pixels
 FINE = 2.5  # blur
@@ -70,16 +71,16 @@ def detail_layers(
     """
     motion = layer_motion(aligned, glasses)
     for scene in aligned.scenes:
-        changes = (Drawn(_changed(aligned, drawn, at, size, glasses, own_eyes), at) for at in scene)
-        for values, _ in smooth_along_motion(ahead(changes), motion, gaps):
+        changes = in_threads(lambda at: Drawn(_changed(aligned, drawn, at, size, glasses, own_eyes), at), scene)
+        for values, _ in ahead(smooth_along_motion(changes, motion, gaps)):
             keep, change, new = np.split(values, [1, 4], axis=2)
             yield Layer(keep[..., 0], keep * without_noise(change) + (1 - keep) * new)
 
 
 def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
     """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
-    gray = partial(gray_crop, aligned.frames)
-    return rigid(motion_of(gray, rows=EYE_ROWS)) if glasses == "on" else motion_of(gray)
+    crop = partial(gray_crop, aligned.frames)
+    return rigid(motion_of(crop, rows=EYE_ROWS)) if glasses == "on" else motion_of(crop)
 
 
 def _changed(
@@ -120,14 +121,14 @@ def leaves_eyes(aligned: Aligned, before: Frames, after: Frames) -> bool:
 
 def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes (GRID, GRID)."""
-    brighter = blur(fine_part(after - before).mean(2).clip(0), 1)
+    brighter = blur(gray(fine_part(after - before)).clip(0), 1)
     gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
     return blur(gone, 1.5)[..., None]
 
 
 def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: where a rim of metal crosses an eye: a bright line, longer than its white."""
-    source = load(aligned.frames, at, GRID).mean(2)
+    source = gray(load(aligned.frames, at, GRID))
     lines = cv2.morphologyEx(source, cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
     long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))
     eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND))
@@ -140,7 +141,7 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
     Args:
         before, after: (GRID, GRID, 3) levels of the frame at this position.
     """
-    old, new = (np.log(blur(image.mean(2).clip(0), 0.6) + BLACK) for image in (before, after))
+    old, new = (np.log(blur(gray(image).clip(0), 0.6) + BLACK) for image in (before, after))
     lines = np.minimum(*(cv2.morphologyEx(image, cv2.MORPH_BLACKHAT, disc(RIM)) for image in (new, new - old)))
     may_be = region_of(aligned, at, GRID, "glasses") & ~region_of(aligned, at, GRID, "both eyes")
     lines *= blur(may_be.astype(np.float32), 1)
@@ -154,7 +155,7 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
 
 def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: where glasses that come hide the eyes."""
-    darker = blur((before - after).mean(2), FINE)
+    darker = blur(gray(before - after), FINE)
     dark = cv2.morphologyEx(ramp(darker, DARK), cv2.MORPH_OPEN, disc(RIM))
     dark *= ramp(dark.sum(), LENSES)
     return blur(cv2.morphologyEx(dark, cv2.MORPH_CLOSE, disc(RIM)), FINE)[..., None]
@@ -166,8 +167,8 @@ def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     That share is the slope of a local regression of the one's structure on the other's.
     """
     old, new = fine_part(before), fine_part(after)
-    common, all_of_it = (blur((old * other).mean(2), FINE) + NOISE**2 for other in (new, old))
-    change, left = np.sqrt(blur(((new - old) ** 2).mean(2), FINE)), ramp(common / all_of_it, LEFT)
+    common, all_of_it = (blur(gray(old * other), FINE) + NOISE**2 for other in (new, old))
+    change, left = np.sqrt(blur(gray((new - old) ** 2), FINE)), ramp(common / all_of_it, LEFT)
     gone = cv2.dilate(ramp(change, GONE) * (1 - left), disc(AROUND))
     return 1 - blur(gone, FINE)[..., None]
 
@@ -187,7 +188,7 @@ def without_noise(change: np.ndarray) -> np.ndarray:
     scale = len(change) / GRID
     light = blur(change, WIDE * scale)
     structure = change - light
-    strength = blur((structure**2).mean(2), FINE * scale)[..., None] ** 2
+    strength = blur(gray(structure**2), FINE * scale)[..., None] ** 2
     return light + structure * strength / (strength + STICKS**4)
 
 
@@ -202,6 +203,11 @@ def blur(image: np.ndarray, sigma: float) -> np.ndarray:
         return cv2.GaussianBlur(image, (0, 0), sigma)
     small = cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA)
     return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
+
+
+def gray(image: np.ndarray) -> np.ndarray:
+    """(H, W) the mean of the colours of (H, W, 3), many times as fast as ``mean``."""
+    return image @ np.full(3, 1 / 3, np.float32)
 
 
 def gray_crop(frames: Frames, at: int) -> np.ndarray:

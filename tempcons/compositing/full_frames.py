@@ -26,6 +26,7 @@ from tempcons.faces.crop import side_px
 from tempcons.frames import Frames, spread
 from tempcons.progress import track
 from tempcons.results import Aligned, Change, Clip, Edited, Rendering
+from tempcons.threads import ahead, opencv_in_one_thread
 
 COLOUR_FRAMES = 16  # of the clip, to fit the colours of a look
 
@@ -63,7 +64,8 @@ def paste_faces(
             finer = [close_up(one, drawn, region, *how, edited.glasses) for one in (edited.unedited, last)]
         shown = with_blinks(after, edited.frames, drawn) if edited.domain == "out" else after
         frames = full_frames(clip, drawn, edited.unedited.frames, edited, shown, config, finer, aligned)
-        write_patches(folder / "patches.zip", clip.frames, track(frames, "pasting the face", len(clip.frames)))
+        with opencv_in_one_thread():
+            write_patches(folder / "patches.zip", clip.frames, track(frames, "pasting the face", len(clip.frames)))
 
     folder = context.cache.get("stitch", depends, make)
     return replace(clip, frames=read_patches(folder / "patches.zip", clip.frames), key=folder.name)
@@ -107,7 +109,7 @@ def full_frames(
         elif change.glasses is None and not own_eyes:
             blink = find_blinks(aligned)
             shown = (layer.faded(1 - cv2.resize(blink(at), (size, size))) for at, layer in enumerate(shown))
-        faces = (partial(paste, layer=layer) for layer in carry(shown, aligned, every, change.glasses))
+        faces = (partial(paste, layer=layer) for layer in ahead(carry(ahead(shown), aligned, every, change.glasses)))
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered
         faces = (partial(blend, image=image, mask=mask(at, len(image))) for at, image in enumerate(after.stream()))

@@ -9,7 +9,8 @@ from collections.abc import Callable
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import disc
+from tempcons.compositing.detail import disc, gray
+from tempcons.compositing.smoothing import largest
 from tempcons.faces.region import region_of
 from tempcons.results import Aligned
 
@@ -57,5 +58,6 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
 
 def _strength(change: np.ndarray, colours: np.ndarray) -> np.ndarray:
     """(N, N) levels of a change (N, N, 3) of some colours; what more or less light doesn't explain counts more."""
-    light = (change * colours).sum(2, keepdims=True) / (1 + (colours**2).sum(2, keepdims=True))
-    return np.maximum(np.abs(change).max(2), COLOUR * np.ptp(change - light * colours, axis=2))
+    light = gray(change * colours) / (1 / 3 + gray(colours**2))
+    rest = change - light[..., None] * colours
+    return np.maximum(largest(np.abs(change)), COLOUR * (largest(rest) + largest(-rest)))

@@ -7,7 +7,7 @@ count less there, or its teeth would blur.
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import lru_cache
+from functools import lru_cache, reduce
 from itertools import chain, repeat
 from typing import NamedTuple
 
@@ -90,8 +90,13 @@ def _mean_of_three(frames: Iterable[Drawn], motion: Motion, gap: int) -> Iterato
 
 def _agreement(here: np.ndarray, there: np.ndarray) -> np.ndarray:
     """(N, N, 1) in [0, 1]: how alike two arrays (N, N, C) of levels are."""
-    difference = cv2.GaussianBlur(((here - there) ** 2).max(2), (0, 0), 2)
+    difference = cv2.GaussianBlur(largest(cv2.absdiff(here, there).reshape(here.shape)) ** 2, (0, 0), 2)
     return np.exp(-((difference / DIFFERENT**2) ** 2))[..., None]
+
+
+def largest(values: np.ndarray) -> np.ndarray:
+    """(H, W) the largest of the channels of (H, W, C), several times as fast as ``max``."""
+    return reduce(np.maximum, np.moveaxis(values, 2, 0))
 
 
 def warped(frame: Drawn, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:

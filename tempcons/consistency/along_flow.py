@@ -61,13 +61,15 @@ class PairsAlongFlow:
         change = F.avg_pool2d((here - to_here(there)).square().mean(1, keepdim=True), 5, stride=1, padding=2)
         return (visible * torch.exp(-change / CHANGED**2)).sqrt()
 
-    def error(self, video: Tensor) -> Tensor:
-        """Mean squared difference of a video (T, 3, H, W) along the flow, both ways, where it is visible."""
-        # Not by brackets: their gradient adds up a frame of many pairs in no fixed order.
-        first, second = video.index_select(0, self.first), video.index_select(0, self.second)
+    def slopes(self, video: Tensor) -> tuple[Tensor, ...]:
+        """Gradients (P, 3, H, W) at the pairs' first and second frames of a video (T, 3, H, W).
+
+        They are those of the sum of squared differences along the flow, both ways, where it is visible.
+        """
+        first, second = (video.detach()[at].requires_grad_(True) for at in (self.first, self.second))
         on_first = (first - self.to_first(second)) * self.weight_first
         on_second = (second - self.to_second(first)) * self.weight_second
-        return on_first.square().mean() + on_second.square().mean()
+        return torch.autograd.grad(on_first.square().sum() + on_second.square().sum(), (first, second))
 
     def others(self, video: Tensor) -> Tensor:
         """(T, C, H, W): of each frame's pairs the other frame, moved onto it; their sum by weight."""

@@ -13,7 +13,7 @@ from tempcons.metrics.quality import sharpness
 from tempcons.results import Edited
 from tempcons.warp import at_size, visible_xu
 
-PAIRS = 4  # measured after an epoch; the table has all
+PAIRS = 2  # measured after an epoch; the table has all
 
 
 class EpochMetrics(pl.Callback):

@@ -49,17 +49,21 @@ class LatentMLPPhase(ConsistencyPhase):
         super().__init__(lpips, recipe)
         self.generator = generator.requires_grad_(False).eval()
         self.mapper, self.thumbnails = mapper, thumbnails
+        self.before: dict[int, Tensor] = {}  # thumbnails of the direct edit, by frame id
 
     def at_drawn_size(self, batch: Batch) -> Batch:
         """The batch with images as large as those of :meth:`draw`."""
         size = (self.thumbnails or self.generator).size
         return {name: torch.stack([at_size(two, size) for two in x]) if x.ndim == 5 else x for name, x in batch.items()}
 
-    def draw(self, refined: Tensor, codes: Tensor, direct: Tensor) -> Tensor:
+    def draw(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
         """Images of refined codes (B, L, D); by thumbnails, the direct edit with what they show of the update."""
         if self.thumbnails is None:
             return self.generator.synthesis(refined)
-        return direct + self.thumbnails.synthesis(refined) - self.thumbnails.synthesis(codes)
+        for frame_id, code in zip(frame_ids, codes, strict=True):
+            if frame_id not in self.before:
+                self.before[frame_id] = self.thumbnails.synthesis(code[None])
+        return direct + self.thumbnails.synthesis(refined) - torch.cat([self.before[at] for at in frame_ids])
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
@@ -67,7 +71,8 @@ class LatentMLPPhase(ConsistencyPhase):
         residual = self.mapper(codes)
         refined = update_codes(codes, residual, r.alpha)
         direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0
-        images = torch.cat([direct[:fixed], self.draw(refined[fixed:], codes[fixed:], direct[fixed:])])
+        ids = stack_pair(batch["frame_ids"]).tolist()
+        images = torch.cat([direct[:fixed], self.draw(refined[fixed:], codes[fixed:], direct[fixed:], ids[fixed:])])
         pair, flow = self.pair(images, batch)
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),

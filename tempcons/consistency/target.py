@@ -21,6 +21,7 @@ from tempcons.frames import Frames, write_frames
 from tempcons.networks.flow import FlowNetwork
 from tempcons.progress import track
 from tempcons.results import Edited
+from tempcons.threads import in_threads
 from tempcons.warp import at_size
 
 STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # of Adam, for so few steps
@@ -87,7 +88,7 @@ def consistent_video(
     """(T, 3, H, W) in [-1, 1]: near the direct edit, and the same along its flow.
 
     Minimises the squared differences of neighbouring frames along the flow, plus ``weight_anchor`` times those of every
-    frame and the anchor, plus ``weight_data`` times the mean absolute difference to the direct edit. Needs about 17
+    frame and the anchor, plus ``weight_data`` times the mean absolute difference to the direct edit. Needs about 10
     times the memory of ``direct``.
 
     Args:
@@ -100,16 +101,17 @@ def consistent_video(
     count = len(direct)
     if count == 1:
         return direct
-    neighbours = PairsAlongFlow(direct, source, neighbour_pairs([range(count)]), flow)
-    anchors = PairsAlongFlow(direct, source, [(anchor, i) for i in range(count) if i != anchor], flow)
-    video = direct.clone().requires_grad_(True)
-    optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS)
+    kinds = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
+    batches = [(pairs[at : at + BATCH], weight) for pairs, weight in kinds for at in range(0, count - 1, BATCH)]
+    along = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches))
+    video, scale = direct.clone(), SQUARED_WEIGHT / direct[1:].numel()  # of a mean over the pairs of a kind
+    optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
     for step in track(range(STEPS), "solving the target", STEPS):
         optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
-        optimiser.zero_grad()
-        # One after the other: what the gradient of each needs is several times the video.
-        (SQUARED_WEIGHT * neighbours.error(video)).backward()
-        (SQUARED_WEIGHT * weight_anchor * anchors.error(video)).backward()
-        (weight_data * (video - direct).abs().mean()).backward()
+        video.grad = (video - direct).sign_().mul_(weight_data / video.numel())
+        slopes = in_threads(lambda pairs: pairs.slopes(video), along)
+        for pairs, (_, weight), (first, second) in zip(along, batches, slopes, strict=True):
+            video.grad.index_add_(0, pairs.first, first, alpha=scale * weight)
+            video.grad.index_add_(0, pairs.second, second, alpha=scale * weight)
         optimiser.step()
-    return video.detach().clamp(-1, 1)
+    return video.clamp(-1, 1)

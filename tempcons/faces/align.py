@@ -17,9 +17,10 @@ from tempcons.faces.people import elsewhere
 from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import steady_quads
 from tempcons.faces.track import smooth
-from tempcons.frames import Frames, ahead, write_frames
+from tempcons.frames import Frames, write_frames
 from tempcons.progress import track
 from tempcons.results import Aligned, Clip
+from tempcons.threads import in_threads
 
 log = logging.getLogger(__name__)
 
@@ -70,10 +71,10 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
             pairs = zip(parts, followed, strict=True)
             tracked["quads"] = np.concatenate([steady_quads(clip, *pair, config.steady_s) for pair in pairs])
         (folder / "track.safetensors").write_bytes(save(tracked))  # save_file lets nobody but the owner read it
-        sources = ahead(clip.frames.only(positions).stream())
-        places = track(zip(sources, tracked["quads"], strict=True), "cropping the face", len(positions))
-        crops = (crop_face(frame, quad, size, fade=True)[None] for frame, quad in places)
-        write_frames(folder / "frames.npy", (len(positions), size, size), crops)
+        places = zip(clip.frames.only(positions).stream(), tracked["quads"], strict=True)
+        crops = in_threads(lambda place: crop_face(place[0], place[1], size, fade=True)[None], places)
+        shape = len(positions), size, size
+        write_frames(folder / "frames.npy", shape, track(crops, "cropping the face", len(positions)))
         # The same person is known again, however he was named.
         hashes = [hash_file(folder / "track.safetensors"), Frames.open(folder / "frames.npy").digest]
         made = {"cuts": clip.frame_ids[[scene.start for scene in scenes[1:]]].tolist()}

@@ -17,7 +17,7 @@ BORDER = 0.1
 SURROUND = 0.3
 BLUR = 0.02
 SLACK_PX = 4
-MEDIAN_OF = 4  # every so many pixels
+MEDIAN_OF = 8  # every so many pixels
 LEAST_BLUR_PX = 2.5
 
 
@@ -114,15 +114,15 @@ def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False
     return np.rint(image.clip(0, 255)).astype(np.uint8)
 
 
-def sample(image: np.ndarray, quad: np.ndarray, size: int, outside: int = cv2.BORDER_REFLECT_101) -> np.ndarray:
-    """A float32 image (H, W, 3) at a quad in its pixels, (S, S, 3); ``outside`` is OpenCV's way to continue it.
+def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
+    """A float32 image (H, W, 3) at a quad in its pixels, (S, S, 3); outside it is reflected.
 
     Sampled bicubically at 2 to 8 points per crop pixel and axis, as dense as the source or denser, then averaged, so
     that nothing aliases however large the face is.
     """
     samples = int(np.clip(np.ceil(side_px(quad) / size), 2, MAX_SAMPLES))
     fine, how = (size * samples, size * samples), cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP
-    found = cv2.warpAffine(image, crop_to_source(quad, fine[0]), fine, flags=how, borderMode=outside)
+    found = cv2.warpAffine(image, crop_to_source(quad, fine[0]), fine, flags=how, borderMode=cv2.BORDER_REFLECT_101)
     return cv2.resize(found, (size, size), interpolation=cv2.INTER_AREA)
 
 
@@ -134,17 +134,18 @@ def _fade(image: np.ndarray, part: np.ndarray, quad: np.ndarray, widths: np.ndar
 
     Source: Karras et al. 2019, appendix C, and the FFHQ data set's published preparation.
     """
-    (left, above), (right, below) = widths
-    v, u = np.indices(image.shape[:2])
-    x, y = np.moveaxis(transform(crop_to_source(quad, len(image)), np.stack([u, v], axis=-1)), -1, 0)
+    (left, above), (right, below) = widths.tolist()
+    line, to_source = np.arange(len(image), dtype=np.float32), crop_to_source(quad, len(image))
+    x, y = (across * line + (down * line[:, None] + start) for across, down, start in to_source.tolist())
     # 1 where the surround ends, 0 where the frame begins, negative inside
     sides = -x / left, -y / above, (x + 1 - part.shape[1]) / right, (y + 1 - part.shape[0]) / below
-    depth = np.maximum.reduce(sides)[..., None].astype(np.float32)
+    depth = np.maximum.reduce(sides)[..., None]
     scale = min(1.0, LEAST_BLUR_PX / blur_px)  # a wide blur is as good, and fast, on a smaller grid
     small = cv2.resize(part, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA)
     small = cv2.GaussianBlur(small, (0, 0), blur_px * scale, borderType=cv2.BORDER_REFLECT)
     scales = np.divide(small.shape[1::-1], part.shape[1::-1])
-    blurred = sample(small, (quad + 0.5) * scales - 0.5, len(image), cv2.BORDER_REFLECT)
+    matrix, how = crop_to_source((quad + 0.5) * scales - 0.5, len(image)), cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP
+    blurred = cv2.warpAffine(small, matrix, image.shape[:2], flags=how, borderMode=cv2.BORDER_REFLECT)
     image += (blurred - image) * np.clip(3 * depth + 1, 0, 1)
     around = [(above // MEDIAN_OF, below // MEDIAN_OF), (left // MEDIAN_OF, right // MEDIAN_OF), (0, 0)]
     median = np.median(np.pad(part[::MEDIAN_OF, ::MEDIAN_OF], around, "reflect"), axis=(0, 1))

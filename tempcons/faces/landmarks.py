@@ -3,12 +3,11 @@
 Pictures may lie on their side without a flag that says so: faces are looked for in them after quarter turns too.
 """
 
+import copy
 import logging
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from itertools import islice, pairwise
-from typing import TypeVar
+from itertools import pairwise
 
 import cv2
 import numpy as np
@@ -18,6 +17,7 @@ from tempcons.faces.crop import rot90
 from tempcons.faces.track import Detection, follow
 from tempcons.frames import Frames
 from tempcons.progress import track
+from tempcons.threads import in_threads
 from tempcons.video.cuts import LIKELY, new_share, thumbnail
 
 log = logging.getLogger(__name__)
@@ -25,7 +25,8 @@ log = logging.getLogger(__name__)
 SHORT_SIDE = 432  # px that the short side of frames is scaled to before detection
 LARGEST_SCALE = 3.0
 EVERY = 3  # frame is looked at; the others where faces come, go or leap
-AT_ONCE = 4  # frames; more would fill a small GPU
+SEARCHED = 12  # likewise for faces of any size; between them for those that are at least
+OF_SMALLEST = 0.4  # times as large as the smallest there: small ones take most of the time
 SMALLEST_FACE = 20  # px after scaling; MTCNN's own limit is 12
 MTCNN_RECORD = {
     "name": "mtcnn",
@@ -38,9 +39,8 @@ SURE = 0.999  # MTCNN's score of upright faces; of others it is below 0.995
 TRIED = (0.5, 0.2, 0.8)  # places in the clip
 TURNS = (0, 1, 3, 2)  # quarters, counter-clockwise; the likely ones first
 
-Found = TypeVar("Found")
-Detector = Callable[[np.ndarray], list[Detection]]
-"""All upright faces in an (H, W, 3) uint8 RGB frame, in its pixels."""
+Detector = Callable[[np.ndarray, float], list[Detection]]
+"""The upright faces in an (H, W, 3) uint8 RGB frame, in its pixels; those of fewer px than given may be missing."""
 
 
 def detect_faces(detect: Detector, turn: str | int, frames: Frames) -> list[list[Detection]]:
@@ -63,7 +63,7 @@ def detect_faces(detect: Detector, turn: str | int, frames: Frames) -> list[list
     return _detect_all(partial(detect_turned, detect, quarters), frames)
 
 
-def detect_turned(detect: Detector, quarters: int, frame: np.ndarray) -> list[Detection]:
+def detect_turned(detect: Detector, quarters: int, frame: np.ndarray, smallest_px: float = 0.0) -> list[Detection]:
     """Faces of a frame that ``quarters`` counter-clockwise turns set upright, in its pixels as it lies."""
     upright = np.ascontiguousarray(np.rot90(frame, quarters))
     before, after = ((np.array(image.shape[1::-1]) - 1) / 2 for image in (upright, frame))  # their middles
@@ -74,7 +74,7 @@ def detect_turned(detect: Detector, quarters: int, frame: np.ndarray) -> list[De
             points = rot90(points)
         return points + after
 
-    return [face.mapped(as_it_lies) for face in detect(upright)]
+    return [face.mapped(as_it_lies) for face in detect(upright, smallest_px)]
 
 
 def _is_upright(faces: Sequence[Detection]) -> bool:
@@ -83,31 +83,34 @@ def _is_upright(faces: Sequence[Detection]) -> bool:
 
 def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
     """Faces of each frame: those of every third are followed to the frames between, where that is certain."""
-    looked_at = sorted({*range(0, len(frames), EVERY), len(frames) - 1})
-    seen = _of_each(lambda frame: (detect(frame), thumbnail(frame)), frames.only(looked_at))
-    found = {at: faces for at, (faces, _) in zip(looked_at, seen, strict=True)}
+    found: dict[int, list[Detection]] = {}
+    thumbnails: dict[int, np.ndarray] = {}
+
+    def look(at: int, frame: np.ndarray, smallest_px: float) -> None:
+        found[at], thumbnails[at] = detect(frame, smallest_px), thumbnail(frame)
+
+    def look_at(smallest_px: dict[int, float]) -> None:
+        some = zip(smallest_px, frames.only(list(smallest_px)).stream(), smallest_px.values(), strict=True)
+        list(in_threads(lambda one: look(*one), track(some, "finding the face", len(smallest_px))))
+
+    searched = sorted({*range(0, len(frames), SEARCHED), len(frames) - 1})
+    look_at(dict.fromkeys(searched, 0.0))
+    between: dict[int, float] = {}
+    for first, last in pairwise(searched):
+        known = [min((face.side for face in found[at]), default=0.0) for at in (first, last)]
+        between |= dict.fromkeys(range(first + EVERY, last, EVERY), OF_SMALLEST * min(known))
+    look_at(between)
     unsure = []
-    for (first, last), ((_, before), (_, after)) in zip(pairwise(looked_at), pairwise(seen), strict=True):
-        pairs = follow(found[first], found[last]) if new_share(before, after) < LIKELY else None
+    for first, last in pairwise(sorted(found)):
+        pairs = follow(found[first], found[last]) if new_share(thumbnails[first], thumbnails[last]) < LIKELY else None
         for at in range(first + 1, last):
             share = (at - first) / (last - first)
             if pairs is None:
                 unsure.append(at)
             else:
                 found[at] = [before.towards(after, share) for before, after in pairs]
-    found |= zip(unsure, _of_each(detect, frames.only(unsure)), strict=True)
+    look_at(dict.fromkeys(unsure, 0.0))
     return [found[at] for at in range(len(frames))]
-
-
-def _of_each(look: Callable[[np.ndarray], Found], frames: Frames) -> list[Found]:
-    """What ``look`` finds in each frame, several at once."""
-    found: list[Found] = []
-    at_once = min(AT_ONCE, torch.get_num_threads())  # a frame keeps one thread busy
-    stream = iter(track(frames.stream(), "finding the face", len(frames)))
-    with ThreadPoolExecutor(at_once) as threads:
-        while some := list(islice(stream, at_once)):
-            found += threads.map(look, some)
-    return found
 
 
 class MtcnnDetector:
@@ -125,15 +128,17 @@ class MtcnnDetector:
 
         self.network = MTCNN(keep_all=True, select_largest=False, min_face_size=SMALLEST_FACE, device=device).eval()
 
-    def __call__(self, frame: np.ndarray) -> list[Detection]:
-        """All faces in an (H, W, 3) uint8 RGB frame, in its pixels."""
+    def __call__(self, frame: np.ndarray, smallest_px: float = 0.0) -> list[Detection]:
+        """Faces in an (H, W, 3) uint8 RGB frame, in its pixels; those below ``smallest_px`` may be missing."""
         scale = min(SHORT_SIDE / min(frame.shape[:2]), LARGEST_SCALE)
         method = cv2.INTER_CUBIC if scale > 1 else cv2.INTER_AREA
         scaled = cv2.resize(frame, None, fx=scale, fy=scale, interpolation=method)
-        threads = torch.get_num_threads()
+        network, threads = copy.copy(self.network), torch.get_num_threads()
+        while network.min_face_size / network.factor < scale * smallest_px:  # the other scales stay the same
+            network.min_face_size /= network.factor
         torch.set_num_threads(1)  # MTCNN makes many tiny calls, which more threads slow down up to ten times
         try:
-            found = self.network.detect(np.stack([scaled, scaled[:, ::-1]]), landmarks=True)
+            found = network.detect(np.stack([scaled, scaled[:, ::-1]]), landmarks=True)
         finally:
             torch.set_num_threads(threads)
         plain, mirror = (_detections(*image) for image in zip(*found, strict=True))

@@ -67,7 +67,7 @@ def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str 
     top, bottom, side = AROUND_EYES[region]
     matrix = source_to_crop(quad, size)
     eyes, eye_to_eye, eye_to_mouth = face_axes(landmarks)
-    y, x = np.mgrid[:size, :size] - transform(matrix, eyes)[::-1, None, None]
+    x, y = _from_point(transform(matrix, eyes), size)
     across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
     width = max(np.linalg.norm(across), np.linalg.norm(down))  # a face turned aside has its eyes close together
     u = (x * across[0] + y * across[1]) / (np.linalg.norm(across) * width)
@@ -91,8 +91,13 @@ def from_between_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int) -> tup
     matrix = source_to_crop(quad, size)
     middle, eye_to_eye, _ = face_axes(landmarks)
     across = matrix[:, :2] @ eye_to_eye
-    y, x = (np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]) / (across @ across)
+    x, y = (line / (across @ across) for line in _from_point(transform(matrix, middle), size))
     return x * across[0] + y * across[1], y * across[0] - x * across[1], float(np.linalg.norm(across))
+
+
+def _from_point(point: np.ndarray, size: int) -> tuple[np.ndarray, np.ndarray]:
+    """(1, S) px to the right of a point (2,), and (S, 1) below it."""
+    return np.arange(size)[None] - point[0], np.arange(size)[:, None] - point[1]
 
 
 def with_hair(face: np.ndarray) -> np.ndarray:
@@ -131,7 +136,7 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
         aside = nose_aside(landmarks)
         half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
         middle = eyes + FACE_CENTRE * eye_to_mouth - TURN * aside * eye_to_eye
-        y, x = np.mgrid[:size, :size] - transform(matrix, middle)[::-1, None, None]
+        x, y = _from_point(transform(matrix, middle), size)
         cos, sin = across / np.linalg.norm(across)
         across, down = (cos * x + sin * y) / half[0], (cos * y - sin * x) / half[1]
         lower = np.where(across * aside < 0, down + 0.4, down - 0.2).clip(0, 0.5)  # the ear's side, the nose's
@@ -148,10 +153,11 @@ def fit_outline(mask: np.ndarray, image: np.ndarray) -> np.ndarray:
     """
     window = (2 * round(OUTLINE * len(mask)) + 1,) * 2
     guide = np.dstack([image.astype(np.float32) / 255, np.ones(mask.shape, np.float32)])
-    products = (guide[..., :, None] * guide[..., None, :]).reshape(*mask.shape, 16)
-    matrix = cv2.blur(products, window).reshape(*mask.shape, 4, 4) + 1e-3 * np.eye(4, dtype=np.float32)
-    fitted = np.linalg.solve(matrix, cv2.blur(guide * mask[..., None], window)[..., None])[..., 0]
-    return smoothstep(2 * (cv2.blur(fitted, window) * guide).sum(2) - 0.5)
+    products = np.einsum("yxi,yxj->yxij", guide, guide).reshape(*mask.shape, 16)
+    squares, shown = (cv2.blur(values, window)[::2, ::2] for values in (products, guide * mask[..., None]))  # smooth
+    matrix = squares.reshape(*squares.shape[:2], 4, 4) + 1e-3 * np.eye(4, dtype=np.float32)
+    fitted = np.linalg.solve(matrix, shown[..., None])[..., 0].repeat(2, 0).repeat(2, 1)[: len(mask), : len(mask)]
+    return smoothstep(2 * np.einsum("yxi,yxi->yx", cv2.blur(fitted, window), guide) - 0.5)
 
 
 def dilated(region: np.ndarray, reach: float) -> np.ndarray:

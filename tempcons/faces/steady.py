@@ -16,11 +16,13 @@ from scipy.linalg import solve_banded
 
 from tempcons.faces.crop import corners, source_to_crop
 from tempcons.faces.region import around_eyes
-from tempcons.frames import Frames, ahead
+from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 from tempcons.results import Clip
+from tempcons.threads import in_threads
 
 GRID = 256  # px: side at which flow is measured
+ROWS = slice(64, 192)  # that hold what is around the eyes
 EVERY = 11  # pixel of the face is fitted
 EXACT = 0.2  # px: flow that a head can't explain counts less from here on
 FITS = 10
@@ -61,10 +63,14 @@ def _head_moves(
     y, x = np.mgrid[:GRID, :GRID]
     points = (x + 0.5 + 1j * (y + 0.5)) / (GRID / 2) - 1 - 1j
     crops = (_gray(frames.take(int(at)), quad) for at, quad in zip(positions, quads, strict=True))
-    for at, (here, there) in enumerate(pairwise(ahead(crops))):
-        face = around_eyes(landmarks[at], quads[at], GRID)
-        moved = flow.estimate(here, there)[face][::EVERY] / (GRID / 2)
-        yield fit_similarity(points[face][::EVERY], _complex(moved))
+
+    def move(step: tuple[int, tuple[np.ndarray, np.ndarray]]) -> np.ndarray:
+        at, (here, there) = step
+        face = around_eyes(landmarks[at], quads[at], GRID)[ROWS]
+        moved = flow.estimate(here[ROWS], there[ROWS])[face][::EVERY] / (GRID / 2)
+        return fit_similarity(points[ROWS][face][::EVERY], _complex(moved))
+
+    return in_threads(move, enumerate(pairwise(crops)))
 
 
 def fit_similarity(points: np.ndarray, moved: np.ndarray) -> np.ndarray:

@@ -28,6 +28,7 @@ from tempcons.inversion.settings import JointConfig, steps_for
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
+from tempcons.threads import sum_in_threads
 from tempcons.training.fit import fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner
@@ -150,9 +151,15 @@ class JointCodes(PartialCheckpointModule):
         # As in normalised least mean squares: a rare frame has long scores, and its step would go too far.
         motion = with_gradient_share(self.motion(scores), 2 / (1 + scores.square().sum(1)))
         codes = self.to_codes(self.preconditioner(shared + motion))
-        whole = self.generator.synthesis(codes[:1]).clamp(-1, 1)
-        inner = self.generator.draw_window(codes[1:], *rectangle(INNER, self.generator.size)).clamp(-1, 1)
-        distance = face_distance(whole, frames[:1], self.lpips) + expression_distance(inner, frames[1:], self.lpips)
+
+        def whole(w: Tensor) -> Tensor:
+            return face_distance(self.generator.synthesis(w).clamp(-1, 1), frames[:1], self.lpips)
+
+        def inner(w: Tensor) -> Tensor:
+            drawn = self.generator.draw_window(w, *rectangle(INNER, self.generator.size))
+            return expression_distance(drawn.clamp(-1, 1), frames[1:], self.lpips)
+
+        distance = sum_in_threads((whole, codes[:1]), (inner, codes[1:]))
         self.log("distance", distance.detach(), on_step=False, on_epoch=True, batch_size=len(frames))
         return distance + self.config.lambda_typical * (atypicality(shared) + motion.square().mean())
 

@@ -20,11 +20,12 @@ from torch import Tensor
 
 from tempcons.errors import InputError
 from tempcons.frames import Frames
-from tempcons.metrics.ewarp import MeanOver, WarpError, e_warp_lai2018, mean_motion, mean_of, share
+from tempcons.metrics.ewarp import MeanOver, e_warp, e_warp_lai2018, mean_motion, mean_of, share
 from tempcons.metrics.quality import Distance, sharpness
 from tempcons.networks.flow import FlowNetwork
 from tempcons.progress import track
 from tempcons.results import Edited
+from tempcons.threads import in_threads
 from tempcons.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD, visible_xu
 
 if TYPE_CHECKING:  # measuring other tools' videos needs no family
@@ -134,30 +135,37 @@ class Evaluator:
         self, frames: Frames, flow: FlowNetwork, rows: list[dict[str, Any]], *names: str
     ) -> dict[str, Value]:
         """Warping errors and motion with the flow of the video itself; fills the rows."""
-        values, motion = {}, MeanOver(mean_motion)
+
+        @torch.no_grad()
+        def of_pair(pair: tuple[int, int]) -> tuple[Value, Value]:
+            a, b = self._images(frames, *pair)
+            forward, backward = flow.pair(a, b)
+            visible = visible_xu(forward, backward)
+            return _value(e_warp(a, b, forward, visible)), _value(mean_motion(forward, visible))
+
         for name in names:
-            error = WarpError()
-            for first, second in self.pairs[name]:
-                a, b = self._images(frames, first, second)
-                forward, backward = flow.pair(a, b)
-                visible = visible_xu(forward, backward)
-                row = rows[second if name == "e_long" else first]
-                row[name] = _value(error(a, b, forward, visible))
+            pairs = self.pairs[name]
+            for (first, second), (error, motion) in zip(pairs, in_threads(of_pair, pairs), strict=True):
                 if name == "e_warp":
-                    row["motion_px"] = _value(motion(forward, visible))
-            values[name] = mean_of(error)
-        return values | {"motion_px": mean_of(motion)}
+                    rows[first] |= {name: error, "motion_px": motion}
+                else:
+                    rows[second][name] = error
+        return {name: _mean(rows, name) for name in (*names, "motion_px")}
 
     def _by_frame(self, frames: Frames, rows: list[dict[str, Any]]) -> dict[str, Value]:
         """Sharpness, and distance to the direct edit; fills the rows."""
-        sharp = MeanOver(sharpness)
-        distance = None if self.perceptual is None else MeanOver(self.perceptual)
-        for t, row in enumerate(rows):
+
+        @torch.no_grad()
+        def of_frame(t: int) -> dict[str, float]:
             image, direct = (video.images([t]).to(self.device) for video in (frames, self.direct))
-            row["sharpness_abs"] = sharp(image).item()
-            if distance is not None:
-                row["distance"] = distance(image, direct).item()
-        return {"distance": None if distance is None else mean_of(distance), "sharpness_abs": mean_of(sharp)}
+            found = {"sharpness_abs": sharpness(image).item()}
+            if self.perceptual is not None:
+                found["distance"] = 0.0 if image.equal(direct) else self.perceptual(image, direct).item()
+            return found
+
+        for row, found in zip(rows, in_threads(of_frame, range(len(rows))), strict=True):
+            row |= found
+        return {name: _mean(rows, name) for name in ("distance", "sharpness_abs")}
 
     def _images(self, frames: Frames, first: int, second: int) -> tuple[Tensor, Tensor]:
         """Two frames (1, 3, H, W) at the size of the flow."""
@@ -245,6 +253,12 @@ def reduced_size(size: tuple[int, int], longest: int | None) -> tuple[int, int]:
         return size
     height, width = (max(1, round(side * longest / max(size))) for side in size)
     return height, width
+
+
+def _mean(rows: Sequence[Mapping[str, Any]], name: str) -> Value:
+    """Of the rows that have a value of this name; None if none has."""
+    values = [row[name] for row in rows if row.get(name) is not None]
+    return sum(values) / len(values) if values else None
 
 
 def _value(number: Tensor) -> Value:

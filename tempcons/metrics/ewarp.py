@@ -12,7 +12,7 @@ from torch import Tensor
 from torchmetrics import MeanMetric
 
 from tempcons.errors import check_images, check_range, check_shape
-from tempcons.warp import Padding, visible_lai, warp
+from tempcons.warp import Padding, length, visible_lai, warp
 
 
 def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
@@ -49,7 +49,7 @@ def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
     """(B,) mean length in pixels of a flow (B, 2, H, W) over visible pixels."""
     check_shape(flow, (None, 2, None, None), "flow")
     check_shape(mask, (len(flow), 1, *flow.shape[-2:]), "mask")
-    return (flow.norm(dim=1, keepdim=True) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
+    return (length(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
 class MeanOver(MeanMetric):

@@ -6,9 +6,7 @@ factor of two.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from typing import Protocol
 
 import cv2
@@ -18,6 +16,7 @@ from torch import Tensor
 
 from tempcons.errors import check_images
 from tempcons.frames import to_frames
+from tempcons.threads import opencv_in_one_thread
 
 
 class FlowNetwork(Protocol):
@@ -28,17 +27,6 @@ class FlowNetwork(Protocol):
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1]."""
         ...
-
-
-@contextmanager
-def _one_thread_each() -> Iterator[None]:
-    """OpenCV works in the calling thread alone."""
-    threads = cv2.getNumThreads()
-    cv2.setNumThreads(1)
-    try:
-        yield
-    finally:
-        cv2.setNumThreads(threads)
 
 
 class OpenCVFlow(ABC):
@@ -52,7 +40,7 @@ class OpenCVFlow(ABC):
         """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1]."""
         check_images(a, "images")
         here, there = ([cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in to_frames(images)] for images in (a, b))
-        with _one_thread_each(), ThreadPoolExecutor(2) as both_ways:
+        with ThreadPoolExecutor(2) as both_ways:
             flows = np.stack(list(both_ways.map(self.estimate, here + there, there + here)))
         forward, backward = torch.from_numpy(flows).permute(0, 3, 1, 2).contiguous().to(a).chunk(2)
         return forward, backward
@@ -68,7 +56,7 @@ class DISFlow(OpenCVFlow):
         height, width = a.shape
         large = (width * self.upscale, height * self.upscale)
         network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
-        with _one_thread_each():  # it cuts the image into one stripe per thread, and the result would depend on that
+        with opencv_in_one_thread():  # it cuts the image into one stripe per thread, which the result would depend on
             flow = network.calc(cv2.resize(a, large), cv2.resize(b, large), None)  # type: ignore[call-overload]
         return cv2.resize(flow, (width, height), interpolation=cv2.INTER_AREA) / self.upscale
 

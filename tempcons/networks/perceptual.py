@@ -23,6 +23,24 @@ LAYERS = (1, 4, 7, 9, 11)
 SHIFT, SCALE = (-0.030, -0.088, -0.188), (0.458, 0.448, 0.450)
 
 
+class BlockConv(nn.Module):
+    """A strided convolution of images, as a plain one of their blocks of pixels, whose gradient is much faster."""
+
+    def __init__(self, conv: nn.Conv2d) -> None:
+        super().__init__()
+        self.kernel, self.stride, self.padding = conv.kernel_size[0], conv.stride[0], int(conv.padding[0])
+        spare = -self.kernel % self.stride
+        self.weight = nn.Parameter(F.pixel_unshuffle(F.pad(conv.weight, (0, spare, 0, spare)), self.stride))
+        self.bias = conv.bias
+
+    def forward(self, x: Tensor) -> Tensor:
+        outputs = [(side + 2 * self.padding - self.kernel) // self.stride + 1 for side in x.shape[2:]]
+        height, width = (self.stride * (count + self.weight.shape[-1] - 1) - self.padding for count in outputs)
+        x = F.pad(x, (self.padding, width - x.shape[3], self.padding, height - x.shape[2]))
+        blocks = F.pixel_unshuffle(x, self.stride).contiguous(memory_format=torch.channels_last)
+        return F.conv2d(blocks, self.weight, self.bias)
+
+
 class FeatureDistance(nn.Module):
     """LPIPS 0.1 with AlexNet, from torchvision's weights of its convolutions, frozen; gradients reach the images.
 
@@ -40,6 +58,7 @@ class FeatureDistance(nn.Module):
             self.trunk = models.alexnet(weights=None).features[: LAYERS[-1] + 1]
         state = {key: alexnet[f"features.{key}"].float() for key in self.trunk.state_dict()}
         self.trunk.load_state_dict(state, assign=True)
+        self.trunk[0] = BlockConv(self.trunk[0])
         self.trunk.to(memory_format=torch.channels_last)
         # Read from the package's folder, as importing it takes seconds.
         file = distribution("lpips").locate_file("lpips/weights/v0.1/alex.pth")
@@ -56,7 +75,7 @@ class FeatureDistance(nn.Module):
         """
         check_images(images, "images")
         shift, scale = images.new_tensor([SHIFT, SCALE])[..., None, None]
-        x, taps = ((images - shift) / scale).contiguous(memory_format=torch.channels_last), []
+        x, taps = (images - shift) / scale, []
         for index, layer in enumerate(self.trunk):
             x = layer(x)
             if index in LAYERS:

@@ -3,8 +3,12 @@
 Source: Teed and Deng, "RAFT: Recurrent All-Pairs Field Transforms for Optical Flow", ECCV 2020.
 """
 
+from functools import lru_cache
+
+import numpy as np
 import torch
 import torch.nn.functional as F
+from scipy.ndimage import gaussian_filter1d
 from torch import Tensor, nn
 from torchvision.models.optical_flow import RAFT
 from torchvision.models.optical_flow._utils import upsample_flow
@@ -159,10 +163,12 @@ def image_gradients(images: Tensor) -> Tensor:
 
 
 def gaussian_blur(values: Tensor, sigma: float) -> Tensor:
-    """Values (B, C, H, W) blurred by ``sigma`` px, borders repeated; faster than kornia's on a CPU."""
-    reach, channels = round(2.5 * sigma), values.shape[1]
-    steps = torch.arange(-reach, reach + 1, device=values.device, dtype=values.dtype)
-    kernel = torch.exp(-0.5 * (steps / sigma).square())
-    row = (kernel / kernel.sum()).view(1, 1, 1, -1).expand(channels, 1, 1, -1)
-    padded = F.pad(values, (reach, reach, reach, reach), mode="replicate")
-    return F.conv2d(F.conv2d(padded, row, groups=channels), row.transpose(2, 3), groups=channels)
+    """Values (B, C, H, W) blurred by ``sigma`` px, borders repeated; on small images faster than a convolution."""
+    down, across = (_blur_matrix(side, sigma).to(values) for side in values.shape[-2:])
+    return down @ (values @ across.T)
+
+
+@lru_cache
+def _blur_matrix(side: int, sigma: float) -> Tensor:
+    """(side, side): how much of each pixel of a line goes into each blurred one."""
+    return torch.from_numpy(gaussian_filter1d(np.eye(side, dtype=np.float32), sigma, 0, mode="nearest", truncate=2.5))

@@ -67,8 +67,8 @@ class _StyledMix(torch.autograd.Function):
             to_x = to_y @ weight.to(x.dtype)  # times the style, below
         if for_weight:
             to_kernels = torch.stack([part.T @ image for part, image in zip(to_y, x, strict=True)]).to(weight.dtype)
-            to_weight = torch.einsum("boc,bc->oc", to_kernels, style)
-            to_style = torch.einsum("boc,oc->bc", to_kernels, weight)
+            to_weight = (to_kernels * style[:, None]).sum(0)
+            to_style = (to_kernels * weight).sum(1)
         elif for_style:
             to_style = (to_x * x).sum(1).to(style.dtype)
         to_bias = to_y.sum((0, 1)) if for_bias else None

@@ -13,12 +13,13 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.edit import edit
-from tempcons.frames import ahead, around
+from tempcons.frames import around
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
 from tempcons.progress import track
 from tempcons.report.page import write_copy
 from tempcons.report.report import StepResults
 from tempcons.results import Aligned, Clip, Latents
+from tempcons.threads import ahead
 
 COMPARED = 48  # frames at most
 

@@ -6,6 +6,8 @@ so that a code's length says how typical it is.
 Source: Zhu et al., "Improved StyleGAN Embedding: Where are the Good Latents?", arXiv:2012.09036 (P_N space).
 """
 
+import copy
+
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
@@ -44,11 +46,17 @@ class TypicalCodes(nn.Module):
             return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
 
 
+_known: dict[int, TypicalCodes] = {}  # by the weights of the mapping network
+
+
 @torch.no_grad()
 def typical_codes(generator: FaceGenerator) -> TypicalCodes:
     """The coordinates of a generator's codes, on the CPU; the same each time."""
     noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
-    return TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
+    mapping = b"".join(weight.cpu().numpy().tobytes() for weight in generator.style.parameters())
+    if (key := hash(mapping)) not in _known:  # each step has another copy of the generator
+        _known[key] = TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
+    return copy.deepcopy(_known[key])
 
 
 def atypicality(coordinates: Tensor) -> Tensor:

@@ -11,10 +11,11 @@ from PIL import Image, ImageOps, PngImagePlugin
 from torch import Tensor
 
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames, ahead, write_frames
+from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.progress import track
 from tempcons.results import Clip
+from tempcons.threads import ahead, in_threads
 from tempcons.video.clip import read_alpha
 from tempcons.video.encode import COMMENT
 from tempcons.video.labels import with_label
@@ -45,14 +46,19 @@ def render_batch(memory: int, size: int) -> int:
     return max(1, min(memory // (BYTES_PER_PX * size**2), MOST_AT_ONCE))
 
 
-@torch.no_grad()
 def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: torch.device) -> Frames:
     """Render (T, L, D) codes in batches into a ``.npy`` of frames; the generator ends on the CPU."""
     generator.to(device)
-    at_once = 1  # more are no faster on a CPU
+
+    @torch.no_grad()
+    def draw(batch: Tensor) -> np.ndarray:
+        return to_frames(generator.synthesis(batch.to(device)))
+
     if device.type == "cuda":
         at_once = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
-    batches = (generator.synthesis(batch.to(device)) for batch in codes.split(at_once))
+        batches = ahead(map(draw, codes.split(at_once)))
+    else:
+        batches = in_threads(draw, codes.split(1))
     write_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return Frames.open(path)

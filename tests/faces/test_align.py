@@ -190,7 +190,7 @@ class KnownFaces:
     def __init__(self, offsets: list[list[tuple[float, float]]]) -> None:
         self.offsets, self.seen = offsets, []
 
-    def __call__(self, frame: np.ndarray) -> list[Detection]:
+    def __call__(self, frame: np.ndarray, smallest_px: float) -> list[Detection]:
         number = int(frame[0, 0, 0])
         self.seen.append(number)
         faces = [DETECTED + offset for offset in (self.offsets[number] if number < len(self.offsets) else [])]
@@ -277,3 +277,23 @@ def test_faces_are_followed_between_every_third_frame_unless_one_comes_or_leaps(
     np.testing.assert_allclose([face.points[2] - DETECTED[2] for [face] in found], steady)
     assert [len(faces) for faces in detect_faces(coming, 0, make_clip().frames)] == [0] * 5 + [1] * 5
     assert sorted(coming.seen) == [0, 3, 4, 5, 6, 9]
+
+
+def test_small_faces_are_searched_for_in_every_twelfth_frame_and_around_those_that_show_one() -> None:
+    asked = {}
+
+    def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
+        asked[at := int(frame[0, 0, 0])] = smallest_px
+        boxes = [[0, 0, 100, 100], *([[200, 0, 210, 10]] if at >= 17 and smallest_px <= 10 else [])]
+        return [Detection(np.array(box, float), 1.0, DETECTED) for box in boxes]
+
+    found = detect_faces(detect, 0, make_clip(25).frames)
+    assert [len(faces) for faces in found] == [1] * 17 + [2] * 8
+    assert [asked[at] for at in (0, 3, 9, 12, 15, 24)] == [0, 40, 40, 0, 4, 0]
+
+
+def test_a_large_face_is_found_at_the_same_place_without_the_small_scales(tmp_path) -> None:
+    frame = read_clip(ClipConfig("demo", start=40, num_frames=2), Cache(tmp_path)).frames.take(0)
+    detector = MtcnnDetector(torch.device("cpu"))
+    [face] = detector(frame)
+    np.testing.assert_allclose(detector(frame, 0.4 * face.side)[0].points, face.points, atol=0.1)

@@ -1,0 +1,107 @@
+"""Work on frames in several threads.
+
+A frame is too little for a library's own threads, which wait for each other after every operation. So each thread
+takes whole frames.
+"""
+
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor, wait
+from contextlib import contextmanager
+from functools import cache
+from threading import Barrier, Lock
+from typing import TypeVar
+
+import cv2
+import torch
+from torch import Tensor
+
+AT_ONCE = 4  # frames at most; more would fill a small GPU
+
+Item = TypeVar("Item")
+Result = TypeVar("Result")
+
+_lock, _opencv_threads = Lock(), list[int]()  # as each open context found them
+
+
+def ahead(items: Iterable[Item]) -> Iterator[Item]:
+    """The same items, none of them None; each is made in another thread while the one before it is used."""
+    source = iter(items)
+    with ThreadPoolExecutor(1, initializer=_use_threads, initargs=(torch.get_num_threads(),)) as other:
+        coming = other.submit(next, source, None)
+        while (item := coming.result()) is not None:
+            coming = other.submit(next, source, None)
+            yield item
+
+
+def in_threads(function: Callable[[Item], Result], items: Iterable[Item]) -> Iterator[Result]:
+    """``map``, for several items at once, among which PyTorch's threads are shared; few results are held.
+
+    ``torch.no_grad`` and autocast don't reach other threads: the function needs its own.
+    """
+    threads, coming = torch.get_num_threads(), deque[Future[Result]]()
+    at_once = min(AT_ONCE, threads)
+    if at_once == 1:
+        yield from map(function, items)
+        return
+    try:
+        for item in items:
+            coming.append(_workers(at_once, threads).submit(function, item))
+            if len(coming) > at_once:
+                yield coming.popleft().result()
+        while coming:
+            yield coming.popleft().result()
+    finally:
+        wait(coming)
+
+
+def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
+    """The sum of losses f(x), given as (f, x); on a CPU each one and its gradient have a thread. Only x gets one."""
+    if terms[0][1].device.type != "cpu" or not torch.is_grad_enabled():
+        return torch.stack([loss(x) for loss, x in terms]).sum()
+    precision = torch.get_autocast_dtype("cpu"), torch.is_autocast_enabled("cpu")
+
+    def linearised(term: tuple[Callable[[Tensor], Tensor], Tensor]) -> tuple[Tensor, Tensor]:
+        loss, x = term[0], term[1].detach().requires_grad_(True)
+        with torch.autocast("cpu", *precision):
+            value = loss(x)
+        return value.detach(), torch.autograd.grad(value, x)[0]
+
+    found = zip(terms, in_threads(linearised, terms), strict=True)
+    return torch.stack([value + (slope * (x - x.detach())).sum() for (_, x), (value, slope) in found]).sum()
+
+
+@cache
+def _workers(count: int, threads: int) -> ThreadPoolExecutor:
+    """Threads that share so many of PyTorch's. They are kept, as each prepares convolutions for itself."""
+    workers, together = ThreadPoolExecutor(count), Barrier(count)
+
+    def begin(_: int) -> None:
+        _use_threads(threads // count)
+        together.wait()
+
+    list(workers.map(begin, range(count)))
+    torch.set_num_threads(threads)  # new threads begin with the number that was set last
+    return workers
+
+
+def _use_threads(count: int) -> None:
+    """In a new thread, PyTorch's operations take so many."""
+    torch.get_num_threads()  # else the first operation sets the number again
+    torch.set_num_threads(count)
+
+
+@contextmanager
+def opencv_in_one_thread() -> Iterator[None]:
+    """OpenCV works in the calling thread alone, until the last of these contexts ends, in whichever thread."""
+    with _lock:
+        _opencv_threads.append(cv2.getNumThreads())
+        if len(_opencv_threads) == 1:
+            cv2.setNumThreads(1)
+    try:
+        yield
+    finally:
+        with _lock:
+            before = _opencv_threads.pop()
+            if not _opencv_threads:
+                cv2.setNumThreads(before)
