@@ -22,7 +22,6 @@ from tempcons.results import Clip
 from tempcons.threads import in_threads
 
 GRID = 256  # px: side at which flow is measured
-ROWS = slice(64, 192)  # that hold what is around the eyes
 EVERY = 11  # pixel of the face is fitted
 EXACT = 0.2  # px: flow that a head can't explain counts less from here on
 FITS = 10
@@ -66,9 +65,9 @@ def _head_moves(
 
     def move(step: tuple[int, tuple[np.ndarray, np.ndarray]]) -> np.ndarray:
         at, (here, there) = step
-        face = around_eyes(landmarks[at], quads[at], GRID)[ROWS]
-        moved = flow.estimate(here[ROWS], there[ROWS])[face][::EVERY] / (GRID / 2)
-        return fit_similarity(points[ROWS][face][::EVERY], _complex(moved))
+        face = around_eyes(landmarks[at], quads[at], GRID)
+        moved = flow.estimate(here, there)[face][::EVERY] / (GRID / 2)
+        return fit_similarity(points[face][::EVERY], _complex(moved))
 
     return in_threads(move, enumerate(pairwise(crops)))
 
