@@ -24,7 +24,6 @@ PACKED_ABOVE = 2e9  # bytes of all frames; decoding them takes longer than readi
 PACKED_LONGER = 320  # frames, of any size
 PACKED_SHARE = 0.5  # of the frames' size, at most for most cameras
 PACKED_RATE = 25  # any
-SKIPPED = 8  # frames at most are decoded in place of a seek
 Positions = Sequence[int] | np.ndarray
 
 
@@ -51,6 +50,7 @@ class StreamedFrames:
         decode: the frames from a position on, as the decoder gives them.
         show: one of these as pixels, which those that are skipped needn't be.
         filename: from which :meth:`Frames.open` gives the same, if there is one.
+        skipped: frames at most that are decoded in place of a seek.
     """
 
     dtype, ndim = np.dtype(np.uint8), 4
@@ -61,8 +61,10 @@ class StreamedFrames:
         decode: Callable[[int], Iterator[Any]],
         show: Callable[[Any], np.ndarray] = np.asarray,
         filename: Path | None = None,
+        skipped: int = 8,
     ) -> None:
         self.shape, self.decode, self.show, self.filename = (*shape, 3), decode, show, filename
+        self.skipped = skipped
         self._held: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, pixels, the frames that follow
         self._lock = Lock()
 
@@ -78,7 +80,7 @@ class StreamedFrames:
     def _at(self, position: int) -> np.ndarray:
         with self._lock:
             held, self._held = self._held, None  # a decoder that fails has ended
-            if held is not None and 0 <= position - held[0] <= SKIPPED:
+            if held is not None and 0 <= position - held[0] <= self.skipped:
                 at, pixels, frames = held
             else:
                 at, frames = position - 1, self.decode(position)

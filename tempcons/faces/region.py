@@ -28,7 +28,7 @@ AROUND_EYES = {
     "arms on": (-0.25, 0.12, 0.8),
     "arms off": (-0.25, 0.28, 1.7),
 }
-EAR = 4.0, 0.9  # how much farther an arm shows, by how far the nose points to the other side, and at most
+LONGER_ARM = 4.0, 0.9  # how much farther an arm shows, by how far the nose points to the other side, and at most
 FAR_LENS = 3.0, 0.5  # likewise how much lower, on the side of the nose, where a lens stands out from the face
 BROWS = slice(17, 27)  # of 68 points
 Rectangle = tuple[tuple[float, float], tuple[float, float]]
@@ -74,7 +74,7 @@ def around_eyes(landmarks: np.ndarray, quad: np.ndarray, size: int, region: str 
     v = (x * down[0] + y * down[1]) / (down @ down)
     if region == "arms on":
         aside = nose_aside(landmarks)
-        side = side + (-EAR[0] * aside * np.sign(u)).clip(0, EAR[1])
+        side = side + (-LONGER_ARM[0] * aside * np.sign(u)).clip(0, LONGER_ARM[1])
         far_lens = (FAR_LENS[0] * aside * np.sign(u)).clip(0, FAR_LENS[1])
         side, bottom = side + far_lens / 2, bottom + far_lens
     return (abs(u) < side) & (v > top) & (v < bottom)

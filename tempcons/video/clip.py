@@ -31,6 +31,7 @@ log = logging.getLogger(__name__)
 
 DEMO = "demo"
 FEWEST = 2  # frames that can be consistent over time
+SKIPPED = 60  # frames of a source are decoded in place of a seek, which begins at a key frame up to 250 before
 FOLDER_FPS = 25.0
 ROUNDED_S = 1e-3  # times in files are, by so much
 COPIES = 2  # of the whole frames at most: the clip's and the result's
@@ -163,7 +164,7 @@ def _from_source(source: Path, ids: list[int]) -> Frames:
             raise InputError("clip", f"{source} was changed or moved during the run", "start it again")
         return decode_frames(video, ids[position:])
 
-    return Frames(StreamedFrames((len(ids), *video.size), decode, shown_like(video)))
+    return Frames(StreamedFrames((len(ids), *video.size), decode, shown_like(video), skipped=SKIPPED))
 
 
 def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any]:
