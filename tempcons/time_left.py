@@ -34,25 +34,25 @@ class Part:
 
 READING = (
     Part("clip", "Reading the video", "clip: done", 2),
-    Part("faces", "Finding the face", f"finding the face: {OF}|faces: done", 7),
+    Part("faces", "Finding the face", f"finding the face: {OF}|faces: done", 4),
 )
 LEARNING = (
-    Part("align", "Finding the face", "align: done", 3),
-    Part("rough_codes", "Learning the face", f"rough codes: epoch {OF}", 20, grows=False),
-    Part("codes", "Learning the face", f"codes: epoch {OF}", 20, grows=False),
+    Part("align", "Finding the face", "align: done", 5),
+    Part("rough_codes", "Learning the face", f"rough codes: epoch {OF}", 28, grows=False),
+    Part("codes", "Learning the face", f"codes: epoch {OF}", 27, grows=False),
     Part("invert", "Learning the face", f"noise up to 64 px: epoch {OF}", 17, grows=False),
     Part("invert", "Learning the face", f"noise up to 128 px: epoch {OF}", 14, grows=False),
-    Part("invert", "Learning the face", "invert: done", 7, grows=False),
+    Part("invert", "Learning the face", "invert: done", 3, grows=False),
 )
 EDITING = (
     Part("edit", "Editing each frame", "edit: done", 6),
-    Part("target", "Looking for flicker", "target: done", 5),
-    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 28, grows=False),
-    Part("phase1", "Steadying the edit", "phase1: done", 3),
-    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 33, grows=False),
+    Part("target", "Looking for flicker", "target: done", 3),
+    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 31, grows=False),
+    Part("phase1", "Steadying the edit", "phase1: done", 3, grows=False),
+    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 30, grows=False),
     Part("phase2", "Steadying its details", "phase2: done", 3),
 )
-MEASURING = (Part("metrics", "Measuring", "metrics: done", 3, grows=False),) * 3  # the edit and both phases
+MEASURING = (Part("metrics", "Measuring", "metrics: done", 2, grows=False),) * 3  # the edit and both phases
 PUTTING_BACK = (Part("stitch", "Putting the face back", f"pasting the face: {OF}|stitch: done", 10),)
 COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 22, grows=False),)
 

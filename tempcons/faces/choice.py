@@ -13,11 +13,12 @@ from tempcons.errors import ConfigError, InputError
 from tempcons.faces.landmarks import MtcnnDetector, detect_faces
 from tempcons.faces.people import Looks, check_certain, people_of
 from tempcons.faces.settings import AlignConfig
-from tempcons.faces.swaps import find_swaps
+from tempcons.faces.swaps import FacePictures, find_swaps
 from tempcons.faces.track import Detection, Track, box_text, choose, link, prominence
 from tempcons.family import Family
 from tempcons.progress import track
 from tempcons.results import Clip
+from tempcons.threads import ahead
 from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)
@@ -33,9 +34,10 @@ def find_scenes(clip: Clip, faces: Faces, config: AlignConfig, family: Family) -
     total = len(clip.frames)
     if not config.scene_cuts:
         return [range(total)]
-    cuts = find_cuts(track(clip.frames.stream(), "looking for cuts", total))
+    pictures = FacePictures(faces)
+    cuts = find_cuts(track(pictures.watch(ahead(clip.frames.stream())), "looking for cuts", total))
     pieces = [piece for scene in split_scenes(total, cuts) for piece in _pieces(faces, scene)]
-    swaps = find_swaps(clip.frames, pieces, Looks(clip.frames, faces, family))
+    swaps = find_swaps(pictures, pieces, Looks(clip.frames, faces, family))
     scenes = split_scenes(total, sorted([*cuts, *swaps]))
     if len(scenes) > 1:
         starts = [int(clip.frame_ids[scene.start]) for scene in scenes[1:]]

@@ -5,7 +5,7 @@ Pictures may lie on their side without a flag that says so: faces are looked for
 
 import copy
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from itertools import pairwise
 
@@ -85,21 +85,25 @@ def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
     """Faces of each frame: those of every third are followed to the frames between, where that is certain."""
     found: dict[int, list[Detection]] = {}
     thumbnails: dict[int, np.ndarray] = {}
+    searched = sorted({*range(0, len(frames), SEARCHED), len(frames) - 1})
 
-    def look(at: int, frame: np.ndarray, smallest_px: float) -> None:
+    def look(one: tuple[int, np.ndarray, float]) -> None:
+        at, frame, smallest_px = one
         found[at], thumbnails[at] = detect(frame, smallest_px), thumbnail(frame)
 
-    def look_at(smallest_px: dict[int, float]) -> None:
-        some = zip(smallest_px, frames.only(list(smallest_px)).stream(), smallest_px.values(), strict=True)
-        list(in_threads(lambda one: look(*one), track(some, "finding the face", len(smallest_px))))
+    def look_at(smallest_px: dict[int, float]) -> Iterator[None]:
+        some = frames.only(list(smallest_px)).stream()
+        return in_threads(look, zip(smallest_px, some, smallest_px.values(), strict=True))
 
-    searched = sorted({*range(0, len(frames), SEARCHED), len(frames) - 1})
-    look_at(dict.fromkeys(searched, 0.0))
-    between: dict[int, float] = {}
-    for first, last in pairwise(searched):
-        known = [min((face.side for face in found[at]), default=0.0) for at in (first, last)]
-        between |= dict.fromkeys(range(first + EVERY, last, EVERY), OF_SMALLEST * min(known))
-    look_at(between)
+    def both_rounds() -> Iterator[None]:
+        yield from look_at(dict.fromkeys(searched, 0.0))
+        between: dict[int, float] = {}
+        for first, last in pairwise(searched):
+            known = [min((face.side for face in found[at]), default=0.0) for at in (first, last)]
+            between |= dict.fromkeys(range(first + EVERY, last, EVERY), OF_SMALLEST * min(known))
+        yield from look_at(between)
+
+    list(track(both_rounds(), "finding the face", len({*range(0, len(frames), EVERY), *searched})))
     unsure = []
     for first, last in pairwise(sorted(found)):
         pairs = follow(found[first], found[last]) if new_share(thumbnails[first], thumbnails[last]) < LIKELY else None
@@ -109,7 +113,7 @@ def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
                 unsure.append(at)
             else:
                 found[at] = [before.towards(after, share) for before, after in pairs]
-    look_at(dict.fromkeys(unsure, 0.0))
+    list(track(look_at(dict.fromkeys(unsure, 0.0)), "looking where faces come and go", len(unsure)))
     return [found[at] for at in range(len(frames))]
 
 

@@ -1,19 +1,35 @@
 """Cuts that only a face shows: the room stays as it is, and somebody else is at the same place."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 
 import numpy as np
 
 from tempcons.faces.people import OTHER, Looks
-from tempcons.faces.track import BRIEF, NEAR, Track
-from tempcons.frames import Frames
+from tempcons.faces.track import BRIEF, NEAR, Detection, Track
 from tempcons.video.cuts import is_cut, new_share, thumbnail
 
 SEEN = 6  # frames before and after, by which a person is recognised
 
 
-def find_swaps(frames: Frames, tracks: Sequence[Track], looks: Looks) -> list[int]:
+class FacePictures:
+    """Thumbnails of the faces found in each frame, taken while the frames stream by: decoding them again is slow."""
+
+    def __init__(self, faces: Sequence[Sequence[Detection]]) -> None:
+        self.faces, self.taken = faces, dict[tuple[int, bytes], np.ndarray]()
+
+    def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
+        """Hand (H, W, 3) uint8 frames on."""
+        for at, (frame, faces) in enumerate(zip(frames, self.faces, strict=True)):
+            self.taken |= {(at, face.box.tobytes()): _picture(frame, face.box) for face in faces}
+            yield frame
+
+    def of(self, track: Track) -> list[np.ndarray]:
+        """Those of a track, in order."""
+        return [self.taken[at, track[at].box.tobytes()] for at in sorted(track)]
+
+
+def find_swaps(pictures: FacePictures, tracks: Sequence[Track], looks: Looks) -> list[int]:
     """Positions from which a track shows another person: its picture changes at once, and then it looks different.
 
     People who pass each other change places without a cut.
@@ -21,8 +37,7 @@ def find_swaps(frames: Frames, tracks: Sequence[Track], looks: Looks) -> list[in
     found = set()
     for track in tracks:
         positions = sorted(track)
-        pictures = (_picture(frames.take(at), track[at].box) for at in positions)
-        changes = [new_share(before, after) for before, after in pairwise(pictures)]
+        changes = [new_share(before, after) for before, after in pairwise(pictures.of(track))]
         sudden = [positions[i + 1] for i in range(len(changes)) if is_cut(changes, i)]
         found |= {at for at in sudden if _is_alone(track, at, tracks) and _is_other(track, at, looks)}
     return sorted(found)
