@@ -17,7 +17,7 @@ from tempcons.cache import make_key
 from tempcons.config import Config
 from tempcons.errors import ConfigError, InputError, TempconsError
 from tempcons.results import Clip
-from tempcons.time_left import TimeLeftLog, making
+from tempcons.time_left import TimeLeftLog, like_the_demo, making
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
@@ -60,7 +60,8 @@ def time_left(config: Config, clip: Clip) -> AbstractContextManager:
     name = make_key("seconds", {**work, "every_frame": config.draws_every_frame})
     parts = making(1 + len(config.others))[1:]  # the clip has been read
     is_usual = not config.draws_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
-    return TimeLeftLog(parts, len(clip.frames), Path(config.output.cache, "seconds", f"{name}.json"), is_usual)
+    frames = like_the_demo(len(clip.frames), clip.frames.size)
+    return TimeLeftLog(parts, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_usual)
 
 
 def fetch_files(config: Config) -> None:

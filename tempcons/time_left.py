@@ -13,7 +13,8 @@ from tempcons.cache import write_json
 
 log = logging.getLogger(__name__)
 
-DEMO_FRAMES = 72
+DEMO_FRAMES, DEMO_PIXELS = 72, 640 * 360
+BY_PIXELS = 0.25  # the power of their number with which the time for a frame grows
 TELL_EVERY_S = 30.0
 TRUST_S = 20.0  # of work, after which a measured pace counts as much as the one that was expected
 LATE = 0.3  # of the time that a part has taken, where that is longer than foreseen
@@ -54,6 +55,7 @@ EDITING = (
 )
 MEASURING = (Part("metrics", "Measuring", "metrics: done", 2, grows=False),) * 3  # the edit and both phases
 PUTTING_BACK = (Part("stitch", "Putting the face back", f"pasting the face: {OF}|stitch: done", 10),)
+WRITING = (Part("video", "Writing the video", f"writing the video: {OF}|.* is finished; now", 4),)
 COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 22, grows=False),)
 
 
@@ -64,7 +66,12 @@ def making(people: int, learned: bool = False) -> tuple[Part, ...]:
     """What is done for a video, one person after the other; ``learned``: without what was done before."""
     before, learning = ((), ()) if learned else (READING, LEARNING)
     other = learning + EDITING + PUTTING_BACK
-    return before + learning + EDITING + PUTTING_BACK + other * (people - 1) + MEASURING + COMPARING
+    return before + learning + EDITING + PUTTING_BACK + other * (people - 1) + WRITING + MEASURING + COMPARING
+
+
+def like_the_demo(frames: int, size: tuple[int, int]) -> int:
+    """How many frames of the demo clip take as long as so many of ``size`` (H, W)."""
+    return round(frames * max(1, math.prod(size) / DEMO_PIXELS) ** BY_PIXELS)
 
 
 @dataclass(frozen=True)

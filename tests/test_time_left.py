@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from tempcons.time_left import Part, TimeLeftLog
+from tempcons.time_left import Part, TimeLeftLog, like_the_demo
 
 PARTS = [Part(name, name, f"{name}: done", 600) for name in "abc"]
 
@@ -34,3 +34,8 @@ def test_a_stopped_run_teaches_nothing(tmp_path, caplog):
         logging.getLogger("tempcons.cache").info("a: done")
         raise KeyboardInterrupt
     assert not (tmp_path / "s").exists() and not logging.getLogger("tempcons").handlers
+
+
+def test_larger_frames_are_expected_to_take_longer_and_smaller_ones_as_long_as_the_demos() -> None:
+    assert like_the_demo(100, (360, 640)) == like_the_demo(100, (90, 160)) == 100
+    assert 100 < like_the_demo(100, (720, 1280)) < like_the_demo(100, (1080, 1920)) < 200

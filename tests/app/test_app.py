@@ -49,16 +49,17 @@ def test_a_new_edit_has_a_slider_by_itself(tmp_path, monkeypatch):
 EVENTS = (
     (0, "runtime][INFO] - computing on the CPU"),
     (2, "cache][INFO] - clip: done in 2 s"),
-    (6, "progress][INFO] - finding the face: 50 of 72, 3 s left"),
-    (9, "cache][INFO] - faces: done in 7 s"),
-    (12, "cache][INFO] - align: done in 10 s"),
-    (32, "callbacks][INFO] - codes: epoch 1 of 2, distance 0.3"),
-    (52, "callbacks][INFO] - codes: epoch 2 of 2, distance 0.2"),
-    (61, "callbacks][INFO] - noise up to 64 px: epoch 1 of 2, psnr_db 27"),
-    (69, "callbacks][INFO] - noise up to 64 px: epoch 2 of 2, psnr_db 31"),
-    (76, "callbacks][INFO] - noise up to 128 px: epoch 1 of 2, psnr_db 33"),
-    (83, "callbacks][INFO] - noise up to 128 px: epoch 2 of 2, psnr_db 34"),
-    (90, "cache][INFO] - invert: done in 78 s"),
+    (5, "progress][INFO] - finding the face: 19 of 25, 1 s left"),
+    (6, "cache][INFO] - faces: done in 4 s"),
+    (11, "cache][INFO] - align: done in 9 s"),
+    (25, "callbacks][INFO] - rough codes: epoch 1 of 2, distance 0.5"),
+    (39, "callbacks][INFO] - rough codes: epoch 2 of 2, distance 0.3"),
+    (66, "callbacks][INFO] - codes: epoch 1 of 1, distance 0.6"),
+    (75, "callbacks][INFO] - noise up to 64 px: epoch 1 of 2, psnr_db 27"),
+    (83, "callbacks][INFO] - noise up to 64 px: epoch 2 of 2, psnr_db 31"),
+    (90, "callbacks][INFO] - noise up to 128 px: epoch 1 of 2, psnr_db 33"),
+    (97, "callbacks][INFO] - noise up to 128 px: epoch 2 of 2, psnr_db 34"),
+    (100, "cache][INFO] - invert: done in 34 s"),
 )
 
 
@@ -75,10 +76,10 @@ def follow(estimate: Estimate, events: Sequence[tuple[float, str]]) -> tuple[np.
     "slowness", [lambda s: 1.0, lambda s: 3.0, lambda s: 1.0 + s // 20 % 3], ids=["even", "slow", "varying"]
 )
 def test_time_left_never_climbs(slowness):
-    passed = np.cumsum([slowness(s) for s in range(91)]) - slowness(0)
+    passed = np.cumsum([slowness(s) for s in range(101)]) - slowness(0)
     left, truth = follow(Estimate(INVERSION, 72, {}), [(float(passed[s]), text) for s, text in EVENTS])
     assert np.all(np.diff(left) < 0)
-    assert left[0] == pytest.approx(90, abs=1), "the whole job, at the start"
+    assert left[0] == pytest.approx(100, abs=1), "the whole job, at the start"
     assert np.all(np.abs(left - truth)[len(left) // 2 :] < 0.4 * len(left)), "a slower machine shows by its pace"
     assert np.all(np.abs(left - truth)[-len(left) // 10 :] < 0.1 * len(left))
 
@@ -103,7 +104,7 @@ def test_people_are_done_one_after_the_other():
     line = f"[{BEGAN}][tempcons.cache][INFO] - "
     log = "".join(f"{line}{step}\n" for step in ("clip: reused", "align: reused", "invert: reused", "stitch: done"))
     assert Estimate(making(2), 72, {}).update(log, BEGAN).step == "Finding the face"
-    assert Estimate(making(1), 72, {}).update(log, BEGAN).step == "Measuring"
+    assert Estimate(making(1), 72, {}).update(log, BEGAN).step == "Writing the video"
 
 
 def test_another_face_takes_the_place_of_the_one_before():
