@@ -34,14 +34,17 @@ def ahead(items: Iterable[Item]) -> Iterator[Item]:
             yield item
 
 
-def in_threads(function: Callable[[Item], Result], items: Iterable[Item]) -> Iterator[Result]:
+def in_threads(
+    function: Callable[[Item], Result], items: Iterable[Item], device: torch.device | str = "cpu"
+) -> Iterator[Result]:
     """``map``, for several items at once, among which PyTorch's threads are shared; few results are held.
 
-    ``torch.no_grad`` and autocast don't reach other threads: the function needs its own.
+    ``torch.no_grad`` and autocast don't reach other threads: the function needs its own. One that computes on
+    another ``device`` than the CPU stays in the calling thread.
     """
     threads, coming = torch.get_num_threads(), deque[Future[Result]]()
     at_once = min(AT_ONCE, threads)
-    if at_once == 1:
+    if at_once == 1 or torch.device(device).type != "cpu":
         yield from map(function, items)
         return
     try:

@@ -116,7 +116,7 @@ def test_big_blocks_are_kept_with_an_older_glibc_too(monkeypatch, most):
     monkeypatch.setattr("sys.platform", "linux")
     monkeypatch.setattr("ctypes.CDLL", lambda name: SimpleNamespace(mallopt=mallopt))
     keep_freed_memory()
-    assert kept == {-1: 1 << 30, -3: most}
+    assert kept == {-1: 1 << 30, -3: most, -8: 1}
 
 
 def test_hydra_is_one_without_the_security_fault():

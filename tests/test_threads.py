@@ -1,4 +1,5 @@
 import time
+from threading import get_ident
 
 import cv2
 import pytest
@@ -26,6 +27,7 @@ def test_results_come_in_order_and_few_items_are_read_ahead(threads):
 def test_threads_are_shared_among_the_items_and_an_error_reaches_the_caller(threads):
     assert set(in_threads(lambda _: torch.get_num_threads(), range(6))) == {1}
     assert list(ahead(torch.get_num_threads() for _ in range(2))) == [threads] * 2
+    assert set(in_threads(lambda _: get_ident(), range(6), "cuda")) == {get_ident()}
     with pytest.raises(ZeroDivisionError):
         list(in_threads(lambda number: 1 / number, [2, 1, 0, 3]))
 

@@ -71,7 +71,7 @@ class LatentMLPPhase(ConsistencyPhase):
         residual = self.mapper(codes)
         refined = update_codes(codes, residual, r.alpha)
         direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0
-        ids = stack_pair(batch["frame_ids"]).tolist()
+        ids = [] if self.thumbnails is None else stack_pair(batch["frame_ids"]).tolist()
         images = torch.cat([direct[:fixed], self.draw(refined[fixed:], codes[fixed:], direct[fixed:], ids[fixed:])])
         pair, flow = self.pair(images, batch)
         losses = {

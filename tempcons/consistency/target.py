@@ -103,13 +103,13 @@ def consistent_video(
         return direct
     kinds = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
     batches = [(pairs[at : at + BATCH], weight) for pairs, weight in kinds for at in range(0, count - 1, BATCH)]
-    along = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches))
+    along = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches, direct.device))
     video, scale = direct.clone(), SQUARED_WEIGHT / direct[1:].numel()  # of a mean over the pairs of a kind
     optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
     for step in track(range(STEPS), "solving the target", STEPS):
         optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
         video.grad = (video - direct).sign_().mul_(weight_data / video.numel())
-        slopes = in_threads(lambda pairs: pairs.slopes(video), along)
+        slopes = in_threads(lambda pairs: pairs.slopes(video), along, direct.device)
         for pairs, (_, weight), (first, second) in zip(along, batches, slopes, strict=True):
             video.grad.index_add_(0, pairs.first, first, alpha=scale * weight)
             video.grad.index_add_(0, pairs.second, second, alpha=scale * weight)

@@ -145,7 +145,7 @@ class Evaluator:
 
         for name in names:
             pairs = self.pairs[name]
-            for (first, second), (error, motion) in zip(pairs, in_threads(of_pair, pairs), strict=True):
+            for (first, second), (error, motion) in zip(pairs, in_threads(of_pair, pairs, self.device), strict=True):
                 if name == "e_warp":
                     rows[first] |= {name: error, "motion_px": motion}
                 else:
@@ -163,7 +163,7 @@ class Evaluator:
                 found["distance"] = 0.0 if image.equal(direct) else self.perceptual(image, direct).item()
             return found
 
-        for row, found in zip(rows, in_threads(of_frame, range(len(rows))), strict=True):
+        for row, found in zip(rows, in_threads(of_frame, range(len(rows)), self.device), strict=True):
             row |= found
         return {name: _mean(rows, name) for name in ("distance", "sharpness_abs")}
 

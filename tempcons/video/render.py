@@ -54,11 +54,10 @@ def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: t
     def draw(batch: Tensor) -> np.ndarray:
         return to_frames(generator.synthesis(batch.to(device)))
 
+    at_once = 1  # more are no faster on a CPU
     if device.type == "cuda":
         at_once = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
-        batches = ahead(map(draw, codes.split(at_once)))
-    else:
-        batches = in_threads(draw, codes.split(1))
+    batches = in_threads(draw, codes.split(at_once), device)
     write_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return Frames.open(path)
