@@ -59,7 +59,10 @@ def in_threads(
 
 
 def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
-    """The sum of losses f(x), given as (f, x); on a CPU each one and its gradient have a thread. Only x gets one."""
+    """The sum of scalar losses f(x), given as (f, x); on a CPU each is computed, with its gradient, in a thread.
+
+    There the gradient reaches x alone, and none of the weights that f uses.
+    """
     if terms[0][1].device.type != "cpu" or not torch.is_grad_enabled():
         return torch.stack([loss(x) for loss, x in terms]).sum()
     precision = torch.get_autocast_dtype("cpu"), torch.is_autocast_enabled("cpu")

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import BLACK, GRID, blur, disc, load, ramp
+from tempcons.compositing.detail import BLACK, GRID, blur, disc, gray, load, ramp
 from tempcons.faces.region import from_between_eyes, region_of
 from tempcons.frames import Frames, StreamedFrames, spread
 from tempcons.results import Aligned
@@ -48,7 +48,7 @@ def with_blinks(frames: Frames, direct: Frames, aligned: Aligned) -> Frames:
 
 def openness(aligned: Aligned, at: int) -> float:
     """In [0, 1], of the eye that is less open: its edges in their weakest direction, as a share of the strongest."""
-    slopes = np.dstack(np.gradient(blur(np.log(load(aligned.frames, at, GRID).mean(2).clip(0) + BLACK), 0.8)))
+    slopes = np.dstack(np.gradient(blur(np.log(gray(load(aligned.frames, at, GRID)).clip(0) + BLACK), 0.8)))
     across, down, _ = from_between_eyes(aligned.landmarks[at], aligned.quads[at], GRID)
     eyes = (slopes[(abs(across - side) < IRIS[0]) & (abs(down) < IRIS[1])] for side in (-0.5, 0.5))
     edges = (np.linalg.eigvalsh(eye.T @ eye).clip(0) for eye in eyes)  # of the structure tensor

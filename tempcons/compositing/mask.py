@@ -6,7 +6,7 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import GRID, behind_dark_lenses, blur, disc, fine_part, load, new_rims
+from tempcons.compositing.detail import GRID, behind_dark_lenses, blur, disc, fine_part, gray, load, new_rims
 from tempcons.compositing.in_front import InFront
 from tempcons.compositing.settings import StitchConfig
 from tempcons.faces.region import around_jaw, dilated, fit_outline, region_of, smoothstep, soften
@@ -79,7 +79,7 @@ def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) 
 def arms_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
     """(N, N) in [0, 1]: around the arms of glasses that are taken off."""
     old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
-    brighter = blur(fine_part(new - old).mean(2).clip(0), RIM_PX)
+    brighter = blur(gray(fine_part(new - old)).clip(0), RIM_PX)
     arms = cv2.dilate(smoothstep((brighter - RIMS[0]) / (RIMS[1] - RIMS[0])), np.ones((AROUND_ARMS, AROUND_ARMS)))
     return arms * soften(region_of(aligned, at, OUTLINE_GRID, "arms off"), ARMS_FEATHER)
 

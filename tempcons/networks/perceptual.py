@@ -34,6 +34,7 @@ class BlockConv(nn.Module):
         self.bias = conv.bias
 
     def forward(self, x: Tensor) -> Tensor:
+        """Images (B, C, H, W) to the features of the convolution that it stands for."""
         outputs = [(side + 2 * self.padding - self.kernel) // self.stride + 1 for side in x.shape[2:]]
         height, width = (self.stride * (count + self.weight.shape[-1] - 1) - self.padding for count in outputs)
         x = F.pad(x, (self.padding, width - x.shape[3], self.padding, height - x.shape[2]))

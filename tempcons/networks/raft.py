@@ -3,6 +3,7 @@
 Source: Teed and Deng, "RAFT: Recurrent All-Pairs Field Transforms for Optical Flow", ECCV 2020.
 """
 
+import copy
 from functools import lru_cache
 
 import numpy as np
@@ -56,17 +57,17 @@ class RaftFlow(nn.Module):
         """
         model, block = self.model, self.model.update_block
         features = model.feature_encoder(images)
-        model.corr_block.build_pyramid(features, torch.cat(features.chunk(2)[::-1]))
+        volume = copy.copy(model.corr_block)  # it holds the pyramid, and other threads may use the model
+        volume.build_pyramid(features, torch.cat(features.chunk(2)[::-1]))
         hidden, context = model.context_encoder(images).tensor_split([block.hidden_state_size], dim=1)
         hidden, context = hidden.tanh(), context.relu()
         cells = pixel_grid(context.shape[-2], context.shape[-1], images).expand(len(images), -1, -1, -1)
         flow = torch.zeros_like(cells)
         for _ in range(self.updates):
             flow = flow.detach()  # as in the paper
-            correlation = model.corr_block.index_pyramid(cells + flow)
+            correlation = volume.index_pyramid(cells + flow)
             hidden, change = block(hidden, context, correlation, flow)
             flow = flow + change
-        model.corr_block.corr_pyramid = []  # it would keep the whole graph in memory
         return flow, hidden
 
     def _prepare(self, images: Tensor) -> Tensor:

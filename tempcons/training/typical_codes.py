@@ -52,9 +52,9 @@ _known: dict[int, TypicalCodes] = {}  # by the weights of the mapping network
 @torch.no_grad()
 def typical_codes(generator: FaceGenerator) -> TypicalCodes:
     """The coordinates of a generator's codes, on the CPU; the same each time."""
-    noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
     mapping = b"".join(weight.cpu().numpy().tobytes() for weight in generator.style.parameters())
     if (key := hash(mapping)) not in _known:  # each step has another copy of the generator
+        noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
         _known[key] = TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
     return copy.deepcopy(_known[key])
 

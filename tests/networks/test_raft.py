@@ -1,5 +1,8 @@
 """RAFT: torchvision's flow and gradients, images of any size, and the network that comes with the package."""
 
+from concurrent.futures import ThreadPoolExecutor
+from threading import Barrier
+
 import pytest
 import torch
 from tiny import gradient
@@ -111,3 +114,16 @@ def test_a_step_solves_the_normal_equations():
     step = torch.tensor([0.2, -0.1]).view(1, 2, 1, 1).expand(1, 2, 48, 48)
     found = lucas_kanade_step(-(slope * step[:, None]).sum(2), slope, 6.0)
     assert error(found, step) < 2e-3
+
+
+def test_one_network_serves_two_threads_at_once():
+    network, together = RaftFlow(raft_small(), updates=1), Barrier(2, timeout=60)
+    pairs = torch.rand(2, 2, 1, 3, 128, 128) * 2 - 1
+    alone = [network.pair(*pair) for pair in pairs]
+
+    def wait(*_):
+        together.wait()
+
+    network.model.context_encoder.register_forward_hook(wait)  # between building the correlations and reading them
+    with ThreadPoolExecutor(2) as threads:
+        torch.testing.assert_close(list(threads.map(lambda pair: network.pair(*pair), pairs)), alone, atol=1e-4, rtol=0)
