@@ -8,6 +8,7 @@ A picture takes 0.7 s of a core. They are kept in the bank's folder: the same co
 
 import argparse
 from pathlib import Path
+from typing import Any
 
 import timm
 import torch
@@ -29,13 +30,14 @@ ROUNDS = 30  # by which the weights of a ridge regression settle
 HELD_OUT = 5  # every fifth picture is for testing
 
 
-def load_image_half(path: Path) -> nn.Module:
-    """SigLIP's network for images, from open-clip's file."""
+def load_image_half(path: Path, size: int = 224) -> nn.Module:
+    """SigLIP's network for images of ``size`` px, from open-clip's file."""
     with safe_open(path, "pt") as file:
         names = [name for name in file.keys() if name.startswith("visual.trunk.")]  # noqa: SIM118
         state = {name.removeprefix("visual.trunk."): file.get_tensor(name) for name in names}
-    network: nn.Module = timm.create_model("vit_base_patch16_siglip_224", num_classes=0)
+    network: Any = timm.create_model("vit_base_patch16_siglip_224", num_classes=0)
     network.load_state_dict(state)
+    network.set_input_size((size, size))
     return network.eval()
 
 

@@ -21,7 +21,9 @@ from tempcons.networks.generator import FaceGenerator
 
 Domain = Literal["in", "out"]
 Part = Literal["eyes", "face", "head"]  # each lies within the next
-Glasses = Literal["on", "off"] | None  # whether an edit puts them on or takes them off; None for all other edits
+# Whether an edit puts them on, takes them off, or both; None for all other edits.
+Glasses = Literal["on", "off", "other"] | None
+COME, GO = ("on", "other"), ("off", "other")
 FADE_S = 0.5
 
 
@@ -203,6 +205,7 @@ class Change:
     part: Part  # what is around the "eyes", the "face", or the "head" with its hair
     glasses: Glasses = None
     spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
+    spares_hat: bool = False  # the person wears one, which the generator would turn into hair
     span: Span = field(default_factory=Span)  # when it shows
 
 

@@ -40,10 +40,11 @@ def write_assets(folder: Path) -> Path:
     save_asset(folder / "encoder.safetensors", encoder.state_dict(), "encoder", settings)
     save_asset(folder / "directions.safetensors", directions, "directions", {}, half=False)
     first = torch.eye(1, generator.n_latent * STYLE_DIM)
-    glasses = {"readouts": first, "directions": first, "usual": torch.zeros(1)}
-    save_asset(folder / "glasses.safetensors", glasses, "glasses", {})
+    readouts = {"readouts": first, "directions": first, "usual": torch.zeros(1)}
+    for thing in ("glasses", "beard"):
+        save_asset(folder / f"{thing}.safetensors", readouts, thing, {})
     never = torch.zeros(FEATURES + 1)
-    save_asset(folder / "attributes.safetensors", {"glasses": never, "beard": never}, "classifiers", {})
+    save_asset(folder / "attributes.safetensors", dict.fromkeys(("glasses", "beard", "hat"), never), "classifiers", {})
     for name, changes in looks.items():
         save_asset(folder / f"nada_{name}.safetensors", changes, "generator_difference", {})
     return folder

@@ -26,7 +26,7 @@ from tempcons.editing.edit import changes_of
 from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.kept_noise import change_at_strength_1, for_edit
 from tempcons.editing.load import load_edit
-from tempcons.faces.attributes import TAKE_OFF, shows
+from tempcons.faces.attributes import TAKE_OFF, shows, worn
 from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
@@ -64,7 +64,8 @@ class FrameEditor:
         codes, (generator, before) = one.latents.codes, self.unedited(frame_id, edit)
         for part in edit.parts:
             codes, generator = load_edit(part, self.family).apply(codes, generator)
-        change = Change(**changes_of(edit, self.family.name), spares_eyes=all(map(self.spares_eyes, edit.parts)))
+        changes = changes_of(edit, self.family.name, self.keep("worn", None, lambda: worn(self.aligned.frames)))
+        change = Change(**changes, spares_eyes=all(map(self.spares_eyes, edit.parts)))
         after = drawn(generator, codes, self.family.device)
         hidden = self.in_front(self.aligned.frame_ids.tolist().index(frame_id))
         return next(full_frames(one.clip, one.aligned, before, change, after, self.stitch, in_front=lambda at: hidden))

@@ -7,7 +7,7 @@ way. Lengths are in eye distances, as the frame shows them.
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import BLACK, load, ramp
+from tempcons.compositing.filters import BLACK, load, ramp
 from tempcons.compositing.paste import Layer
 from tempcons.faces.region import from_between_eyes, nose_aside, smoothstep
 from tempcons.results import Aligned

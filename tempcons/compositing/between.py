@@ -10,7 +10,8 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import blur, gray_crop, layer_motion, resized
+from tempcons.compositing.detail import layer_motion
+from tempcons.compositing.filters import blur, gray_crop, resized
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.smoothing import Drawn, Motion, warped
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle

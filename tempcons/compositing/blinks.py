@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import BLACK, GRID, blur, disc, gray, load, ramp
+from tempcons.compositing.filters import BLACK, GRID, blur, disc, gray, load, ramp
 from tempcons.faces.region import from_between_eyes, region_of
 from tempcons.frames import Frames, StreamedFrames, spread
 from tempcons.results import Aligned

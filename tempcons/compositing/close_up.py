@@ -12,11 +12,12 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.detail import Picture, blur, load
+from tempcons.compositing.detail import Picture
+from tempcons.compositing.filters import blur, load
 from tempcons.faces.crop import side_px
 from tempcons.faces.region import OUTLINE, region_of
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
-from tempcons.results import Aligned, Glasses, Rendering
+from tempcons.results import COME, GO, Aligned, Glasses, Rendering
 from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
@@ -63,8 +64,9 @@ def close_up(
 def window_around(aligned: Aligned, at: int, region: str, glasses: Glasses) -> tuple[slice, slice]:
     """Rows and columns at ``SIZE`` px that hold a region, and the arms of glasses."""
     shown = region_of(aligned, at, BEFORE_HEAD, region)
-    if glasses:
-        shown = shown | region_of(aligned, at, BEFORE_HEAD, f"arms {glasses}")
+    for kinds, arms in ((COME, "arms on"), (GO, "arms off")):
+        if glasses in kinds:
+            shown = shown | region_of(aligned, at, BEFORE_HEAD, arms)
     margin = round(LIGHT) if region == "eyes" else MARGIN  # four times that in the image
     places = (np.flatnonzero(shown.any(axis)) for axis in (1, 0))
     scale = SIZE // BEFORE_HEAD

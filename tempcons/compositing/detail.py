@@ -18,16 +18,28 @@ from functools import partial
 import cv2
 import numpy as np
 
+from tempcons.compositing.filters import (
+    BLACK,
+    FINE,
+    GRID,
+    WIDE,
+    blur,
+    disc,
+    fine_part,
+    gray,
+    gray_crop,
+    load,
+    ramp,
+    resized,
+)
+from tempcons.compositing.glasses import behind_dark_lenses, glints_on_lids, new_rims, where_rims_were
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.smoothing import GAPS, Drawn, Motion, motion_of, rigid, smooth_along_motion
-from tempcons.faces.region import region_of, smoothstep
+from tempcons.faces.region import region_of
 from tempcons.frames import Frames, spread
-from tempcons.results import Aligned, Glasses
+from tempcons.results import COME, GO, Aligned, Glasses
 from tempcons.threads import ahead, in_threads
 
-GRID = 256  # px: side at which structure is measured; lengths below are in its pixels
-FINE = 2.5  # blur
-WIDE = 8.0  # blur; smaller things are structure, such as eyes, lips and the rims of glasses
 LIGHT = 12.0  # blur
 NOISE = 4.0  # levels of the generator's noise
 GONE = 2.5, 6.0  # levels of a change of structure: the source stays below the first, and may go above the second
@@ -35,15 +47,9 @@ LEFT = 0.4, 0.7  # share of the structure that is left: the source goes below th
 AROUND = 7  # px: what is around a gone part goes too
 LOOKED_AT = 5  # frames of a clip, to tell whether eyes change
 EYES_CHANGE = 0.45  # share of their structure; where less of it changes, eyes are as open as they were
-DARK = 25.0, 60.0  # levels by which a lens darkens what is behind it
-LENSES = 200.0, 500.0  # px that it darkens: fewer are a spot behind a clear one
-RIM, BELOW_RIMS = 13, 4  # px: wider than a rim; rows under the last one that a rim runs along
-BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
-CONTRAST = 0.07, 0.3  # logarithm of how much darker a line is: it begins to be a rim, and is opaque
-JOINED, SMALLEST_RIM = 0.085, 120  # contrast that joins lines; px in one piece, of which lashes and nostrils have fewer
+ROUGHER, PATCH, BEARD = (1.0, 2.0), 15, (500.0, 1000.0)  # levels; px: wider than lips; px in a beard
+NEAR_BEARD, CHEEKS = 101, 140  # px; the row from which one grows
 EYE_ROWS = slice(72, 168)  # rows whose flow tells how the head moves
-VANISHED, AROUND_RIMS = (5.0, 12.0), 31  # levels by which a place is brighter without its rim; px
-GLINT, BRIGHTER = (3, 13), (6.0, 14.0)  # px: thicker than a rim's glint, and shorter; levels
 STICKS = 1.5  # levels: weaker structure of a change sticks to the generator's grid while the face moves
 
 
@@ -80,7 +86,7 @@ def detail_layers(
 def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
     """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
     crop = partial(gray_crop, aligned.frames)
-    return rigid(motion_of(crop, rows=EYE_ROWS)) if glasses == "on" else motion_of(crop)
+    return rigid(motion_of(crop, rows=EYE_ROWS)) if glasses in COME else motion_of(crop)
 
 
 def _changed(
@@ -88,25 +94,27 @@ def _changed(
 ) -> np.ndarray:
     """(size, size, 7): k, the change, and what is shown where the source goes."""
     old, new = (picture(at, size) for picture in drawn)
-    coarse_old, coarse_new = resized(old, GRID), resized(new, GRID)
-    light = resized(blur(load(aligned.frames, at, GRID) - coarse_old, LIGHT), size)
+    source, coarse_old, coarse_new = load(aligned.frames, at, GRID), resized(old, GRID), resized(new, GRID)
+    light = resized(blur(source - coarse_old, LIGHT), size)
     change = new - old
-    if glasses == "on":
+    keep = np.ones((size, size, 1), np.float32)
+    if not glasses:
+        shaved = stubble_that_goes(source, coarse_old, coarse_new)
+        keep = resized(share_kept(coarse_old, coarse_new) * (1 - shaved), size)
+    if glasses in GO:
+        rims = where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
+        keep = resized((1 - rims) * (1 - glints_on_lids(aligned, at)), size)
+    if glasses in COME:
         rims = new_rims(aligned, at, coarse_old, coarse_new, size)[..., None]
-        keep = (1 - rims) * resized(1 - behind_dark_lenses(coarse_old, coarse_new), size)
+        keep = keep * (1 - rims) * resized(1 - behind_dark_lenses(coarse_old, coarse_new), size)
         light = light * (1 - rims * (1 - (new / (old + BLACK)).clip(0, 1)))  # a dark rim takes less of it
-        change = change - fine_part(change).clip(0)
-    elif glasses == "off":
-        keep = 1 - where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
-        keep = keep * (1 - glints_on_lids(aligned, at))
-        change = change - fine_part(change)
-    else:
-        keep = share_kept(coarse_old, coarse_new)
-    if own_eyes or glasses == "on":  # the generator's look another way
-        eyes = blur(region_of(aligned, at, GRID, "both eyes").astype(np.float32), FINE)[..., None]
+    if glasses:
+        change = change - (fine_part(change) if glasses == "off" else fine_part(change).clip(0))
+    if own_eyes or glasses in COME:  # the generator's look another way
+        eyes = resized(blur(region_of(aligned, at, GRID, "both eyes").astype(np.float32), FINE), size)
         keep = np.maximum(keep, eyes) if own_eyes else keep
-        change = change - resized(eyes, size) * fine_part(change)
-    return np.dstack([resized(keep, size), change, new + light])
+        change = change - eyes * fine_part(change)
+    return np.dstack([keep, change, new + light])
 
 
 def leaves_eyes(aligned: Aligned, before: Frames, after: Frames) -> bool:
@@ -117,48 +125,6 @@ def leaves_eyes(aligned: Aligned, before: Frames, after: Frames) -> bool:
         eyes = region_of(aligned, at, GRID, "both eyes")
         changed, total = changed + float(((new - old)[eyes] ** 2).sum()), total + float((old[eyes] ** 2).sum())
     return changed < EYES_CHANGE * total
-
-
-def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> np.ndarray:
-    """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes (GRID, GRID)."""
-    brighter = blur(gray(fine_part(after - before)).clip(0), 1)
-    gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
-    return blur(gone, 1.5)[..., None]
-
-
-def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
-    """(GRID, GRID, 1) in [0, 1]: where a rim of metal crosses an eye: a bright line, longer than its white."""
-    source = gray(load(aligned.frames, at, GRID))
-    lines = cv2.morphologyEx(source, cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
-    long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))
-    eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND))
-    return blur(cv2.dilate(ramp(long, BRIGHTER), np.ones(GLINT)) * eyes, 0.7)[..., None]
-
-
-def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, size: int = GRID) -> np.ndarray:
-    """(size, size) in [0, 1]: rims and arms of glasses that come, which are long dark lines that weren't there.
-
-    Args:
-        before, after: (GRID, GRID, 3) levels of the frame at this position.
-    """
-    old, new = (np.log(blur(gray(image).clip(0), 0.6) + BLACK) for image in (before, after))
-    lines = np.minimum(*(cv2.morphologyEx(image, cv2.MORPH_BLACKHAT, disc(RIM)) for image in (new, new - old)))
-    may_be = region_of(aligned, at, GRID, "glasses") & ~region_of(aligned, at, GRID, "both eyes")
-    lines *= blur(may_be.astype(np.float32), 1)
-    _, pieces = cv2.connectedComponents((lines > JOINED).astype(np.uint8))
-    is_long = np.bincount(pieces.ravel(), (lines > np.mean(CONTRAST)).ravel()) >= SMALLEST_RIM
-    lines *= cv2.dilate(is_long[pieces].astype(np.uint8), disc(3))
-    across = np.flatnonzero((lines > JOINED).sum(1) > RIM)
-    lines[across.max(initial=0) + BELOW_RIMS :] = 0  # the outline of a cheek, which the edit has moved
-    return ramp(resized(lines, size)[..., 0], CONTRAST)
-
-
-def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
-    """(GRID, GRID, 1) in [0, 1]: where glasses that come hide the eyes."""
-    darker = blur(gray(before - after), FINE)
-    dark = cv2.morphologyEx(ramp(darker, DARK), cv2.MORPH_OPEN, disc(RIM))
-    dark *= ramp(dark.sum(), LENSES)
-    return blur(cv2.morphologyEx(dark, cv2.MORPH_CLOSE, disc(RIM)), FINE)[..., None]
 
 
 def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
@@ -173,14 +139,19 @@ def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     return 1 - blur(gone, FINE)[..., None]
 
 
-def disc(width: int) -> np.ndarray:
-    """A structuring element, ``width`` px wide."""
-    return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
+def stubble_that_goes(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.ndarray:
+    """(GRID, GRID, 1) in [0, 1]: near a beard that goes, all of the source's; it has more than the generator draws."""
 
+    def roughness(image: np.ndarray) -> np.ndarray:
+        return blur(abs(gray(image) - blur(gray(image), 1.5)), 3)
 
-def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
-    """0 up to the first end, 1 from the second on, and smooth between."""
-    return smoothstep((values - ends[0]) / (ends[1] - ends[0]))
+    smooth = roughness(after)
+    shaved = cv2.morphologyEx(ramp(roughness(before) - smooth, ROUGHER), cv2.MORPH_OPEN, np.ones((PATCH, PATCH)))
+    if not (share := ramp(shaved.sum(), BEARD)):
+        return np.zeros((GRID, GRID, 1), np.float32)
+    stubble = cv2.dilate(ramp(roughness(source) - smooth, ROUGHER), disc(AROUND))
+    stubble[:CHEEKS] = 0
+    return share * blur(stubble * cv2.dilate(shaved, np.ones((NEAR_BEARD, NEAR_BEARD))), FINE)[..., None]
 
 
 def without_noise(change: np.ndarray) -> np.ndarray:
@@ -190,37 +161,3 @@ def without_noise(change: np.ndarray) -> np.ndarray:
     structure = change - light
     strength = blur(gray(structure**2), FINE * scale)[..., None] ** 2
     return light + structure * strength / (strength + STICKS**4)
-
-
-def fine_part(image: np.ndarray) -> np.ndarray:
-    """An image or change (N, N, 3) without the light and colour of whole parts of the face."""
-    return image - blur(image, WIDE * len(image) / GRID)
-
-
-def blur(image: np.ndarray, sigma: float) -> np.ndarray:
-    """Gaussian blur; a wide one on a smaller grid."""
-    if sigma <= 8:
-        return cv2.GaussianBlur(image, (0, 0), sigma)
-    small = cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA)
-    return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
-
-
-def gray(image: np.ndarray) -> np.ndarray:
-    """(H, W) the mean of the colours of (H, W, 3), many times as fast as ``mean``."""
-    return image @ np.full(3, 1 / 3, np.float32)
-
-
-def gray_crop(frames: Frames, at: int) -> np.ndarray:
-    """(GRID, GRID) uint8: one aligned frame as flow is estimated on it."""
-    return cv2.cvtColor(load(frames, at, GRID).astype(np.uint8), cv2.COLOR_RGB2GRAY)
-
-
-def load(frames: Frames, at: int, size: int) -> np.ndarray:
-    """One frame as (size, size, 3) float32 levels."""
-    return resized(frames.take(at).astype(np.float32), size)
-
-
-def resized(image: np.ndarray, size: int) -> np.ndarray:
-    """An image (N, N, C) with another side."""
-    method = cv2.INTER_AREA if size < len(image) else cv2.INTER_CUBIC
-    return cv2.resize(image, (size, size), interpolation=method).reshape(size, size, -1)

@@ -13,7 +13,8 @@ from tempcons.compositing.between import carry
 from tempcons.compositing.blinks import find_blinks, with_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
 from tempcons.compositing.close_up import close_up
-from tempcons.compositing.detail import GRID, Picture, detail_layers, leaves_eyes, load
+from tempcons.compositing.detail import Picture, detail_layers, leaves_eyes
+from tempcons.compositing.filters import GRID, load
 from tempcons.compositing.in_front import InFront, find_in_front
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import paste, paste_feathered, paste_poisson
@@ -25,7 +26,7 @@ from tempcons.context import Context
 from tempcons.faces.crop import side_px
 from tempcons.frames import Frames, spread
 from tempcons.progress import track
-from tempcons.results import Aligned, Change, Clip, Edited, Rendering
+from tempcons.results import COME, Aligned, Change, Clip, Edited, Rendering
 from tempcons.threads import ahead, opencv_in_one_thread
 
 COLOUR_FRAMES = 16  # of the clip, to fit the colours of a look
@@ -104,7 +105,7 @@ def full_frames(
         own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes)
         shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
-        if change.glasses == "on":
+        if change.glasses in COME:
             shown = (with_arms(layer, aligned, at, hidden(at)) for at, layer in enumerate(shown))
         elif change.glasses is None and not own_eyes:
             blink = find_blinks(aligned)

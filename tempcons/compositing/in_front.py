@@ -9,7 +9,7 @@ from collections.abc import Callable
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import disc, gray
+from tempcons.compositing.filters import disc, gray
 from tempcons.compositing.smoothing import largest
 from tempcons.faces.region import region_of
 from tempcons.results import Aligned

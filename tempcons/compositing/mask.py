@@ -1,24 +1,29 @@
 """Where an edit shows in whole frames: the part of the face that it changes, without what hides it."""
 
-from collections.abc import Callable
-from dataclasses import replace
+from collections.abc import Callable, Sequence
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import GRID, behind_dark_lenses, blur, disc, fine_part, gray, load, new_rims
+from tempcons.compositing.detail import stubble_that_goes
+from tempcons.compositing.filters import BLACK, GRID, blur, disc, fine_part, gray, load, ramp
+from tempcons.compositing.glasses import behind_dark_lenses, new_rims
 from tempcons.compositing.in_front import InFront
 from tempcons.compositing.settings import StitchConfig
-from tempcons.faces.region import around_jaw, dilated, fit_outline, region_of, smoothstep, soften
+from tempcons.compositing.smoothing import largest
+from tempcons.faces.region import around_jaw, dilated, fit_outline, rectangle, region_of, soften
 from tempcons.frames import Frames, spread
-from tempcons.results import Aligned, Change
+from tempcons.results import COME, GO, Aligned, Change
 
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
 RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels by which a place is brighter where an arm of glasses was
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
 BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
+NEXT_TO_JAW, CALM = 0.03, 14.0  # share of the side; levels of a change beyond it
+CHIN, BEARD = ((0.8, 0.88), (0.42, 0.58)), 0.25  # rows and columns; logarithm of how much darker a beard makes it
+JOINED = 0.3  # opacity from which parts of glasses hang together
 LIKE_HAIR = 60.0  # levels
-HAIR_FRAMES, LONG_HAIR = 5, 0.4  # frames; share of the hair's change that is next to the jaw too
+LOOKED_AT, LONG_HAIR = 5, 0.4  # frames of a clip; share of the hair's change that is next to the jaw too
 
 # From the position of a frame and a side in px to (side, side) in [0, 1]: how much of the edit shows.
 Mask = Callable[[int, int], np.ndarray]
@@ -33,36 +38,68 @@ def edit_mask(
         aligned: the source's crops, with landmarks.
         before, after: the generator's frames without and with the edit, one for each of ``aligned``.
     """
-    if config.region == "face" and config.tuning is None:
-        hair = change.domain == "in" and change.part == "head"
-        config = replace(config, region="face" if hair and colours_long_hair(aligned, before, after) else change.part)
+    is_chosen = config.region != "face" or config.tuning is not None
+    region = config.region if is_chosen else changed_region(aligned, before, after, change)
+    is_face = change.domain == "in" and region in ("face", "below hat")
+    outlines = outlines_of(aligned, before, after) if is_face else [aligned.frames, after]
 
     def mask(at: int, size: int) -> np.ndarray:
-        shown = blend_mask(aligned, after, config, at, size)
-        if change.glasses:  # they reach beyond the face's outline
-            glasses = (glasses_that_come if change.glasses == "on" else arms_that_go)(aligned, before, after, at)
-            shown = np.maximum(shown, cv2.resize(glasses, (size, size)))
+        shown = blend_mask(aligned, outlines, region, config, at, size)
+        for kinds, glasses in ((COME, glasses_that_come), (GO, arms_that_go)):  # they reach beyond the face's outline
+            if change.glasses in kinds:
+                shown = np.maximum(shown, cv2.resize(glasses(aligned, before, after, at), (size, size)))
         return shown * (1 - cv2.resize(hidden(at), (size, size)))
 
     return mask
 
 
-def blend_mask(aligned: Aligned, after: Frames, config: StitchConfig, at: int, size: int) -> np.ndarray:
-    """(S, S) in [0, 1]: how much of the edit shows.
+def changed_region(aligned: Aligned, before: Frames, after: Frames, change: Change) -> str:
+    """The part that an edit changes, but for a hat and long hair; a look has those too."""
+    if change.domain == "out" or change.part == "eyes":
+        return change.part
+    if change.spares_hat:
+        return "below hat"
+    return "face" if change.part == "head" and colours_long_hair(aligned, before, after) else change.part
 
-    A face ends at its outline as it was, and as it is now: beyond it may be another collar, or long hair.
+
+def blend_mask(
+    aligned: Aligned, outlines: Sequence[Frames], region: str, config: StitchConfig, at: int, size: int
+) -> np.ndarray:
+    """(S, S) in [0, 1]: how much of the edit shows, in a region that :func:`region_of` knows.
+
+    Args:
+        outlines: frames in each of which it ends at the nearest outline; without any it reaches beyond the jaw.
     """
     if config.tuning is not None:
-        return soften(dilated(region_of(aligned, at, size, config.region), config.tuning.reach), config.feather)
+        return soften(dilated(region_of(aligned, at, size, region), config.tuning.reach), config.feather)
     grid = (OUTLINE_GRID, OUTLINE_GRID)
     mask = soften(np.ones(grid, bool), config.feather)
-    if config.region != "crop":
-        region = region_of(aligned, at, OUTLINE_GRID, "face" if config.region == "eyes" else config.region)
-        for frames in (aligned.frames, after):
-            mask *= fit_outline(region, cv2.resize(frames.take(at), grid, interpolation=cv2.INTER_AREA))
-    if config.region == "eyes":
+    if region != "crop":
+        inside = region_of(aligned, at, OUTLINE_GRID, "face" if region == "eyes" else region)
+        guides = (cv2.resize(one.take(at), grid, interpolation=cv2.INTER_AREA) for one in outlines or [aligned.frames])
+        fitted = np.prod([fit_outline(inside, guide) for guide in guides], axis=0)
+        mask *= fitted if outlines else np.maximum(fitted, soften(region_of(aligned, at, grid[0], "jaw"), NEXT_TO_JAW))
+    if region == "eyes":
         mask *= soften(region_of(aligned, at, OUTLINE_GRID, "eyes"), config.feather)
     return cv2.resize(mask, (size, size))
+
+
+def outlines_of(aligned: Aligned, before: Frames, after: Frames) -> list[Frames]:
+    """The frames at whose outline of the jaw an edit of the face ends.
+
+    Beyond it may be another collar, or long hair: so that is the source's, and the edited one. But a beard fills the
+    source's; and where all around stays as it was, the jaw is free to move, or a narrower one would show both.
+    """
+    around, darker, shaves = [], [], False
+    for at in spread(len(before), LOOKED_AT):
+        old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
+        face, jaw = (region_of(aligned, at, OUTLINE_GRID, region) for region in ("face", "jaw"))
+        around.append(largest(abs(new - old))[jaw & ~dilated(face, NEXT_TO_JAW)])
+        darker.append(np.log((gray(old) + BLACK) / (gray(new) + BLACK))[rectangle(CHIN, OUTLINE_GRID)].mean())
+        shaves |= bool(stubble_that_goes(*(load(frames, at, GRID) for frames in (aligned.frames, before, after))).any())
+    if np.concatenate(around).sum() < (2 * CALM if shaves else CALM) * sum(map(len, around)):  # a beard stood out
+        return []
+    return [aligned.frames] if np.mean(darker) > BEARD else [aligned.frames, after]
 
 
 def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
@@ -71,16 +108,18 @@ def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) 
     lenses = behind_dark_lenses(old, new)[..., 0] * soften(region_of(aligned, at, GRID, "glasses"), ARMS_FEATHER)
     glasses = np.maximum(lenses, new_rims(aligned, at, old, new))
     # An ear that the edit has moved is a dark line on the wall too.
-    is_ear = smoothstep((new[..., 0] - new[..., 2] - SKIN[0]) / (SKIN[1] - SKIN[0]))
+    is_ear = ramp(new[..., 0] - new[..., 2], SKIN)
     glasses[BELOW_ARMS] *= 1 - (is_ear * (1 - soften(region_of(aligned, at, GRID, "face"), ARMS_FEATHER)))[BELOW_ARMS]
-    return cv2.dilate(glasses, disc(3))
+    _, pieces = cv2.connectedComponents((glasses > JOINED).astype(np.uint8))
+    is_worn = np.isin(pieces, pieces[region_of(aligned, at, GRID, "face") & (pieces > 0)])  # else a speck on the wall
+    return cv2.dilate(glasses * cv2.dilate(is_worn.astype(np.uint8), disc(3)), disc(3))
 
 
 def arms_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
     """(N, N) in [0, 1]: around the arms of glasses that are taken off."""
     old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
     brighter = blur(gray(fine_part(new - old)).clip(0), RIM_PX)
-    arms = cv2.dilate(smoothstep((brighter - RIMS[0]) / (RIMS[1] - RIMS[0])), np.ones((AROUND_ARMS, AROUND_ARMS)))
+    arms = cv2.dilate(ramp(brighter, RIMS), np.ones((AROUND_ARMS, AROUND_ARMS)))
     return arms * soften(region_of(aligned, at, OUTLINE_GRID, "arms off"), ARMS_FEATHER)
 
 
@@ -90,7 +129,7 @@ def colours_long_hair(aligned: Aligned, before: Frames, after: Frames) -> bool:
     Such hair is longer than the crop, and would end up half coloured.
     """
     changes = []
-    for at in spread(len(before), HAIR_FRAMES):
+    for at in spread(len(before), LOOKED_AT):
         old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
         face, head = (region_of(aligned, at, OUTLINE_GRID, region) for region in ("face", "head"))
         crown = head & ~face & (abs(np.arange(OUTLINE_GRID) / OUTLINE_GRID - 0.5) < 0.15)

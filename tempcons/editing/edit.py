@@ -1,6 +1,7 @@
 """Latents to the direct edit, frame by frame: in-domain the codes move, out-of-domain the generator."""
 
 import logging
+from collections.abc import Collection
 from pathlib import Path
 from typing import Any, get_args
 
@@ -13,7 +14,7 @@ from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.load import load_edit
 from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
-from tempcons.faces.attributes import TAKE_OFF, shows
+from tempcons.faces.attributes import TAKE_OFF, shows, worn
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Edited, Latents, Part, Rendering, anchor_windows
 from tempcons.video.render import render_frames
@@ -70,7 +71,8 @@ def edit(
         if generator is not unedited:
             save_generator(folder / f"{BEFORE}.safetensors", unedited)
         render_frames(generator, codes, folder / "frames.npy", family.device)
-        return {"weights": files, "spares_eyes": all(spares_eyes(part, family) for part in config.parts)}
+        eyes = all(spares_eyes(part, family) for part in config.parts)
+        return {"weights": files, "spares_eyes": eyes, "worn": worn(aligned.frames)}
 
     depends = {
         "latents": latents.key,
@@ -80,6 +82,9 @@ def edit(
         **family.cache_key("networks"),
     }
     folder = context.cache.get("edit", depends, make)
+    changes = changes_of(config, family.name, context.cache.info(folder)["worn"])
+    if changes["spares_hat"] and changes["part"] == "head" and config.domain == "in" and draws_unedited:
+        log.info("edit: the person wears a hat, which stays; stitch.region=head changes it too")
     generator, own = saved_generator(folder / "generator.safetensors"), folder / f"{BEFORE}.safetensors"
     unedited = Rendering(
         codes=latents.codes,
@@ -98,18 +103,20 @@ def edit(
         scenes=tuple(aligned.scenes),
         folder=folder,
         spares_eyes=context.cache.info(folder)["spares_eyes"],
-        **changes_of(config, family.name),
+        **changes,
     )
 
 
-def changes_of(config: EditConfig, family: str) -> dict[str, Any]:
-    """What :class:`Edited` says of an edit's changes, and when they show."""
+def changes_of(config: EditConfig, family: str, wears: Collection[str] = ()) -> dict[str, Any]:
+    """What :class:`Edited` says of an edit's changes, and when they show, on a person who ``wears`` some things."""
     sources = [part.source_for(family) for part in config.parts]
     part = max((source.part for source in sources), key=get_args(Part).index)
     comes = config.parts[-1].strength * sources[-1].strength > 0
+    put_on = "other" if "glasses" in wears else "on"
     return {
         "domain": config.domain,
         "part": part,
-        "glasses": ("on" if comes else "off") if part == "eyes" else None,  # nothing else is that small
+        "glasses": (put_on if comes else "off") if part == "eyes" else None,  # nothing else is that small
+        "spares_hat": "hat" in wears,
         "span": config.span,
     }

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+import torch
 from torch import Tensor
 
 from tempcons.cache import hash_file
@@ -15,9 +16,13 @@ from tempcons.family import Family, Records
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.latent_transformer import EDITED_ROWS, LatentTransformer
 from tempcons.networks.mapper import LevelsMapper
+from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.readouts import Readouts
 from tempcons.weights import registry
 from tempcons.weights.assets import Asset, load_asset
 from tempcons.weights.load import load_clip, load_generator, load_latent_transformer, load_mapper, load_tensor
+
+ADDS = {"eyeglasses": "glasses", "sunglasses": "glasses", "beard": "beard"}  # directions, and the files of readouts
 
 
 @dataclass(frozen=True)
@@ -50,8 +55,27 @@ def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) 
     if source.kind in ("generator", "generator_text"):
         asset = trained or load_asset(source.weights, "generator_difference")
         return Edit(lambda codes, generator: (codes, add_difference(generator, asset, strength)), [asset.record])
+    if source.kind == "direction" and source.weights in ADDS and isinstance(family.generator, MobileStyleGAN):
+        return from_bare_face(config, family)
     change, files = load_change(config, family, trained)
     return Edit(lambda codes, generator: (add_change(codes, strength * change(codes), generator), generator), files)
+
+
+def from_bare_face(config: EditConfig, family: Family) -> Edit:
+    """Glasses or a beard, put on or taken off: the face first loses its own, by as much as the edit is strong.
+
+    So every frame gets the same ones, and who has some gets others: twice as much would break the picture.
+    """
+    source, (direction, files) = config.source_for(family.name), load_direction(config, family)
+    asset, strength = load_asset(ADDS[source.weights]), config.strength * source.strength
+    bare, share = Readouts(**asset.tensors), min(1.0, abs(config.strength))
+
+    def apply(codes: Tensor, generator: FaceGenerator) -> tuple[Tensor, FaceGenerator]:
+        less = codes + min(strength, 0.0) * direction
+        edited = torch.lerp(less, bare(less), share) + max(strength, 0.0) * direction
+        return add_change(codes, edited - codes, generator), generator
+
+    return Edit(apply, [*files, asset.record])
 
 
 def add_change(codes: Tensor, change: Tensor, generator: FaceGenerator) -> Tensor:

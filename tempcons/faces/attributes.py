@@ -1,4 +1,4 @@
-"""Whether a person has glasses or a beard: linear classifiers on the encoder's features."""
+"""Whether a person has glasses, a beard or a hat: linear classifiers on the encoder's features."""
 
 import torch
 import torch.nn.functional as F
@@ -10,7 +10,11 @@ from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.weights.assets import load_asset
 
 SIZE, FRAMES = 128, 7  # px of the photographs that they were fitted on; frames of a clip that are looked at
-PLACES = {"glasses": (slice(40, 84), slice(28, 100)), "beard": (slice(70, 124), slice(30, 98))}
+PLACES = {
+    "glasses": (slice(40, 84), slice(28, 100)),
+    "beard": (slice(70, 124), slice(30, 98)),
+    "hat": (slice(0, 72), slice(8, 120)),
+}
 TAKE_OFF = {"glasses_off": "glasses", "beard_off": "beard"}  # edits, and what they need
 
 
@@ -21,6 +25,11 @@ def features_of(attribute: str, encoder: FaceEncoder, images: Tensor) -> Tensor:
 
 @torch.no_grad()
 def shows(frames: Frames, attribute: str) -> bool:
-    """Whether most aligned frames show "glasses", or a "beard"."""
+    """Whether most aligned frames show "glasses", a "beard", or a "hat", which may be a cap, hood, scarf or helmet."""
     features = features_of(attribute, load_own_encoder()[0], frames.images(spread(len(frames), FRAMES)))
     return bool((features @ load_asset("attributes", "classifiers").tensors[attribute]).median() > 0)
+
+
+def worn(frames: Frames) -> list[str]:
+    """Which of "glasses" and "hat" the person in aligned frames wears."""
+    return [thing for thing in ("glasses", "hat") if shows(frames, thing)]

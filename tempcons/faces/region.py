@@ -16,6 +16,8 @@ NARROWING = 0.25  # towards the chin, and wider above
 FACE_HEIGHT = 1.5  # half height in eye-to-mouth distances
 FACE_CENTRE = 0.45  # from the eyes towards the mouth
 FOREHEAD = 0.7  # above the brows, in eye-to-mouth distances
+BRIM = 0.65  # of a hat, above the eyes, in eye distances
+AROUND_JAW, EARS = 0.07, 0.3  # of the side; eye distances below the eyes, from where on the "jaw" has that margin
 HAIR = 1.2, 1.33  # size of the head with its hair, in that of the face
 OUTLINE = 0.06  # how far a border moves to meet an outline, as a share of the crop's side
 EYE = 0.25, 0.11  # half width and half height, in eye distances
@@ -37,7 +39,11 @@ EYES, MOUTH = ((0.40, 0.55), (0.22, 0.78)), ((0.63, 0.84), (0.34, 0.66))
 
 
 def region_of(aligned: Aligned, at: int, size: int, region: str) -> np.ndarray:
-    """(S, S) bool of one aligned frame: "crop", "head", "face", "both eyes", "glasses", or one of AROUND_EYES."""
+    """(S, S) bool of one aligned frame: a region of it.
+
+    Args:
+        region: "crop", "head", "face", "below hat", "jaw", "both eyes", "glasses", or one of AROUND_EYES.
+    """
     if region == "crop":
         return np.ones((size, size), bool)
     if region == "both eyes":
@@ -47,6 +53,9 @@ def region_of(aligned: Aligned, at: int, size: int, region: str) -> np.ndarray:
     if region in AROUND_EYES:
         return around_eyes(aligned.landmarks[at], aligned.quads[at], size, region)
     found = face_region(aligned.landmarks[at], aligned.quads[at], size)
+    if region in ("below hat", "jaw"):
+        _, down, _ = from_between_eyes(aligned.landmarks[at], aligned.quads[at], size)
+        return found & (down > -BRIM) if region == "below hat" else dilated(found, AROUND_JAW) & (down > EARS)
     return with_hair(found) if region == "head" else found
 
 

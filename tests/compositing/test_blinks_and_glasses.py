@@ -1,5 +1,6 @@
 """Blinks and glasses in whole frames, on a drawn face whose frame is its crop."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import cv2
@@ -8,8 +9,8 @@ import pytest
 from composed import parsed
 
 from tempcons.compositing.blinks import find_blinks, with_blinks
-from tempcons.compositing.detail import glints_on_lids
 from tempcons.compositing.full_frames import full_frames
+from tempcons.compositing.glasses import behind_dark_lenses, glints_on_lids, new_rims
 from tempcons.compositing.mask import glasses_that_come
 from tempcons.faces.crop import corners
 from tempcons.frames import Frames
@@ -43,10 +44,11 @@ def aligned_of(frames: list[np.ndarray], nose: int = 0) -> Aligned:
     return Aligned(Frames(np.stack(frames)), np.arange(count), points, quads, np.ones(count, bool), (), "aligned")
 
 
-def pasted(aligned: Aligned, after: np.ndarray, change: Change, hidden: np.ndarray | None = None) -> np.ndarray:
-    """Whole frames, of a generator that draws the source as it is, and one picture with the edit."""
+def pasted(aligned: Aligned, after: np.ndarray, change: Change, hidden=None, before=None) -> np.ndarray:
+    """Whole frames, of a generator that draws the source as it is, or ``before``, and one picture with the edit."""
     ids, frames = aligned.frame_ids, aligned.frames
     clip = Clip(frames, ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "clip")
+    frames = frames if before is None else Frames(before[None])
     edited, hidden = Frames(np.stack([after] * len(ids))), np.zeros((8, 8), np.float32) if hidden is None else hidden
     return np.stack([*full_frames(clip, aligned, frames, change, edited, parsed().stitch, in_front=lambda at: hidden)])
 
@@ -109,3 +111,33 @@ def test_a_rim_that_glints_on_a_lid_is_told_from_the_white_of_an_eye():
     source = cv2.line(face(), (LEFT - 25, ROW - 6), (LEFT + 20, ROW - 6), (250, 230, 190), 1)
     glints = glints_on_lids(aligned_of([source]), 0)
     assert glints[ROW - 6, LEFT - 8 : LEFT + 8].min() > 0.9 and not glints[ROW:].any() and not glints[:, 140:].any()
+
+
+def test_a_line_on_the_wall_that_hangs_on_nothing_is_no_part_of_glasses():
+    after, aligned = cv2.line(with_glasses(stump=False), (25, 112), (70, 112), DARK, 4), aligned_of([face()], nose=9)
+    assert new_rims(aligned, 0, face().astype(np.float32), after.astype(np.float32))[112, 55:65].min() > 0.9
+    assert not glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)[:, :75].any()
+
+
+def test_other_glasses_leave_nothing_of_the_persons_own():
+    own = cv2.rectangle(face(), (LEFT - 16, ROW - 14), (RIGHT + 16, ROW + 12), DARK, 2)
+    camera = cv2.line(own.copy(), (LEFT, ROW + 15), (RIGHT, ROW + 15), (255, 255, 255), 1)  # the generator has no glint
+    aligned, other = aligned_of([camera]), replace(GLASSES, glasses="other")
+    [frame] = pasted(aligned, with_glasses(), other, before=own)
+    assert np.abs(frame[ROW + 11 : ROW + 17, LEFT:RIGHT].astype(int) - SKIN).max() < 15
+    assert frame[ROW + 20, LEFT:RIGHT].max() < 60
+
+
+def test_a_dark_lens_hides_eyes_that_were_dark_before():
+    shaded = cv2.ellipse(face(), (LEFT, ROW), (14, 9), 0, 0, 360, DARK, -1)
+    after = cv2.rectangle(face(), (LEFT - 30, ROW - 12), (RIGHT + 30, ROW + 26), DARK, -1)
+    lenses = behind_dark_lenses(shaded.astype(np.float32), after.astype(np.float32))
+    assert lenses[ROW - 8 : ROW + 8, LEFT - 12 : LEFT + 12].min() > 0.95 and lenses[ROW + 32 :].max() < 0.01
+
+
+def test_a_hat_stays_while_the_face_changes():
+    older = Change(domain="in", part="head")
+    after = face()
+    after[:150] += 20
+    bare, hat = (pasted(aligned_of([face()]), after, replace(older, spares_hat=on))[0] for on in (False, True))
+    assert (bare[60, 125:145] > SKIN).all() and (hat[:70] == SKIN).all() and (hat[140, 125:145] > SKIN).all()

@@ -6,7 +6,9 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.detail import GRID, detail_layers, leaves_eyes, load, new_rims, resized
+from tempcons.compositing.detail import detail_layers, leaves_eyes, stubble_that_goes
+from tempcons.compositing.filters import GRID, load, resized
+from tempcons.compositing.glasses import new_rims
 from tempcons.compositing.paste import paste
 from tempcons.faces.crop import corners
 from tempcons.faces.region import soften
@@ -154,6 +156,15 @@ def test_dark_lenses_hide_the_eyes(source) -> None:
     cv2.rectangle(dark, (120, 150), (280, 250), (20, 20, 20), -1)
     result = transfer(shown, small(shown), small(dark), glasses="on")[1]
     assert result[180:220, 180:220].max() < 60
+
+
+def test_all_of_a_beard_goes_though_the_generator_draws_less_of_it() -> None:
+    skin = np.full((GRID, GRID, 3), 150, np.float32)
+    source, before = skin + 20 * np.random.default_rng(0).standard_normal((GRID, GRID, 1), np.float32), skin.copy()
+    before[180:230, 100:160] = source[180:230, 100:160]
+    gone = stubble_that_goes(source, before, skin)
+    assert gone[160:240, 70:190].min() > 0.95 and not gone[:120].any()
+    assert not stubble_that_goes(source, before, before).any()
 
 
 def test_a_large_generator_in_a_4k_frame() -> None:

@@ -12,7 +12,7 @@ from tiny_family import FACE, quad_from_landmarks
 from videos import moving_square
 
 from tempcons.compositing.full_frames import full_frames, paste_faces
-from tempcons.compositing.mask import blend_mask, colours_long_hair
+from tempcons.compositing.mask import blend_mask, colours_long_hair, outlines_of
 from tempcons.errors import ConfigError
 from tempcons.faces.region import region_of
 from tempcons.frames import Frames
@@ -120,9 +120,20 @@ def test_an_edit_leaves_out_what_is_drawn_next_to_the_face(aligned) -> None:
     left = face & np.roll(face, 6, axis=1)  # long hair has come over the rest
     before, after = (Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, left))
     aligned = replace(aligned, frames=before)
-    alone, both = (blend_mask(aligned, drawn, DETAIL, 0, 128) for drawn in (before, after))
+    alone, both = (blend_mask(aligned, [before, drawn], "face", DETAIL, 0, 128) for drawn in (before, after))
     assert both[face & ~left].mean() < 0.75 * alone[face & ~left].mean()
     np.testing.assert_allclose(both[left].mean(), alone[left].mean(), rtol=0.02)
+
+
+def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -> None:
+    before = Frames(np.full((1, 128, 128, 3), 180, np.uint8))
+    aligned, face = replace(aligned.only([0]), frames=before), region_of(aligned, 0, 128, "face")
+    lips, hair, beard = (Frames(before.array.copy()) for _ in range(3))
+    lips.array[0, 88:98, 50:78], hair.array[0, ~face, :], beard.array[0, 80:] = 60, 60, 60
+    hair.array[0, 100:, 50:78] = 180
+    assert [len(outlines_of(aligned, before, after)) for after in (lips, hair, beard)] == [0, 2, 1]
+    free, fitted = (blend_mask(aligned, outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
+    assert (free >= fitted).all() and free[~face].sum() > 1.5 * fitted[~face].sum()
 
 
 def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:

@@ -1,6 +1,7 @@
 """Every kind of edit from its file to the edited clip, and several at once."""
 
 import copy
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -31,6 +32,13 @@ def cache(tmp_path, monkeypatch) -> Cache:
     return Cache(tmp_path / "cache")
 
 
+@pytest.fixture
+def own_assets(tmp_path, monkeypatch) -> None:
+    for name in ("encoder", "attributes"):
+        shutil.copy(assets.ASSETS / f"{name}.safetensors", tmp_path)
+    monkeypatch.setattr(assets, "ASSETS", tmp_path)
+
+
 def run(config: EditConfig, cache: Cache, family: str = "ffhq", anchor: int | None = None) -> Edited:
     networks = small_family(family)
     return edit(*small_clip(networks), config, small_context(cache, networks), anchor)
@@ -53,8 +61,7 @@ def test_an_own_direction_moves_the_codes_and_is_in_the_record(cache, tmp_path):
     assert run(config, cache, "mobile").key != result.key
 
 
-def test_directions_that_come_with_the_package_are_found_by_name(cache, tmp_path, monkeypatch):
-    monkeypatch.setattr(assets, "ASSETS", tmp_path)
+def test_directions_that_come_with_the_package_are_found_by_name(cache, tmp_path, own_assets):
     assets.save_asset(tmp_path / "directions.safetensors", {"smile": torch.ones(8, STYLE_DIM)}, "directions", {})
     result = run(one_edit("direction", "smile", strength=1.5), cache, "mobile")
     torch.testing.assert_close(result.codes, CODES + 1.5)
@@ -108,8 +115,7 @@ def test_a_checkpoint_takes_the_generators_place(cache, tmp_path):
     torch.testing.assert_close(half.conv1.conv.weight, (base.conv1.conv.weight + adapted.conv1.conv.weight) / 2)
 
 
-def test_a_generator_difference_is_added_to_the_clips_generator(cache, tmp_path, monkeypatch):
-    monkeypatch.setattr(assets, "ASSETS", tmp_path)
+def test_a_generator_difference_is_added_to_the_clips_generator(cache, tmp_path, own_assets):
     state, name = tiny_generator().state_dict(), "conv1.conv.weight"
     tensors = {name: torch.ones_like(state[name])}
     assets.save_asset(tmp_path / "look.safetensors", tensors, "generator_difference", {}, half=False)

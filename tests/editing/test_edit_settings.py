@@ -73,3 +73,9 @@ def test_without_the_package_the_extra_is_named(monkeypatch):
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: None if name == "open_clip" else find(name))
     with pytest.raises(WeightsError, match=re.escape("pip install 'tempcons[clip]'")):
         parsed("edit=nada_text").official_weights()
+
+
+def test_who_wears_glasses_gets_other_ones_and_a_hat_stays():
+    on, off = (changes_of(parsed(f"edit={name}").edit, "mobile", ["glasses"]) for name in ("sunglasses", "glasses_off"))
+    assert (on["glasses"], off["glasses"], on["spares_hat"]) == ("other", "off", False)
+    assert changes_of(parsed("edit=older").edit, "mobile", ["hat"])["spares_hat"]
