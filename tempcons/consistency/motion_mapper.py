@@ -11,7 +11,7 @@ from torch import Tensor, nn
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import TypicalCodes
 
-COMPONENTS, HIDDEN, ROWS = 8, 64, 8  # that it reads; units; of the codes that it moves, as the others hold colours
+COMPONENTS, HIDDEN, ROWS = 16, 64, 8  # that it reads; units; of the codes that it moves, as the others hold colours
 MEMORY, WARM_UP = 128, 8  # gradients; steps until the preconditioner has seen enough of them
 STEP = 0.15  # standard deviations of W by which a pair moves its residuals at a learning rate of 1
 
