@@ -36,6 +36,9 @@ LIDS = [((0.43, 0.51), (0.31, 0.45)), ((0.43, 0.51), (0.55, 0.69))]
 LIPS = (0.71, 0.77), (0.41, 0.59)
 LIGHT = 7.0  # px of blur
 LIDS_DOWN = (0, 56, 61, 62, 63.5, SIZE), (0, 0, -3.8, -3, 0, 0)  # rows in px, and how far above they are taken from
+# Row, and px from the middle, of the brows' inner and outer ends and of the mouth's corners; how far down, and inwards.
+FROWN = (55, 7, 3.5, 1.5), (51, 23, -1.0, 0.0), (94, 13, 2.5, 0.0)
+BROWS, NOSE_AND_MOUTH = ((0.37, 0.47), (0.28, 0.72)), ((0.5, 0.86), (0.3, 0.7))
 
 
 def inside(*parts: Rectangle, blur: float = 1.0) -> Tensor:
@@ -60,6 +63,17 @@ def lids_down(before: Tensor, after: Tensor) -> Tensor:
     """The upper lids, stretched to the lower ones."""
     down = torch.tensor(np.interp(range(SIZE), *LIDS_DOWN)).float()[:, None] * inside(*LIDS)
     return warp(before, F.pad(down, (0, 0, 0, 0, 1, 0)).expand(len(before), -1, -1, -1), "border")[0]
+
+
+def frowning(before: Tensor, after: Tensor) -> Tensor:
+    """The edit's nose and mouth, with the face's own brows drawn down: those of anger as it was found are pale."""
+    rows = torch.arange(SIZE)[:, None] + 0.5
+    left, flow = SIZE / 2 - rows.T, torch.zeros(2, SIZE, SIZE)
+    for row, aside, down, inwards in FROWN:
+        near = torch.exp(-(((rows - row) / 5) ** 2) - ((left.abs() - aside) / 8) ** 2)
+        flow -= torch.stack([inwards * near * (left / 4).clamp(-1, 1), down * near])
+    collage = in_the_same_light(within(inside(NOSE_AND_MOUTH, blur=2)))(before, after)
+    return warp(collage, flow.expand(len(before), -1, -1, -1), "border")[0]
 
 
 def descend(found: Tensor, collage: Collage, weight: Tensor, family: Family, peak: float = RATE) -> Tensor:
@@ -104,6 +118,7 @@ def confined(found: dict[str, Tensor], family: Family) -> dict[str, Tensor]:
     # A smile drops the jaw, and one that speaks would gape. The opposite of surprise lifts it.
     lifted = descend(new["smile"] - 0.4 * new["surprised"], collages["smile"], 1.5 + 12 * lids, family)
     new["smile"] = (new["smile"] + lifted) / 2
+    new["angry"] = descend(0.7 * new["angry"] - 0.35 * new["smile"], frowning, 1.5 + 20 * inside(BROWS), family)
     return new | {"closed_eyes": descend(0 * found["smile"], lids_down, 0.5 + 60 * lids, family, 0.02)}
 
 

@@ -20,7 +20,7 @@ from tempcons.weights.assets import load_asset, save_asset
 # The edit that adds it; rows and columns of 256 px; directions next to the one that brings it.
 THINGS = {
     "glasses": ("eyeglasses", (slice(88, 164), slice(56, 200)), 5),
-    "beard": ("beard", (slice(140, 248), slice(60, 196)), 4),  # more would hold the mouth still too
+    "beard": ("beard", (slice(140, 248), slice(60, 196)), 2),  # more would hold the mouth still too
 }
 FACES, ROWS = 300, 8  # generated ones; of the codes
 WHITENED = 0.35  # power of W's covariance that lengths are measured by

@@ -102,7 +102,7 @@ def _changed(
         shaved = stubble_that_goes(source, coarse_old, coarse_new)
         keep = resized(share_kept(coarse_old, coarse_new) * (1 - shaved), size)
     if glasses in GO:
-        rims = where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"))
+        rims = where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"), glasses in COME)
         keep = resized((1 - rims) * (1 - glints_on_lids(aligned, at)), size)
     if glasses in COME:
         rims = new_rims(aligned, at, coarse_old, coarse_new, size)[..., None]

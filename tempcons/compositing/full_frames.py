@@ -16,6 +16,7 @@ from tempcons.compositing.close_up import close_up
 from tempcons.compositing.detail import Picture, detail_layers, leaves_eyes
 from tempcons.compositing.filters import GRID, load
 from tempcons.compositing.in_front import InFront, find_in_front
+from tempcons.compositing.lips import own_lips
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import paste, paste_feathered, paste_poisson
 from tempcons.compositing.patches import read_patches, write_patches
@@ -110,7 +111,11 @@ def full_frames(
         elif change.glasses is None and not own_eyes:
             blink = find_blinks(aligned)
             shown = (layer.faded(1 - cv2.resize(blink(at), (size, size))) for at, layer in enumerate(shown))
-        faces = (partial(paste, layer=layer) for layer in ahead(carry(ahead(shown), aligned, every, change.glasses)))
+        carried = carry(ahead(shown), aligned, every, change.glasses)
+        if change.spares_lips:
+            lips = (cv2.resize(own_lips(every, at), (size, size)) for at in range(len(every.frame_ids)))
+            carried = (layer.faded(1 - own) for layer, own in zip(carried, lips, strict=True))
+        faces = (partial(paste, layer=layer) for layer in ahead(carried))
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered
         faces = (partial(blend, image=image, mask=mask(at, len(image))) for at, image in enumerate(after.stream()))

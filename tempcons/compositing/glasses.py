@@ -48,9 +48,10 @@ def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     return share * np.maximum(blur(sure, 1), alike * blur(near, FINE))[..., None]
 
 
-def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray) -> np.ndarray:
+def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray, others_come: bool) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes (GRID, GRID)."""
-    brighter = blur(gray(fine_part(after - before)).clip(0), 1)
+    change = gray(fine_part(after - before))
+    brighter = blur(abs(change) if others_come else change.clip(0), 1)  # new rims may lie on the old ones
     gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
     return blur(gone, 1.5)[..., None]
 

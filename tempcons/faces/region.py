@@ -15,6 +15,7 @@ JAW = 4.0  # and the wider are cheek and jaw in eye distances, which shrink
 NARROWING = 0.25  # towards the chin, and wider above
 FACE_HEIGHT = 1.5  # half height in eye-to-mouth distances
 FACE_CENTRE = 0.45  # from the eyes towards the mouth
+MOUTH_WIDTH, LIFTED = 0.85, 0.8  # in eye distances; how far a smile lifts its corners as it widens it: the chin stays
 FOREHEAD = 0.7  # above the brows, in eye-to-mouth distances
 BRIM = 0.65  # of a hat, above the eyes, in eye distances
 AROUND_JAW, EARS = 0.07, 0.3  # of the side; eye distances below the eyes, from where on the "jaw" has that margin
@@ -141,6 +142,8 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
     if len(landmarks) == 68:
         points = np.concatenate([landmarks, landmarks[BROWS] - FOREHEAD * eye_to_mouth])
     else:  # of a face seen from the side, the egg alone would leave out the nose
+        wider = max(0, np.linalg.norm(landmarks[4] - landmarks[3]) - MOUTH_WIDTH * np.linalg.norm(eye_to_eye))
+        eye_to_mouth = eye_to_mouth * (1 + LIFTED * wider / np.linalg.norm(eye_to_mouth))
         across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
         aside = nose_aside(landmarks)
         half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)

@@ -11,6 +11,7 @@ from composed import parsed
 from tempcons.compositing.blinks import find_blinks, with_blinks
 from tempcons.compositing.full_frames import full_frames
 from tempcons.compositing.glasses import behind_dark_lenses, glints_on_lids, new_rims
+from tempcons.compositing.lips import own_lips
 from tempcons.compositing.mask import glasses_that_come
 from tempcons.faces.crop import corners
 from tempcons.frames import Frames
@@ -141,3 +142,20 @@ def test_a_hat_stays_while_the_face_changes():
     after[:150] += 20
     bare, hat = (pasted(aligned_of([face()]), after, replace(older, spares_hat=on))[0] for on in (False, True))
     assert (bare[60, 125:145] > SKIN).all() and (hat[:70] == SKIN).all() and (hat[140, 125:145] > SKIN).all()
+
+
+def speaking(opening: int, image: np.ndarray) -> np.ndarray:
+    cv2.ellipse(image, (135, 180), (20, 5 + opening), 0, 0, 180, (190, 100, 110), -1)
+    return cv2.ellipse(image, (135, 180), (14, opening), 0, 0, 180, (240, 240, 230), -1)
+
+
+def test_a_beard_leaves_the_mouth_as_open_as_it_is():
+    beard = face()
+    beard[165:230, 100:170] = DARK
+    source = [speaking(opening, face()) for opening in (0, 16)]
+    change = Change(domain="in", part="face", spares_lips=True)
+    closed, wide = (pasted(aligned_of([frame]), speaking(3, beard), change)[0].astype(int) for frame in source)
+    assert np.abs(wide[182:197, 135] - source[1][182:197, 135]).max() < 12
+    assert closed[192:205, 135].max() < 60 and wide[208:215, 135].max() < 60
+    gray = np.repeat(source[1].mean(2, keepdims=True).astype(np.uint8), 3, axis=2)
+    assert not own_lips(aligned_of([gray]), 0)[192:].any()
