@@ -205,7 +205,7 @@ class Change:
     part: Part  # what is around the "eyes", the "face", or the "head" with its hair
     glasses: Glasses = None
     spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
-    spares_lips: bool = False  # it is a beard, around the person's own
+    spares_lips: bool = False  # nor about the mouth
     spares_hat: bool = False  # the person wears one, which the generator would turn into hair
     span: Span = field(default_factory=Span)  # when it shows
 

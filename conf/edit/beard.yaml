@@ -2,5 +2,5 @@
 # No public file was found: train one with edit=mapper_text edit.target="a face with a beard".
 name: beard
 description: a full beard
-mobile: {kind: direction, weights: beard, strength: 0.9}
+mobile: {kind: direction, weights: beard, strength: 0.9, own_lips: true}
 ffhq: {kind: mapper, weights: styleclip-beard, strength: 0.1}

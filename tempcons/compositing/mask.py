@@ -20,7 +20,8 @@ RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels by which a place is brighter whe
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
 LENS_EDGE = 0.03  # share of the side
 BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
-NEXT_TO_JAW, CALM = 0.03, 14.0  # share of the side; levels of a change beyond it
+NEXT_TO_JAW = 0.03  # share of the side
+CALM, SHAVED = 11.0, 18.0  # levels of a change beyond it; the same where a beard goes, which stood out
 CHIN, BEARD = ((0.8, 0.88), (0.42, 0.58)), 0.25  # rows and columns; logarithm of how much darker a beard makes it
 JOINED = 0.3  # opacity from which parts of glasses hang together
 LIKE_HAIR = 60.0  # levels
@@ -100,7 +101,7 @@ def outlines_of(aligned: Aligned, before: Frames, after: Frames) -> list[Frames]
         around.append(largest(abs(new - old))[jaw & ~dilated(face, NEXT_TO_JAW)])
         darker.append(np.log((gray(old) + BLACK) / (gray(new) + BLACK))[rectangle(CHIN, OUTLINE_GRID)].mean())
         shaves |= bool(stubble_that_goes(*(load(frames, at, GRID) for frames in (aligned.frames, before, after))).any())
-    if np.concatenate(around).sum() < (2 * CALM if shaves else CALM) * sum(map(len, around)):  # a beard stood out
+    if np.concatenate(around).sum() < (SHAVED if shaves else CALM) * sum(map(len, around)):
         return []
     return [aligned.frames] if np.mean(darker) > BEARD else [aligned.frames, after]
 

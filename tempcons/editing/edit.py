@@ -112,13 +112,14 @@ def changes_of(config: EditConfig, family: str, wears: Collection[str] = ()) -> 
     sources = [part.source_for(family) for part in config.parts]
     part = max((source.part for source in sources), key=get_args(Part).index)
     comes = config.parts[-1].strength * sources[-1].strength > 0
-    but_glasses = [one for one, source in zip(config.parts, sources, strict=True) if source.part != "eyes"]
+    pairs = zip(config.parts, sources, strict=True)
+    own_lips = [source.own_lips and one.strength >= 0 for one, source in pairs if source.part != "eyes"]
     put_on = "other" if "glasses" in wears else "on"
     return {
         "domain": config.domain,
         "part": part,
         "glasses": (put_on if comes else "off") if part == "eyes" else None,  # nothing else is that small
-        "spares_lips": {(one.name, one.strength > 0) for one in but_glasses} == {("beard", True)},
+        "spares_lips": bool(own_lips) and all(own_lips),
         "spares_hat": "hat" in wears,
         "span": config.span,
     }

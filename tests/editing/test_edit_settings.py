@@ -82,6 +82,9 @@ def test_who_wears_glasses_gets_other_ones_and_a_hat_stays():
 
 
 def test_lips_are_spared_by_a_beard_unless_another_edit_moves_them():
-    edits = ["edit=beard"], *(["edit=stack", f"edit.stack=[beard,{other}]"] for other in ("eyeglasses", "smile"))
+    edits = (
+        ["edit=beard"],
+        *(["edit=stack", f"edit.stack=[beard,{other}]"] for other in ("older", "eyeglasses", "smile")),
+    )
     edits += ["edit=beard", "edit.strength=-1"], ["edit=eyeglasses"]
-    assert [changes_of(parsed(*one).edit, "mobile")["spares_lips"] for one in edits] == [True, True, *[False] * 3]
+    assert [changes_of(parsed(*one).edit, "mobile")["spares_lips"] for one in edits] == [True] * 3 + [False] * 3
