@@ -103,7 +103,8 @@ def _changed(
         keep = resized(share_kept(coarse_old, coarse_new) * (1 - shaved), size)
     if glasses in GO:
         rims = where_rims_were(coarse_old, coarse_new, region_of(aligned, at, GRID, "both eyes"), glasses in COME)
-        keep = resized((1 - rims) * (1 - glints_on_lids(aligned, at)), size)
+        was_dark = cv2.dilate(behind_dark_lenses(coarse_new, coarse_old), disc(AROUND))[..., None]  # and hid the eyes
+        keep = resized((1 - rims) * (1 - glints_on_lids(aligned, at)) * (1 - was_dark), size)
     if glasses in COME:
         rims = new_rims(aligned, at, coarse_old, coarse_new, size)[..., None]
         keep = keep * (1 - rims) * resized(1 - behind_dark_lenses(coarse_old, coarse_new), size)

@@ -18,7 +18,7 @@ from tempcons.results import COME, GO, Aligned, Change
 OUTLINE_GRID = 128  # px: side at which the face's outline is found
 RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels by which a place is brighter where an arm of glasses was
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
-LENS_EDGE = 0.03  # share of the side
+LENS_EDGE = 0.075, 0.03  # down and across, as shares of the side
 BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
 NEXT_TO_JAW = 0.03  # share of the side
 CALM, SHAVED = 11.0, 18.0  # levels of a change beyond it; the same where a beard goes, which stood out
@@ -47,8 +47,10 @@ def edit_mask(
 
     def mask(at: int, size: int) -> np.ndarray:
         shown = blend_mask(aligned, outlines, region, config, at, size)
-        if change.glasses in GO:  # the outer edge of a lens lies on the outline
-            shown = cv2.dilate(shown, np.ones((1, 2 * round(LENS_EDGE * size) + 1)))
+        if change.glasses in GO:  # a lens may end on the outline, and low on the cheek
+            down, across = (round(reach * size) for reach in LENS_EDGE)
+            lower = cv2.dilate(shown, np.ones((down + 1, 1)), anchor=(0, down))
+            shown = np.maximum(lower, cv2.dilate(shown, np.ones((1, 2 * across + 1))))
         for kinds, glasses in ((COME, glasses_that_come), (GO, arms_that_go)):  # they reach beyond the face's outline
             if change.glasses in kinds:
                 shown = np.maximum(shown, cv2.resize(glasses(aligned, before, after, at), (size, size)))

@@ -159,3 +159,17 @@ def test_a_beard_leaves_the_mouth_as_open_as_it_is():
     assert closed[192:205, 135].max() < 60 and wide[208:215, 135].max() < 60
     gray = np.repeat(source[1].mean(2, keepdims=True).astype(np.uint8), 3, axis=2)
     assert not own_lips(aligned_of([gray]), 0)[192:].any()
+
+
+def test_the_pink_shadow_of_a_chin_is_no_lip():
+    source = speaking(0, face())
+    source[210:218, 110:160] = 170, 100, 100
+    lips = own_lips(aligned_of([source]), 0)
+    assert lips[182, 135] > 0.9 and not lips[194:].any()
+
+
+def test_sunglasses_that_go_leave_the_drawn_eyes():
+    worn = cv2.rectangle(face(), (LEFT - 22, ROW - 12), (RIGHT + 22, ROW + 30), DARK, -1)
+    [frame] = pasted(aligned_of([worn]), face(), replace(GLASSES, glasses="off"))
+    lens = np.s_[ROW - 12 : ROW + 31, LEFT - 12 : RIGHT + 12]
+    assert np.abs(frame[lens].astype(int) - face()[lens]).max() < 12
