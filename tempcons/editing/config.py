@@ -42,7 +42,7 @@ class EditSource:
     strength: float = 1.0  # usual factor of the change
     # what it edits: glasses, with what is around the "eyes", the "face", or the "head" with its hair
     part: Part = "face"
-    own_lips: bool = False  # it isn't about the mouth: whole frames show the person's own, at strengths above 0
+    own_lips: bool = False  # it isn't about the mouth: whole frames show the person's own where they can
     # a training towards a text changes the generator from this row of the codes on; those before it hold the person's
     # shape
     first_layer: int = 0

@@ -119,7 +119,7 @@ def changes_of(config: EditConfig, family: str, wears: Collection[str] = ()) -> 
         "domain": config.domain,
         "part": part,
         "glasses": (put_on if comes else "off") if part == "eyes" else None,  # nothing else is that small
-        "spares_lips": bool(own_lips) and all(own_lips),
+        "spares_lips": bool(own_lips) and all(own_lips) and "beard" not in wears,  # which hides where they end
         "spares_hat": "hat" in wears,
         "span": config.span,
     }

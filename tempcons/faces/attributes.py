@@ -31,5 +31,5 @@ def shows(frames: Frames, attribute: str) -> bool:
 
 
 def worn(frames: Frames) -> list[str]:
-    """Which of "glasses" and "hat" the person in aligned frames wears."""
-    return [thing for thing in ("glasses", "hat") if shows(frames, thing)]
+    """Which of "glasses", "beard" and "hat" the person in aligned frames wears."""
+    return [thing for thing in PLACES if shows(frames, thing)]

@@ -88,3 +88,4 @@ def test_lips_are_spared_by_a_beard_unless_another_edit_moves_them():
     )
     edits += ["edit=beard", "edit.strength=-1"], ["edit=eyeglasses"]
     assert [changes_of(parsed(*one).edit, "mobile")["spares_lips"] for one in edits] == [True] * 3 + [False] * 3
+    assert not changes_of(parsed("edit=older").edit, "mobile", ["beard"])["spares_lips"]

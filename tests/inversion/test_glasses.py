@@ -66,4 +66,4 @@ def test_hats_are_seen_in_photographs_that_were_not_learned_from():
     portraits = read_faces(PORTRAITS)[0].permute(0, 2, 3, 1).numpy()
     seen = {at for at in range(16) if shows(Frames(portraits[[at]]), "hat")}
     assert seen - {2} == {7}  # a baseball cap; the woolly one of 2 is mostly beyond the picture
-    assert [worn(Frames(portraits[[at]])) for at in (0, 3, 7)] == [[], ["glasses"], ["hat"]]
+    assert [worn(Frames(portraits[[at]])) for at in (0, 17, 7)] == [[], ["glasses", "beard"], ["hat"]]
