@@ -142,8 +142,8 @@ def face_region(landmarks: np.ndarray, quad: np.ndarray, size: int) -> np.ndarra
     if len(landmarks) == 68:
         points = np.concatenate([landmarks, landmarks[BROWS] - FOREHEAD * eye_to_mouth])
     else:  # of a face seen from the side, the egg alone would leave out the nose
-        wider = max(0, np.linalg.norm(landmarks[4] - landmarks[3]) - MOUTH_WIDTH * np.linalg.norm(eye_to_eye))
-        eye_to_mouth = eye_to_mouth * (1 + LIFTED * wider / np.linalg.norm(eye_to_mouth))
+        mouth, apart, below = np.linalg.norm([landmarks[4] - landmarks[3], eye_to_eye, eye_to_mouth], axis=1)
+        eye_to_mouth = eye_to_mouth * (1 + LIFTED * max(0.0, mouth - MOUTH_WIDTH * apart) / below)
         across, down = matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
         aside = nose_aside(landmarks)
         half = FACE_WIDTH * np.linalg.norm(across), FACE_HEIGHT * np.linalg.norm(down)
