@@ -51,7 +51,7 @@ def edit_mask(
             down, across = (round(reach * size) for reach in LENS_EDGE)
             lower = cv2.dilate(shown, np.ones((down + 1, 1)), anchor=(0, down))
             shown = np.maximum(lower, cv2.dilate(shown, np.ones((1, 2 * across + 1))))
-        for kinds, glasses in ((COME, glasses_that_come), (GO, arms_that_go)):  # they reach beyond the face's outline
+        for kinds, glasses in ((COME, glasses_that_come), (GO, glasses_that_go)):  # they reach beyond the outline
             if change.glasses in kinds:
                 shown = np.maximum(shown, cv2.resize(glasses(aligned, before, after, at), (size, size)))
         return shown * (1 - cv2.resize(hidden(at), (size, size)))
@@ -121,12 +121,15 @@ def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) 
     return cv2.dilate(glasses * cv2.dilate(is_worn.astype(np.uint8), disc(3)), disc(3))
 
 
-def arms_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
-    """(N, N) in [0, 1]: around the arms of glasses that are taken off."""
+def glasses_that_go(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
+    """(N, N) in [0, 1]: around the arms of glasses that are taken off, and their dark lenses."""
     old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
     brighter = blur(gray(fine_part(new - old)).clip(0), RIM_PX)
     arms = cv2.dilate(ramp(brighter, RIMS), np.ones((AROUND_ARMS, AROUND_ARMS)))
-    return arms * soften(region_of(aligned, at, OUTLINE_GRID, "arms off"), ARMS_FEATHER)
+    arms *= soften(region_of(aligned, at, OUTLINE_GRID, "arms off"), ARMS_FEATHER)
+    lenses = behind_dark_lenses(load(after, at, GRID), load(before, at, GRID))[..., 0]
+    lenses = cv2.dilate(lenses, disc(AROUND_ARMS)) * soften(region_of(aligned, at, GRID, "eyes"), ARMS_FEATHER)
+    return np.maximum(cv2.resize(arms, (GRID, GRID)), lenses)
 
 
 def colours_long_hair(aligned: Aligned, before: Frames, after: Frames) -> bool:
