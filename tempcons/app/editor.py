@@ -26,7 +26,7 @@ from tempcons.editing.edit import changes_of
 from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.kept_noise import change_at_strength_1, for_edit
 from tempcons.editing.load import load_edit
-from tempcons.faces.attributes import TAKE_OFF, shows, worn
+from tempcons.faces.attributes import TAKE_OFF, worn
 from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
@@ -64,7 +64,7 @@ class FrameEditor:
         codes, (generator, before) = one.latents.codes, self.unedited(frame_id, edit)
         for part in edit.parts:
             codes, generator = load_edit(part, self.family).apply(codes, generator)
-        changes = changes_of(edit, self.family.name, self.keep("worn", None, lambda: worn(self.aligned.frames)))
+        changes = changes_of(edit, self.family.name, self.wears)
         change = Change(**changes, spares_eyes=all(map(self.spares_eyes, edit.parts)))
         after = drawn(generator, codes, self.family.device)
         hidden = self.in_front(self.aligned.frame_ids.tolist().index(frame_id))
@@ -96,7 +96,12 @@ class FrameEditor:
 
     def has(self, edit: str) -> bool:
         """Whether the person has what an edit takes off."""
-        return shows(self.aligned.frames, TAKE_OFF[edit])
+        return TAKE_OFF[edit] in self.wears
+
+    @cached_property
+    def wears(self) -> list[str]:
+        """Which of glasses, a beard and a hat the person has."""
+        return worn(self.aligned.frames)
 
     @cached_property
     def in_front(self) -> Callable[[int], np.ndarray]:

@@ -37,7 +37,7 @@ def new_rims(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray, s
 
 
 def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
-    """(GRID, GRID, 1) in [0, 1]: where glasses that come hide the eyes."""
+    """(GRID, GRID, 1) in [0, 1]: where lenses that come hide the eyes, from two images (GRID, GRID, 3)."""
     old, new = (np.log(blur(gray(image).clip(0), 1) + BLACK) for image in (before, after))
     sure = cv2.morphologyEx(ramp(old - new, DARK), cv2.MORPH_OPEN, disc(RIM))
     if not (share := ramp(sure.sum(), LENSES)):
@@ -49,7 +49,13 @@ def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
 
 
 def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray, others_come: bool) -> np.ndarray:
-    """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes (GRID, GRID)."""
+    """(GRID, GRID, 1) in [0, 1]: around rims and arms of glasses that go, without the eyes.
+
+    Args:
+        before, after: (GRID, GRID, 3) levels.
+        eyes: (GRID, GRID) bool.
+        others_come: new glasses take their place.
+    """
     change = gray(fine_part(after - before))
     brighter = blur(abs(change) if others_come else change.clip(0), 1)  # new rims may lie on the old ones
     gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))

@@ -36,7 +36,7 @@ def own_lips(aligned: Aligned, at: int) -> np.ndarray:
 
 
 def lip_heights(colours: np.ndarray, highest: float) -> tuple[float, float]:
-    """How far the lips reach above the corners, and below; soft counts of rows, so that they don't jump.
+    """How many px the lips reach above the corners, and below; soft counts of rows, so that they don't jump.
 
     Args:
         colours: (len(ROWS), 3) logarithms of those through the middle of the mouth.

@@ -14,7 +14,7 @@ from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.load import load_edit
 from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
-from tempcons.faces.attributes import TAKE_OFF, shows, worn
+from tempcons.faces.attributes import TAKE_OFF, worn
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Edited, Latents, Part, Rendering, anchor_windows
 from tempcons.video.render import render_frames
@@ -52,8 +52,6 @@ def edit(
     windows = anchor_windows(aligned.scenes, anchor_window, None if anchor is None else ids.index(anchor))
     edits = []
     for part in config.parts:
-        if part.name in TAKE_OFF and not shows(aligned.frames, TAKE_OFF[part.name]):
-            log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
         trained = train_towards_text(part, context) if part.training else None
         edits.append(load_edit(part, family, trained))
     files = [record for one in edits for record in one.files]
@@ -82,9 +80,9 @@ def edit(
         **family.cache_key("networks"),
     }
     folder = context.cache.get("edit", depends, make)
-    changes = changes_of(config, family.name, context.cache.info(folder)["worn"])
-    if changes["spares_hat"] and changes["part"] == "head" and config.domain == "in" and draws_unedited:
-        log.info("edit: the person wears a hat, which stays; stitch.region=head changes it too")
+    info = context.cache.info(folder)
+    if draws_unedited:  # else it is a piece of the same clip once more, for the report
+        tell_of_worn(config, family.name, info["worn"])
     generator, own = saved_generator(folder / "generator.safetensors"), folder / f"{BEFORE}.safetensors"
     unedited = Rendering(
         codes=latents.codes,
@@ -102,9 +100,21 @@ def edit(
         windows=windows,
         scenes=tuple(aligned.scenes),
         folder=folder,
-        spares_eyes=context.cache.info(folder)["spares_eyes"],
-        **changes,
+        spares_eyes=info["spares_eyes"],
+        **changes_of(config, family.name, info["worn"]),
     )
+
+
+def tell_of_worn(config: EditConfig, family: str, wears: Collection[str]) -> None:
+    """Log where an edit does less than its name says, because of what the person wears or doesn't."""
+    for part in config.parts:
+        if part.name in TAKE_OFF and TAKE_OFF[part.name] not in wears:
+            log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
+    bare = changes_of(config, family)
+    if "hat" in wears and (bare["domain"], bare["part"]) == ("in", "head"):
+        log.info("edit: the person wears a hat, which stays; stitch.region=head changes it too")
+    if "beard" in wears and bare["spares_lips"]:
+        log.info("edit: the person's beard hides where the lips end, so they are the generator's, and move less")
 
 
 def changes_of(config: EditConfig, family: str, wears: Collection[str] = ()) -> dict[str, Any]:

@@ -1,5 +1,7 @@
 """Whether a person has glasses, a beard or a hat: linear classifiers on the encoder's features."""
 
+from collections.abc import Iterable
+
 import torch
 import torch.nn.functional as F
 from torch import Tensor
@@ -24,12 +26,13 @@ def features_of(attribute: str, encoder: FaceEncoder, images: Tensor) -> Tensor:
 
 
 @torch.no_grad()
+def worn(frames: Frames, attributes: Iterable[str] = PLACES) -> list[str]:
+    """Those that most aligned frames show, of "glasses", "beard" and "hat", which may be a hood, scarf or helmet."""
+    encoder, weights = load_own_encoder()[0], load_asset("attributes", "classifiers").tensors
+    images = frames.images(spread(len(frames), FRAMES))
+    return [name for name in attributes if (features_of(name, encoder, images) @ weights[name]).median() > 0]
+
+
 def shows(frames: Frames, attribute: str) -> bool:
-    """Whether most aligned frames show "glasses", a "beard", or a "hat", which may be a cap, hood, scarf or helmet."""
-    features = features_of(attribute, load_own_encoder()[0], frames.images(spread(len(frames), FRAMES)))
-    return bool((features @ load_asset("attributes", "classifiers").tensors[attribute]).median() > 0)
-
-
-def worn(frames: Frames) -> list[str]:
-    """Which of "glasses", "beard" and "hat" the person in aligned frames wears."""
-    return [thing for thing in PLACES if shows(frames, thing)]
+    """Whether one attribute is :func:`worn`."""
+    return bool(worn(frames, [attribute]))

@@ -6,7 +6,7 @@ import re
 import pytest
 from composed import parsed
 
-from tempcons.editing.edit import changes_of
+from tempcons.editing.edit import changes_of, tell_of_worn
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.results import Span
 
@@ -89,3 +89,12 @@ def test_lips_are_spared_by_a_beard_unless_another_edit_moves_them():
     edits += ["edit=beard", "edit.strength=-1"], ["edit=eyeglasses"]
     assert [changes_of(parsed(*one).edit, "mobile")["spares_lips"] for one in edits] == [True] * 3 + [False] * 3
     assert not changes_of(parsed("edit=older").edit, "mobile", ["beard"])["spares_lips"]
+
+
+def test_the_log_says_what_a_hat_and_a_beard_mean_for_an_edit(caplog):
+    caplog.set_level("INFO", "tempcons")
+    tell_of_worn(parsed("edit=older").edit, "mobile", [])
+    tell_of_worn(parsed("edit=smile").edit, "mobile", ["hat", "beard"])
+    assert not caplog.text
+    tell_of_worn(parsed("edit=older").edit, "mobile", ["hat", "beard"])
+    assert "stitch.region=head" in caplog.text and "the generator's" in caplog.text
