@@ -2,6 +2,8 @@
 
     python -m experiments.bench edit=smile
     python -m experiments.bench --against HEAD~5 --runs 5 clip.num_frames=24
+    python -m experiments.bench --clip talk.mp4 --frames 1800 --height 1080 --runs 1
+    python -m experiments.bench --busy
 
 Each run starts from an empty cache. The commits take turns, so that other load on the machine meets both.
 """
@@ -11,38 +13,71 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Sequence
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
+from itertools import cycle, islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import cv2
 import pandas as pd
 
 from tempcons.cli import report_errors
 from tempcons.errors import check_number
+from tempcons.video.encode import VideoSettings
+from tempcons.video.read import probe, read_pyav
+from tempcons.video.write import even_size, write_video
 
 ROOT = Path(__file__).parent.parent
+UNTIL_VIDEO, WHOLE, MEMORY = "until the video is written", "the whole run", "memory, MB"
+
+
+def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
+    """Write a clip played forth and back, in the middle of frames of 16:9 whose sides repeat its border."""
+    video, (height, width) = probe(source), even_size((height, height * 16 // 9))
+    forth = list(read_pyav(video, range(min(frames, len(video)))))
+    own = min(width, round(height * video.size[1] / video.size[0]))
+    sides = (width - own) // 2, (width - own + 1) // 2
+    scaled = (
+        cv2.resize(frame, (own, height), interpolation=cv2.INTER_CUBIC) for frame in cycle(forth + forth[-2:0:-1])
+    )
+    wide = (cv2.copyMakeBorder(frame, 0, 0, *sides, cv2.BORDER_REPLICATE) for frame in scaled)
+    return write_video(path, islice(wide, frames), VideoSettings(video.fps))
+
+
+@contextmanager
+def one_core_busy() -> Iterator[None]:
+    """Another process works all the while."""
+    with subprocess.Popen([sys.executable, "-c", "while True: pass"]) as other:
+        try:
+            yield
+        finally:
+            other.kill()
 
 
 def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
-    """Seconds of each step of a run of the code in a folder, without those of loading and the report."""
+    """Seconds of each step of a run of the code in a folder, and since its start; its memory at most, on Linux."""
     with TemporaryDirectory(dir=scratch) as folder:
         output = [f"output.root={folder}", f"output.cache={folder}/cache"]
         command = [sys.executable, str(code / "train.py"), *output, *settings]
-        subprocess.run(command, env={**os.environ, "PYTHONPATH": str(code)}, check=True, stdout=sys.stderr)
-        steps = json.loads((Path(folder) / "latest" / "manifest.json").read_text())["steps"]
-    return pd.DataFrame(steps).groupby("step", sort=False)["seconds"].sum()
+        began = time.time()
+        with subprocess.Popen(command, env={**os.environ, "PYTHONPATH": str(code)}, stdout=sys.stderr) as run:
+            _, status, used = os.wait4(run.pid, 0)
+        if status:
+            raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), command)
+        whole, results = {WHOLE: time.time() - began, MEMORY: used.ru_maxrss / 1024}, Path(folder, "latest")
+        video = next(results.glob("full.*"), None)
+        written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - began}
+        steps = pd.DataFrame(json.loads((results / "manifest.json").read_text())["steps"])
+    return pd.concat([steps.groupby("step", sort=False)["seconds"].sum(), pd.Series(written | whole)])
 
 
 def medians(runs: Sequence[pd.Series], others: Sequence[pd.Series] = ()) -> pd.DataFrame:
-    """Median seconds of each step and of them all; with another commit's runs also theirs, and the ratio."""
-
-    def median(series: Sequence[pd.Series]) -> pd.Series:
-        table = pd.DataFrame([{**run, "all": run.sum()} for run in series])
-        return table.median()
-
-    table = pd.DataFrame({"seconds": median(runs)})
+    """Medians of the runs; with another commit's runs also theirs, and the ratio."""
+    table = pd.DataFrame({"seconds": pd.DataFrame(runs).median()})
     if others:
-        table["other"] = median(others)
+        table["other"] = pd.DataFrame(others).median()
         table["ratio"] = table["seconds"] / table["other"]
     return table
 
@@ -52,11 +87,19 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--against", metavar="COMMIT", help="time this commit too")
     parser.add_argument("--runs", type=int, default=3, help="of each; default 3")
+    parser.add_argument("--clip", type=Path, help="make the clip from this video, played forth and back")
+    parser.add_argument("--frames", type=int, default=300, help="of that clip; default 300")
+    parser.add_argument("--height", type=int, default=720, help="of that clip in px; default 720")
+    parser.add_argument("--busy", action="store_true", help="with another process on one core")
     parser.add_argument("settings", nargs="*", help="as for train.py")
     options = parser.parse_args(arguments)
-    check_number("--runs", options.runs, 1)
-    with TemporaryDirectory() as scratch:
-        places = {"now": ROOT}
+    for name in ("runs", "frames", "height"):
+        check_number(f"--{name}", getattr(options, name), 1)
+    with TemporaryDirectory() as scratch, one_core_busy() if options.busy else nullcontext():
+        places, settings = {"now": ROOT}, options.settings
+        if options.clip:
+            clip = long_clip(options.clip, options.frames, options.height, Path(scratch, "clip.mp4"))
+            settings = [f"clip.path={clip}", *settings]
         if options.against:
             places["other"] = other = Path(scratch) / "code"
             subprocess.run(["git", "clone", "--quiet", ROOT, other], check=True)
@@ -64,7 +107,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
         runs: dict[str, list[pd.Series]] = {name: [] for name in places}
         for _ in range(options.runs):
             for name, code in places.items():
-                runs[name].append(timed_run(code, options.settings, Path(scratch)))
+                runs[name].append(timed_run(code, settings, Path(scratch)))
     print(medians(runs["now"], runs.get("other", ())).round(2).to_markdown())
 
 

@@ -4,6 +4,7 @@ A result is a folder ``ROOT/STEP/KEY``. It is made in ``KEY.partial`` under a lo
 ``manifest.json`` is written, which lists every file with its size and hash, and has a hash of its own.
 """
 
+import gc
 import hashlib
 import json
 import logging
@@ -100,6 +101,8 @@ class Cache:
             partial.mkdir(exist_ok=True)
             began = time.perf_counter()
             info = make(partial) or {}
+            if resumable:
+                gc.collect()  # a trainer, its module and its optimiser refer to each other
             release_freed_memory()
             seconds = round(time.perf_counter() - began, 2)
             manifest = {"seconds": seconds, "depends": depends, "info": info, "files": _describe(partial)}

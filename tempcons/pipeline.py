@@ -40,7 +40,8 @@ from tempcons.video.render import save_photo, write_full
 
 log = logging.getLogger(__name__)
 
-MEASURED = 48  # frames at most, where an edit isn't drawn on all
+MEASURED = 32  # frames at most, where an edit isn't drawn on all
+DRAFT_SPARSER = 3.0  # times as far apart are the frames that a draft draws
 
 
 def run(config: Config, folder: Path) -> dict[str, float]:
@@ -123,7 +124,7 @@ def edit_directly(people: Sequence[Config], clip: Clip, context: Context, folder
     if is_photo:
         print(f"picture: {save_photo(folder, edited, first.render)}")
     else:
-        files = write_full(folder, edited, clip, first.render, f"{first.edit.name}, draft")
+        files = write_full(folder, edited, clip, first.render, f"{first.edit.name}, draft", is_draft=True)
         print(f"draft: {files['full']}\nWithout draft=true, the same command makes the steady video from these codes")
     write_json(folder / "manifest.json", {**made_of(first, clip, context), "settings": first.composed})
     point_latest(folder, Path(first.output.root))
@@ -164,7 +165,8 @@ def positions_to_draw(config: Config, clip: Clip, aligned: Aligned) -> np.ndarra
     every = np.arange(len(aligned.frame_ids))
     if config.draws_every_frame:
         return every
-    some = frames_to_draw(aligned, clip.fps, changes_of(config.edit, config.family.name)["part"])
+    part = changes_of(config.edit, config.family.name)["part"]
+    some = frames_to_draw(aligned, clip.fps, part, DRAFT_SPARSER if config.draft else 1.0)
     return np.union1d(some, every[aligned.frame_ids == config.anchor])
 
 

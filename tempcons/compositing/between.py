@@ -24,19 +24,20 @@ UNLIKE = 12.0  # levels: a frame in which the source looks this different counts
 REACH = 0.04  # of the crop's side: farther than a face moves in it from one drawn frame to the next
 
 
-def frames_to_draw(aligned: Aligned, fps: float, part: Part = "face") -> np.ndarray:
+def frames_to_draw(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
     """Positions of the frames to draw an edit on; the first and the last of each scene are among them.
 
     Args:
         part: that the edit changes; speech changes nothing around the "eyes".
+        sparser: how many times farther apart they may be.
     """
-    longest, chosen = max(1, int(APART_S[part] * fps)), []
+    longest, chosen = max(1, int(sparser * APART_S[part] * fps)), []
     path = np.cumsum(changes_over_time(aligned.frames, [EYES] if part == "eyes" else [EYES, MOUTH]))
     for scene in aligned.scenes:
         at = scene[0]
         while at < scene[-1]:
             chosen.append(at)
-            calm = int(np.searchsorted(path, path[at] + CHANGE, side="right")) - 1
+            calm = int(np.searchsorted(path, path[at] + sparser * CHANGE, side="right")) - 1
             at = max(at + 1, min(calm, at + longest, scene[-1]))
         chosen.append(scene[-1])
     return np.array(chosen)

@@ -45,7 +45,7 @@ def close_up(
     is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE
     if not isinstance(generator, MobileStyleGAN) or not generator.with_head or is_small:
         return partial(load, rendering.frames)
-    network = copy.deepcopy(generator).to(device)
+    network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)
 
     @torch.no_grad()
     def picture(at: int, size: int) -> np.ndarray:
@@ -63,7 +63,8 @@ def close_up(
 
 def window_around(aligned: Aligned, at: int, region: str, glasses: Glasses) -> tuple[slice, slice]:
     """Rows and columns at ``SIZE`` px that hold a region, and the arms of glasses."""
-    shown = region_of(aligned, at, BEFORE_HEAD, region)
+    is_new = region == "eyes" and glasses == "on"  # nothing around the rims has lines of its own then
+    shown = region_of(aligned, at, BEFORE_HEAD, "rims" if is_new else region)
     for kinds, arms in ((COME, "arms on"), (GO, "arms off")):
         if glasses in kinds:
             shown = shown | region_of(aligned, at, BEFORE_HEAD, arms)

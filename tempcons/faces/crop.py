@@ -117,11 +117,12 @@ def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False
 def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
     """A float32 image (H, W, 3) at a quad in its pixels, (S, S, 3); outside it is reflected.
 
-    Sampled bicubically at 2 to 8 points per crop pixel and axis, as dense as the source or denser, then averaged, so
+    Sampled at 2 to 8 points per crop pixel and axis, as dense as the source or denser, then averaged, so
     that nothing aliases however large the face is.
     """
     samples = int(np.clip(np.ceil(side_px(quad) / size), 2, MAX_SAMPLES))
-    fine, how = (size * samples, size * samples), cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP
+    method = cv2.INTER_CUBIC if samples == 2 else cv2.INTER_LINEAR  # its blur is lost in the average of nine or more
+    fine, how = (size * samples, size * samples), method | cv2.WARP_INVERSE_MAP
     found = cv2.warpAffine(image, crop_to_source(quad, fine[0]), fine, flags=how, borderMode=cv2.BORDER_REFLECT_101)
     return cv2.resize(found, (size, size), interpolation=cv2.INTER_AREA)
 

@@ -2,7 +2,8 @@
 
 import copy
 import logging
-from dataclasses import asdict
+from contextlib import suppress
+from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
@@ -10,12 +11,12 @@ import torch
 from torch import Tensor
 
 from tempcons.context import Context
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, NotCachedError
 from tempcons.family import Family
 from tempcons.frames import Frames, spread
 from tempcons.inversion.frame_data import frame_loader
-from tempcons.inversion.joint_codes import project_clip
-from tempcons.inversion.learned_noise import learn_noise, with_motion
+from tempcons.inversion.joint_codes import Pass, project_clip, resume_draft
+from tempcons.inversion.learned_noise import learn_noise
 from tempcons.inversion.pivotal import PivotalTuning
 from tempcons.inversion.projection import project
 from tempcons.inversion.settings import OPTIMISATION, InversionConfig, PivotalConfig, steps_for
@@ -31,15 +32,19 @@ MEASURED = 16  # frames
 
 
 def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: bool = False) -> Latents:
-    """Codes of every aligned frame, and the generator that renders them; of a ``draft`` rough codes alone.
+    """Codes of every aligned frame, and the generator that renders them; of a ``draft`` early codes alone.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family = context.family
     in_two_passes = config.codes is not None and config.codes.rough_ratio and family.thumbnail_head is not None
-    rough = find_codes(aligned, config, context, is_rough=True) if in_two_passes else None
-    last = rough if draft and rough else find_codes(aligned, config, context, rough)
+    if not in_two_passes:
+        last = find_codes(aligned, config, context, "codes")
+    elif draft:
+        last = find_codes(aligned, config, context, "draft_codes")
+    else:
+        last = find_codes(aligned, config, context, "codes", find_codes(aligned, config, context, "rough_codes"))
     codes, codes_key = load_state(last / "codes.safetensors")[0]["codes"], last.name
     if draft or (config.noise is None and config.pivotal is None):
         return Latents(codes, aligned.frame_ids, family.generator, codes_key)
@@ -49,9 +54,7 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
         generator, found = family.generator, codes
         if config.noise is not None:
             generator = copy.deepcopy(generator)
-            if generator.spare_row:
-                found = with_motion(found, config.noise.changes)
-            learn_noise(generator, found, aligned.frames, config.noise, context, folder)
+            found = learn_noise(generator, found, aligned.frames, config.noise, context, folder)
         if config.pivotal is not None:
             generator = tune(found, aligned.frames, config.pivotal, context, folder)
         save_state(folder / "codes.safetensors", {"codes": found}, {})
@@ -74,13 +77,13 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
 
 
 def find_codes(
-    aligned: Aligned, config: InversionConfig, context: Context, before: Path | None = None, is_rough: bool = False
+    aligned: Aligned, config: InversionConfig, context: Context, step: Pass, before: Path | None = None
 ) -> Path:
     """The folder of codes (T, L, D) that the family's own generator draws the frames from.
 
     Args:
+        step: "rough_codes" are learned on thumbnails, and continue "draft_codes" where the cache has them.
         before: the folder of rough codes to go on from.
-        is_rough: they are learned on thumbnails.
     """
     family, trainer = context.family, context.trainer
 
@@ -94,7 +97,10 @@ def find_codes(
         if config.codes is None:
             codes = start(aligned.frames)
         else:
-            codes = project_clip(before or start, aligned.frames, config.codes, context, folder, is_rough)
+            if step == "rough_codes":
+                with suppress(NotCachedError):
+                    resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
+            codes = project_clip(before or start, aligned.frames, config.codes, context, folder, step)
         save_state(folder / "codes.safetensors", {"codes": codes}, {})
 
     depends = {
@@ -106,7 +112,7 @@ def find_codes(
         "seed": context.seed,
         **family.cache_key("networks", "perceptual"),
     }
-    return context.cache.get("rough_codes" if is_rough else "codes", depends, make, resumable=True)
+    return context.cache.get(step, depends, make, resumable=True)
 
 
 @torch.no_grad()

@@ -9,8 +9,10 @@ generator's own distribution (:mod:`~tempcons.training.typical_codes`), where ed
 A rough pass on thumbnails goes most of the way; a shorter one with the generator itself follows.
 """
 
+import shutil
 from collections.abc import Callable
 from pathlib import Path
+from typing import Literal
 
 import torch
 import torch.nn.functional as F
@@ -29,7 +31,7 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
 from tempcons.threads import sum_in_threads
-from tempcons.training.fit import fit
+from tempcons.training.fit import LAST, fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import TypicalCodes, atypicality, typical_codes
@@ -43,7 +45,9 @@ INNER_SHARE = 0.15  # what these count for the shared code, as they show neither
 CALM = 3.2  # kinds of motion; a face with more, as one that speaks, gets more steps of the generator itself
 MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
 LATER_RATE, LATER_WARM_UP = 0.6, 3  # after a rough pass: share of its rates; steps
-STATE = "state.safetensors"  # of a rough pass
+STATE, DRAFT = "state.safetensors", "draft.ckpt"  # of a rough pass; its checkpoint after one epoch
+
+Pass = Literal["draft_codes", "rough_codes", "codes"]
 
 
 def project_clip(
@@ -52,19 +56,19 @@ def project_clip(
     config: JointConfig,
     context: Context,
     folder: Path,
-    is_rough: bool = False,
+    step: Pass = "codes",
 ) -> Tensor:
     """Codes (T, L, D) that draw the person in aligned frames.
 
     Args:
         start: an encoder, or the folder of a rough pass.
-        is_rough: learn on thumbnails, which the family must have.
+        step: "rough_codes" are learned on thumbnails, which the family must have; "draft_codes" are their first epoch.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family, scores = context.family, motion_scores(frames, config.components)
-    some = most_different(scores, ENOUGH)
+    some, is_rough = most_different(scores, ENOUGH), step != "codes"
     scores = scores - scores[some].mean(0)
     scores /= scores[some].square().sum(1).mean().sqrt().clamp_min(1e-2)
     fine = max(1.0, kinds_of_motion(scores[some]) / CALM)
@@ -81,12 +85,21 @@ def project_clip(
         module.start_at(typical.whiten(typical(encoded - (1 - START) * encoded.mean(0)) + glasses), scores[some])
     shown = with_rare_ones_repeated(scores, some)
     loader = frame_loader(scores[shown], frames.only(shown), module.batch, context.seed)
-    name = "rough codes" if is_rough else "codes"
-    fit(module, loader, folder, context.trainer.alone(), name, steps=steps, metric="distance")
-    if is_rough:
+    done = min(steps, len(loader)) if step == "draft_codes" else steps
+    fit(module, loader, folder, context.trainer.alone(), step.replace("_", " "), steps=done, metric="distance")
+    if step == "draft_codes":
+        shutil.copy(folder / LAST, folder / DRAFT)
+    elif is_rough:
         save_state(folder / STATE, module.trained_state(), {})
     module.requires_grad_(False)
     return torch.cat([module.to_codes(module.shared + module.motion(part)) for part in scores.split(ENOUGH)])
+
+
+def resume_draft(draft: Path, folder: Path) -> None:
+    """Let the rough pass in a folder resume where a draft stopped; it ends as it would without one."""
+    if not (folder / LAST).exists():
+        (folder / LAST).parent.mkdir(exist_ok=True)
+        shutil.copy(draft / DRAFT, folder / DRAFT).replace(folder / LAST)
 
 
 def with_gradient_share(values: Tensor, shares: Tensor) -> Tensor:

@@ -120,13 +120,14 @@ class FaceGenerator(nn.Module, ABC):
         """(B, 3, h, w): these rows and columns of the images of codes (B, L, D)."""
         return self.synthesis(w)[..., rows, columns]
 
-    def features(self, w: Tensor, size: int) -> Features:
-        """Features of the layers up to ``size`` px for codes (B, L, D), with the stored noise; for :meth:`finish`."""
-        return self._grown(w, self._stored_noises(w), size)
+    def features(self, w: Tensor, size: int, smaller: Features | None = None) -> Features:
+        """Features of the layers up to ``size`` px for codes (B, L, D), with the stored noise; from ``smaller`` on."""
+        noises = self._stored_noises(w)
+        return self._grown(w, noises, size) if smaller is None else self.grow(smaller, w, noises, size)
 
     def finish(self, features: Features, w: Tensor) -> Tensor:
         """The images of :meth:`synthesis`, from the features that lead to them."""
-        return self.draw(self.grow(features, w, self._stored_noises(w), self.size), w)
+        return self.draw(self.features(w, self.size, features), w)
 
     def _grown(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.grow((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)

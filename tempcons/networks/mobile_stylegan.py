@@ -31,6 +31,7 @@ LEARNS_UP_TO = 128  # px
 SLOW = 0.1
 REACH = 2  # px of a block's input: one for its two convolutions, and one for all that follow
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
+HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # from the four bands to 2x2 pixels
 
 
 def inverse_haar(bands: Tensor) -> Tensor:
@@ -39,10 +40,9 @@ def inverse_haar(bands: Tensor) -> Tensor:
     The C low bands come first, then as many each of the steps between rows, between columns and both. They are halved:
     the low one is the mean of 2x2 pixels.
     """
-    low, rows, columns, both = bands.permute(0, 2, 3, 1).chunk(4, dim=3)
-    lines = [(low + rows, columns + both), (low - rows, columns - both)]
-    pixels = [torch.stack([mean + step, mean - step], dim=3) for mean, step in lines]  # (B, H, W, 2, C)
-    return torch.stack(pixels, dim=2).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
+    with torch.autocast(bands.device.type, enabled=False):  # images stay in full precision
+        pixels = bands.new_tensor(HAAR) @ bands.permute(0, 2, 3, 1).unflatten(3, (4, -1))  # (B, H, W, 4, C)
+    return pixels.unflatten(3, (2, 2)).transpose(2, 3).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
 
 
 def _reaching(part: slice, size: int, side: int) -> slice:

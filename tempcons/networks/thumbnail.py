@@ -7,7 +7,7 @@ network has learned to imitate those blocks at 128 px, closely enough to lead co
 import torch
 from torch import Tensor, nn
 
-from tempcons.networks.generator import EqualLinear
+from tempcons.networks.generator import EqualLinear, Features
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
 
 SIZE, FEATURES = 128, 32  # px of the images, and of the features that they are drawn from
@@ -46,6 +46,15 @@ class Thumbnails(nn.Module):
     def synthesis(self, w: Tensor) -> Tensor:
         """Images (B, 3, SIZE, SIZE) of codes (B, L, D)."""
         image: Tensor = self.head(*self.generator.features(w, FEATURES), w)
+        return image
+
+    def features(self, w: Tensor, size: int) -> Features:
+        """The generator's own, of at most ``FEATURES`` px; for :meth:`finish`."""
+        return self.generator.features(w, size)
+
+    def finish(self, features: Features, w: Tensor) -> Tensor:
+        """The images of :meth:`synthesis`, from the features that lead to them."""
+        image: Tensor = self.head(*self.generator.features(w, FEATURES, features), w)
         return image
 
     def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:

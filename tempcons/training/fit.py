@@ -25,6 +25,8 @@ from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
 
+LAST = Path(CHECKPOINT, "last.ckpt")  # in the folder of a fit
+
 
 def fit(
     module: pl.LightningModule,
@@ -51,7 +53,7 @@ def fit(
     Raises:
         KeyboardInterrupt: stopped by the user; the checkpoint stays.
     """
-    checkpoint = folder / CHECKPOINT / "last.ckpt"
+    checkpoint = folder / LAST
     progress: list[pl.Callback] = [RichProgressBar(leave=False)] if sys.stderr.isatty() else []
     with warnings.catch_warnings():
         for message in (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*"):

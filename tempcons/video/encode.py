@@ -15,6 +15,7 @@ from tempcons.video.companions import Part
 
 FINE_TICKS = 90_000  # per second, for frames of unequal length
 H264 = {"preset": "faster"}  # two thirds of the default's time, as large, 0.4 dB less
+H264_DRAFT = {"preset": "ultrafast"}
 VP9 = {"auto-alt-ref": "0", "cpu-used": "4", "row-mt": "1"}  # the first for transparency, the others for speed
 COMMENT = "Edited video: the face was changed with tempcons"
 
@@ -28,6 +29,7 @@ class VideoSettings:
     delay_s: float = 0.0  # from the start of the video to its first frame, where sound starts earlier
     lossless: bool = False  # exact RGB (H.264 in RGB; not every player shows it) instead of a good copy
     crf: int = 16  # quality of the good copy; 16 is hard to tell from the original
+    is_draft: bool = False  # H.264 is written fast rather than small
     colour: Colour | None = None  # matrix, range and tags; None takes BT.709 from 720 lines on, else BT.601
     source: Part | None = None  # whose sound, subtitles, chapters and title come along
     comment: str = COMMENT  # what the file says of how it was made
@@ -42,6 +44,7 @@ def add_video(container: OutputContainer, shape: tuple[int, ...], settings: Vide
     stream.height, stream.width = shape[:2]
     stream.pix_fmt, stream.options = pixel_format, {**options}
     context = stream.codec_context
+    context.thread_type = "AUTO"  # whole frames side by side; the slices of one wait for each other
     is_even = settings.timestamps_s is None and not settings.delay_s
     context.time_base = 1 / rate if is_even else Fraction(1, FINE_TICKS)
     if pixel_format not in ("rgb24", "rgba"):
@@ -63,7 +66,7 @@ def _codec(container: str, shape: tuple[int, ...], settings: VideoSettings) -> t
     if settings.lossless:
         return "libx264rgb", "rgb24", {"crf": "0"}
     is_odd = shape[0] % 2 or shape[1] % 2  # which 4:2:0 can't hold
-    return "libx264", "yuv444p" if is_odd else "yuv420p", quality | H264
+    return "libx264", "yuv444p" if is_odd else "yuv420p", quality | (H264_DRAFT if settings.is_draft else H264)
 
 
 def video_packets(stream: VideoStream, frames: Iterable[np.ndarray], settings: VideoSettings) -> Iterator[av.Packet]:

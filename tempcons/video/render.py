@@ -63,12 +63,15 @@ def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: t
     return Frames.open(path)
 
 
-def write_full(folder: Path, edited: Clip, clip: Clip, config: RenderConfig, made_by: str) -> dict[str, Path]:
+def write_full(
+    folder: Path, edited: Clip, clip: Clip, config: RenderConfig, made_by: str, is_draft: bool = False
+) -> dict[str, Path]:
     """Write the full-frame video with the source's times, colour and sound; transparent where the source is.
 
     Args:
         edited: the clip with what was changed.
         made_by: edit and settings in a few words, for the file's metadata.
+        is_draft: the file is larger, and written sooner.
 
     Returns:
         The files by name: "full", and "layer" if it is asked for.
@@ -80,6 +83,7 @@ def write_full(folder: Path, edited: Clip, clip: Clip, config: RenderConfig, mad
         settings_like(clip.source, clip.fps, clip.timestamps_s),
         lossless=config.lossless,
         crf=config.crf,
+        is_draft=is_draft,
         comment=f"{COMMENT}: {made_by}",
     )
     height, width = edited.frames.size

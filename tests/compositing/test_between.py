@@ -30,6 +30,7 @@ def texture() -> np.ndarray:
 def test_every_third_frame_is_drawn_and_more_where_the_mouth_moves(texture):
     still = np.repeat(texture[None, :SIDE, :SIDE], TOTAL, 0)
     assert frames_to_draw(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
+    assert frames_to_draw(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
     assert frames_to_draw(aligned_of(still, cuts=(45,)), 25).tolist() == [0, 3, 4, 5, 8, 11, 12]
     speaking = still.copy()
     speaking[5:8:2, *rectangle(MOUTH, SIDE)] = 255 - speaking[5:8:2, *rectangle(MOUTH, SIDE)]

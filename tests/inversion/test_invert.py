@@ -18,7 +18,7 @@ from tempcons.inversion import frame_data
 from tempcons.inversion.frame_data import most_different, with_rare_ones_repeated
 from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
-from tempcons.inversion.learned_noise import LearnedNoise, with_motion
+from tempcons.inversion.learned_noise import LearnedNoise, length_of, with_motion
 from tempcons.inversion.motion import MOST_KINDS, kinds_of_motion, motion_scores
 from tempcons.inversion.projection import projector_rate
 from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
@@ -229,3 +229,7 @@ def test_kinds_of_motion_count_components_that_are_about_as_strong():
     assert kinds_of_motion(scores[:, :3]) == pytest.approx(3, abs=1e-3)
     assert kinds_of_motion(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
     assert kinds_of_motion(scores) == MOST_KINDS and kinds_of_motion(0 * scores) == 0
+
+
+def test_the_length_of_a_clip_is_counted_in_short_ones():
+    assert [length_of(frames) for frames in (1, 72, 90, 91, 175, 300, 1800)] == [1, 1, 1, 2, 3, 4, 8]

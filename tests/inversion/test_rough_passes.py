@@ -1,0 +1,77 @@
+"""What is learned on thumbnails of the default generator: the codes of a draft, and the noise of a long clip."""
+
+from dataclasses import replace
+
+import pytest
+import torch
+from small_family import small_clip, small_context
+from tiny import same_state, state_copy
+from tiny_family import tiny_family
+
+from tempcons.api import compose
+from tempcons.family import load_family
+from tempcons.frames import Frames, to_frames
+from tempcons.inversion import frame_data, learned_noise
+from tempcons.inversion.invert import invert, reconstruction_psnr
+from tempcons.inversion.joint_codes import JointCodes
+from tempcons.inversion.learned_noise import LearnedNoise
+
+CPU = torch.device("cpu")
+
+
+@pytest.fixture(scope="module")
+def family():
+    return load_family(compose().family, CPU, "encoder")
+
+
+@pytest.fixture(scope="module")
+def aligned(family):
+    """Five frames of one face that turns into another."""
+    one, other = family.sample_codes(2, torch.Generator().manual_seed(0))
+    with torch.no_grad():
+        images = family.generator.synthesis(torch.stack([one.lerp(other, at / 8) for at in range(5)]))
+    return replace(small_clip(tiny_family())[1], frames=Frames(to_frames(images)))
+
+
+def test_the_full_run_continues_a_draft_and_ends_as_without_one(tmp_path, monkeypatch, family, aligned):
+    config = replace(compose("inversion.codes.steps=2", "inversion.codes.rough_ratio=5").inversion, noise=None)
+    monkeypatch.setattr(frame_data, "EPOCH_STEPS", 3)
+    steps, step = [], JointCodes.training_step
+    monkeypatch.setattr(JointCodes, "training_step", lambda *given: steps.append(1) or step(*given))
+
+    def codes_and_steps(folder, draft=False):
+        steps.clear()
+        return invert(aligned, config, small_context(tmp_path / folder, family), draft).codes, len(steps)
+
+    (_, early), (continued, rest), (alone, every) = (
+        codes_and_steps("a", True),
+        codes_and_steps("a"),
+        codes_and_steps("b"),
+    )
+    assert 0 < early < every / 2 and early + rest == every
+    assert torch.equal(continued, alone)
+
+
+def test_the_noise_of_a_long_clip_changes_in_more_ways_and_resumes(tmp_path, monkeypatch, family, aligned):
+    settings = "inversion.noise.steps=3", "inversion.noise.changes=2", "inversion.noise.finest_ratio=0"
+    config = replace(compose(*settings).inversion, codes=None)
+
+    def learned(folder):
+        return invert(aligned, config, small_context(tmp_path / folder, family))
+
+    def stop_after_thumbnails(self, *given):
+        if self.generator.size == family.size:
+            raise KeyboardInterrupt
+        return step(self, *given)
+
+    short, step = learned("short"), LearnedNoise.training_step
+    monkeypatch.setattr(learned_noise, "ENOUGH", 3)
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(LearnedNoise, "training_step", stop_after_thumbnails)
+        learned("stopped")
+    resumed, long = learned("stopped"), learned("long")
+    assert same_state(resumed.generator, state_copy(long.generator)) and torch.equal(resumed.codes, long.codes)
+    ways = [[len(noise) - 1 for noise in one.generator.const_noises() if noise.shape[1] > 1] for one in (short, long)]
+    assert ways == [[2, 2, 0], [4, 2, 0]]
+    before, after = (reconstruction_psnr(one.generator, one.codes, aligned.frames, CPU) for one in (short, long))
+    assert after > before
