@@ -43,7 +43,7 @@ def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
         cv2.resize(frame, (own, height), interpolation=cv2.INTER_CUBIC) for frame in cycle(forth + forth[-2:0:-1])
     )
     wide = (cv2.copyMakeBorder(frame, 0, 0, *sides, cv2.BORDER_REPLICATE) for frame in scaled)
-    return write_video(path, islice(wide, frames), VideoSettings(video.fps))
+    return write_video(path, islice(wide, frames), VideoSettings(float(video.fps)))
 
 
 @contextmanager

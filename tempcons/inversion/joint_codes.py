@@ -99,7 +99,8 @@ def resume_draft(draft: Path, folder: Path) -> None:
     """Let the rough pass in a folder resume where a draft stopped; it ends as it would without one."""
     if not (folder / LAST).exists():
         (folder / LAST).parent.mkdir(exist_ok=True)
-        shutil.copy(draft / DRAFT, folder / DRAFT).replace(folder / LAST)
+        shutil.copy(draft / DRAFT, folder)
+        (folder / DRAFT).replace(folder / LAST)  # whole, or not at all
 
 
 def with_gradient_share(values: Tensor, shares: Tensor) -> Tensor:

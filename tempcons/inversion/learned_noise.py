@@ -104,7 +104,8 @@ def learn_noise(
     if noises:
         learn(generator, noises, steps_for(min(len(frames), ENOUGH), more * config.steps), round(more * FRAMES))
     if config.finest_steps:
-        learn(generator, generator.learn_noises([config.finest_size]), config.finest_steps, round(more * FRAMES_FINEST))
+        count = min(length, 2) * FRAMES_FINEST  # each takes 11 MB
+        learn(generator, generator.learn_noises([config.finest_size]), config.finest_steps, count)
     return codes
 
 
