@@ -34,6 +34,7 @@ BETAS = (0.8, 0.9)  # of Adam, for so few steps
 LONGEST = 8  # times ENOUGH frames; a longer clip repeats its poses
 FRAMES_ROUGH, ROUGH_SHARE = 28, 0.6  # frames and share of the steps of the rough pass, for each of its length
 ROUGH_BATCH = 2  # frames
+HELD_UP_TO = 512  # px: more frames of a larger generator, with their features, would fill a GPU of 8 GB
 AFTER_ROUGH = 0.3  # share of their rate at which the changes go on
 
 Drawing = FaceGenerator | Thumbnails
@@ -102,7 +103,8 @@ def learn_noise(
             images.data[1:] /= AFTER_ROUGH
     more = math.sqrt(length)
     if noises:
-        learn(generator, noises, steps_for(min(len(frames), ENOUGH), more * config.steps), round(more * FRAMES))
+        count = round(more * FRAMES) if generator.size <= HELD_UP_TO else FRAMES
+        learn(generator, noises, steps_for(min(len(frames), ENOUGH), more * config.steps), count)
     if config.finest_steps:
         count = min(length, 2) * FRAMES_FINEST  # each takes 11 MB
         learn(generator, generator.learn_noises([config.finest_size]), config.finest_steps, count)

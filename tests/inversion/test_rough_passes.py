@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 import torch
+from pretend_gpu import GPU, pretended_gpu
 from small_family import small_clip, small_context
 from tiny import same_state, state_copy
 from tiny_family import tiny_family
@@ -75,3 +76,14 @@ def test_the_noise_of_a_long_clip_changes_in_more_ways_and_resumes(tmp_path, mon
     assert ways == [[2, 2, 0], [4, 2, 0]]
     before, after = (reconstruction_psnr(one.generator, one.codes, aligned.frames, CPU) for one in (short, long))
     assert after > before
+
+
+def test_a_long_clip_is_learned_on_a_gpu_as_on_the_cpu(tmp_path, monkeypatch, family, aligned):
+    config = replace(compose("inversion.noise.steps=2").inversion, codes=None)
+    monkeypatch.setattr(learned_noise, "ENOUGH", 3)
+    here = invert(aligned, config, small_context(tmp_path / "cpu", family))
+    with pretended_gpu():
+        on_gpu = load_family(compose("family.size=256").family, GPU, "encoder")
+        there = invert(aligned, config, small_context(tmp_path / "gpu", on_gpu))
+    errors = [reconstruction_psnr(one.generator, one.codes, aligned.frames, CPU) for one in (here, there)]
+    assert errors[1] == pytest.approx(errors[0], abs=0.05)
