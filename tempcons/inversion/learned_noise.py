@@ -74,7 +74,8 @@ def learn_noise(
     device, thumbnails = context.family.device, context.family.thumbnails(generator)
     lpips = context.family.perceptual
     is_imitated = thumbnails is not None and config.changes and any(size <= FEATURES for size in config.sizes)
-    length = length_of(len(frames)) if is_imitated else 1
+    # The last row of the codes has a number for each change.
+    length = min(length_of(len(frames)), max(1, generator.style_dim // config.changes)) if is_imitated else 1
     if generator.spare_row:
         codes = with_motion(codes, length * config.changes)
 

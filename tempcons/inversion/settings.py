@@ -37,7 +37,7 @@ class NoiseConfig:
 
     steps: int  # optimiser steps for a clip of 32 frames
     sizes: list[int]  # px of the layers whose noise is learned
-    # ways in which these images change as the face moves; none where the generator reads all rows of the codes
+    # ways in which these images change as the face moves, more in a long clip; none where all rows of codes are read
     changes: int
     finest_size: int  # px of a layer whose noise learns alone after the others
     finest_ratio: float  # such steps for each of ``steps``, whatever the clip's length; 0: there are none

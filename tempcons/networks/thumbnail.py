@@ -45,11 +45,10 @@ class Thumbnails(nn.Module):
 
     def synthesis(self, w: Tensor) -> Tensor:
         """Images (B, 3, SIZE, SIZE) of codes (B, L, D)."""
-        image: Tensor = self.head(*self.generator.features(w, FEATURES), w)
-        return image
+        return self.finish(self.features(w, FEATURES), w)
 
     def features(self, w: Tensor, size: int) -> Features:
-        """The generator's own, of at most ``FEATURES`` px; for :meth:`finish`."""
+        """The generator's own for codes (B, L, D), of at most ``FEATURES`` px; for :meth:`finish`."""
         return self.generator.features(w, size)
 
     def finish(self, features: Features, w: Tensor) -> Tensor:
