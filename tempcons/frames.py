@@ -71,6 +71,10 @@ class StreamedFrames:
     def __len__(self) -> int:
         return self.shape[0]
 
+    def anew(self) -> StreamedFrames:
+        """The same frames, with a decoder of their own."""
+        return StreamedFrames(self.shape[:3], self.decode, self.show, self.filename, self.skipped)
+
     def __getitem__(self, positions: int | list[int]) -> np.ndarray:
         if isinstance(positions, int):
             return self._at(positions)
@@ -150,8 +154,9 @@ class Frames:
         return frames
 
     def stream(self) -> Iterator[np.ndarray]:
-        """Copies of the frames (H, W, 3), one after another."""
-        return (self.take(position) for position in range(len(self)))
+        """Copies of the frames (H, W, 3), one after another; other readers don't make a decoder seek."""
+        own = Frames(self.array.anew(), self.positions) if isinstance(self.array, StreamedFrames) else self
+        return (own.take(position) for position in range(len(self)))
 
     def images(self, index: int | slice | Sequence[int] | None = None) -> Tensor:
         """Frames as (B, 3, H, W) float32 in [-1, 1]; all of them without ``index``."""

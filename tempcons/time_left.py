@@ -54,8 +54,8 @@ EDITING = (
     Part("phase2", "Steadying its details", "phase2: done", 3),
 )
 MEASURING = (Part("metrics", "Measuring", "metrics: done", 2, grows=False),) * 3  # the edit and both phases
-PUTTING_BACK = (Part("stitch", "Putting the face back", f"pasting the face: {OF}|stitch: done", 10),)
-WRITING = (Part("video", "Writing the video", f"writing the video: {OF}|.* is finished; now", 4),)
+PUTTING_BACK = (Part("stitch", "Putting the face back", f"cutting out the edit: {OF}|stitch: done", 7),)
+WRITING = (Part("video", "Writing the video", f"writing the video: {OF}|.* is finished; now", 7),)
 COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 22, grows=False),)
 
 

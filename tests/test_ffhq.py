@@ -8,12 +8,14 @@ import math
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 import torch
 from composed import parsed
 from pretend_gpu import pretended_gpu
 from safetensors.torch import load_file
+from tiny import same_state
 from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch import Tensor, nn
@@ -21,13 +23,16 @@ from torchvision.models.optical_flow import raft_small
 from weights.snapshots import install_names, tiny_generator, write_snapshot
 
 from tempcons import pipeline
+from tempcons.editing.edit import edit
 from tempcons.errors import WeightsError
 from tempcons.inversion.settings import SOURCES, steps_for
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
 from tempcons.networks.latent_transformer import LatentTransformer
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
+from tempcons.results import Edited
 from tempcons.weights import registry
+from tempcons.weights.stored import saved_codes
 
 SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
 
@@ -120,8 +125,8 @@ def base(tmp_path_factory) -> Iterator[Path]:
         yield folder
 
 
-def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[str, Path]]:
-    """Metrics, and the folder of each step, the last one of a kind."""
+def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[str, Path], Edited]:
+    """Metrics; the folder of each step, the last one of a kind; the direct edit."""
     quick = (
         f"clip.path={base}/talk.mp4",
         f"align.landmarks_path={base}/points.npy",
@@ -135,15 +140,16 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
         f"output.cache={base}/cache",
     )
     folder = base / "outputs" / name
-    with pretended_gpu():
+    edits = []
+
+    def noted(*arguments: Any) -> Edited:
+        edits.append(edit(*arguments))
+        return edits[-1]
+
+    with pretended_gpu(), patch.object(pipeline, "edit", noted):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text())["steps"]
-    return json.loads((folder / "metrics.json").read_text()), {s["step"]: Path(s["path"]) for s in steps}
-
-
-def changed(one: Path, other: Path, file: str) -> set[str]:
-    before, after = load_file(one / file), load_file(other / file)
-    return {name for name, value in before.items() if not torch.equal(after[name], value)}
+    return json.loads((folder / "metrics.json").read_text()), {s["step"]: Path(s["path"]) for s in steps}, edits[0]
 
 
 @pytest.mark.slow
@@ -154,25 +160,24 @@ def test_in_domain_with_every_baseline(base):
         "baselines.dvp.epochs=1",
         "baselines.dvp.width=2",
     )
-    metrics, steps = run(base, "in", "edit=eyeglasses", "inversion.pivotal.steps=20", *baselines)
+    metrics, steps, edited = run(base, "in", "edit=eyeglasses", "inversion.pivotal.steps=20", *baselines)
     for name in ("direct", "phase1", "phase2", "latent_transformer", "wplus", "dvp"):
         assert math.isfinite(metrics[name]["distance"]), name
     assert metrics["phase2"]["distance"] > 0
     tuned = load_file(steps["invert"] / "generator.safetensors")
     assert not torch.equal(tuned["conv1.conv.weight"], generator(1).conv1.conv.weight)
-    assert changed(steps["invert"], steps["edit"], "codes.safetensors") == {"codes"}
-    assert changed(steps["invert"], steps["edit"], "generator.safetensors") == set()
+    assert not edited.codes.equal(edited.unedited.codes)
+    assert same_state(edited.generator, generator(1).state_dict() | tuned)
 
 
 @pytest.mark.slow
 def test_out_of_domain(base):
     """ReStyle codes, a StyleGAN-NADA generator whose last layers stay."""
-    metrics, steps = run(base, "out", "edit=nada_elf", "inversion=restyle_psp", "phase=both")
+    metrics, steps, edited = run(base, "out", "edit=nada_elf", "inversion=restyle_psp", "phase=both")
     assert math.isfinite(metrics["phase2"]["distance"])
-    assert changed(steps["codes"], steps["edit"], "codes.safetensors") == set()
-    adapted = generator(2).state_dict()
-    assert all(value.equal(adapted[k]) for k, value in load_file(steps["edit"] / "generator.safetensors").items())
-    tuned = changed(steps["edit"], steps["phase2"], "generator.safetensors")
+    assert edited.codes.equal(saved_codes(steps["codes"] / "codes.safetensors"))
+    assert same_state(edited.generator, generator(2).state_dict())
+    tuned = load_file(steps["phase2"] / "generator.safetensors")
     assert "conv1.conv.weight" in tuned
     assert not [name for name in tuned if name.startswith(("style.", "convs.7.", "to_rgbs.3."))]
 
@@ -193,10 +198,8 @@ def test_out_of_domain(base):
     ],
 )
 def test_a_direction_on_other_codes(base, inversion):
-    _, steps = run(base, inversion[0], "phase=direct", "edit=smile", f"inversion={inversion[0]}", *inversion[1:])
-    inverted = "invert" if "invert" in steps else "codes"  # where nothing but codes is learned
-    codes, moved = (load_file(steps[step] / "codes.safetensors")["codes"] for step in (inverted, "edit"))
-    torch.testing.assert_close(moved, codes + 3)
+    *_, edited = run(base, inversion[0], "phase=direct", "edit=smile", f"inversion={inversion[0]}", *inversion[1:])
+    torch.testing.assert_close(edited.codes, edited.unedited.codes + 3)
 
 
 def test_the_pretended_gpu_finds_a_mixture_of_devices():

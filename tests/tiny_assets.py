@@ -13,8 +13,9 @@ from torch import nn
 
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.weights import assets, registry
-from tempcons.weights.assets import save_asset, save_generator, saved_generator
+from tempcons.weights.assets import save_asset
 from tempcons.weights.load import LoadedGenerator
+from tempcons.weights.stored import save_generator, saved_generator
 
 DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger", "closed_eyes")
 LOOKS = ("sketch", "pixar")

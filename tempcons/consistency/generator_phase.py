@@ -21,7 +21,7 @@ from tempcons.networks.perceptual import FeatureDistance
 from tempcons.results import Edited, Rendering
 from tempcons.training.losses import nearby_codes
 from tempcons.video.render import render_frames
-from tempcons.weights.assets import save_generator, saved_generator
+from tempcons.weights.stored import save_generator, saved_generator
 
 
 class GeneratorTunePhase(ConsistencyPhase):
@@ -131,11 +131,11 @@ def tune_generator(edited: Edited, codes: Tensor, target: Frames | None, recipe:
             context.seed,
         )
         fit_phase("phase2", module, edited, codes, target, context, folder)
-        save_generator(folder / "generator.safetensors", module.generator)
+        save_generator(folder / "generator.safetensors", module.generator, edited.generator)
         render_frames(module.generator, codes, folder / "frames.npy", family.device)
 
     depends = {"edited": edited.key, "codes": hash_array(codes.numpy()), **phase_key("phase2", recipe, context)}
     folder = context.cache.get("phase2", depends, make, resumable=True)
-    generator = saved_generator(folder / "generator.safetensors")
+    generator = saved_generator(folder / "generator.safetensors", edited.generator)
     frames = Frames.open(folder / "frames.npy")
     return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)

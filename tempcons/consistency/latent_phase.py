@@ -22,7 +22,7 @@ from tempcons.training.module import scheduled
 from tempcons.training.typical_codes import typical_codes
 from tempcons.video.render import render_frames
 from tempcons.warp import at_size
-from tempcons.weights.assets import load_state, save_state
+from tempcons.weights.stored import save_codes, saved_codes
 
 
 class LatentMLPPhase(ConsistencyPhase):
@@ -129,12 +129,11 @@ def refine_latents(
         thumbnails = family.thumbnails(edited.generator) if is_imitated else None
         module = LatentMLPPhase(edited.generator, new_mapper(edited, recipe), family.perceptual, recipe, thumbnails)
         fit_phase("phase1", module, edited, edited.codes, target, context, folder)
-        codes = module.refine(edited.codes)
-        save_state(folder / "codes.safetensors", {"codes": codes}, {})
+        save_codes(folder / "codes.safetensors", module.refine(edited.codes))
+        codes = saved_codes(folder / "codes.safetensors")
         render_frames(edited.generator, codes[shown], folder / "frames.npy", family.device)
 
     depends = {"edited": edited.key, "shown": shown, **phase_key("phase1", recipe, context)}
     folder = context.cache.get("phase1", depends, make, resumable=True)
-    codes = load_state(folder / "codes.safetensors")[0]["codes"]
-    frames = Frames.open(folder / "frames.npy")
+    codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
     return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)

@@ -1,11 +1,13 @@
 """Latents to the direct edit, frame by frame: in-domain the codes move, out-of-domain the generator."""
 
+import copy
 import logging
 from collections.abc import Collection
 from pathlib import Path
 from typing import Any, get_args
 
 import torch
+from torch import Tensor
 
 from tempcons.context import Context
 from tempcons.editing import kept_noise
@@ -16,13 +18,14 @@ from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
 from tempcons.faces.attributes import TAKE_OFF, worn
 from tempcons.frames import Frames
+from tempcons.networks.generator import FaceGenerator
 from tempcons.results import Aligned, Edited, Latents, Part, Rendering, anchor_windows
 from tempcons.video.render import render_frames
-from tempcons.weights.assets import load_state, save_generator, save_state, saved_generator
+from tempcons.weights.assets import load_state, save_state
 
 log = logging.getLogger(__name__)
 
-BEFORE = "unedited"
+BEFORE, KEPT = "unedited", "kept_noise.safetensors"
 
 
 def edit(
@@ -56,18 +59,21 @@ def edit(
         edits.append(load_edit(part, family, trained))
     files = [record for one in edits for record in one.files]
 
+    @torch.no_grad()
+    def applied(folder: Path) -> tuple[FaceGenerator, Tensor, FaceGenerator]:
+        """The generator without the edit; codes and generator with it. They are made as fast as they would be read."""
+        kept = load_state(folder / KEPT)[0]["kept"]
+        plain = copy.deepcopy(kept_noise.with_less_noise(latents.generator, family.generator, kept)).cpu()
+        codes, generator = latents.codes, plain
+        for one in edits:
+            codes, generator = one.apply(codes, generator)
+        return plain, codes, generator
+
     def make(folder: Path) -> dict[str, Any]:
-        codes, unedited = latents.codes, kept_noise.for_edit(config, latents, family)
-        generator = unedited
+        save_state(folder / KEPT, {"kept": kept_noise.share_left(config, latents, family)}, {})
+        plain, codes, generator = applied(folder)
         if draws_unedited:
-            render_frames(generator, codes, folder / f"{BEFORE}.npy", family.device)
-        with torch.no_grad():
-            for one in edits:
-                codes, generator = one.apply(codes, generator)
-        save_state(folder / "codes.safetensors", {"codes": codes}, {})
-        save_generator(folder / "generator.safetensors", generator)
-        if generator is not unedited:
-            save_generator(folder / f"{BEFORE}.safetensors", unedited)
+            render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
         render_frames(generator, codes, folder / "frames.npy", family.device)
         eyes = all(spares_eyes(part, family) for part in config.parts)
         return {"weights": files, "spares_eyes": eyes, "worn": worn(aligned.frames)}
@@ -83,15 +89,15 @@ def edit(
     info = context.cache.info(folder)
     if draws_unedited:  # else it is a piece of the same clip once more, for the report
         tell_of_worn(config, family.name, info["worn"])
-    generator, own = saved_generator(folder / "generator.safetensors"), folder / f"{BEFORE}.safetensors"
+    plain, codes, generator = applied(folder)
     unedited = Rendering(
         codes=latents.codes,
-        generator=saved_generator(own) if own.exists() else generator,
+        generator=plain,
         frames=Frames.open(folder / f"{BEFORE}.npy") if draws_unedited else aligned.frames,
         folder=folder,
     )
     return Edited(
-        codes=load_state(folder / "codes.safetensors")[0]["codes"],
+        codes=codes,
         frame_ids=latents.frame_ids,
         generator=generator,
         frames=Frames.open(folder / "frames.npy"),

@@ -31,15 +31,20 @@ ChangeOf = Callable[[EditConfig, Tensor, Family], Tensor]
 
 def for_edit(config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None) -> FaceGenerator:
     """The clip's generator, with as much of its learned noise as an edit leaves."""
+    return with_less_noise(latents.generator, family.generator, share_left(config, latents, family, change_of))
+
+
+def share_left(config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None) -> Tensor:
+    """(1, 1, N, N) in [0, 1]: how much of the learned noise an edit leaves."""
     if all(noise.shape[1] == 1 for noise in latents.generator.const_noises()):
-        return latents.generator
+        return torch.ones(1, 1, 1, 1)
     if config.domain == "out":
         strength = sum(abs(part.strength) for part in config.parts if part.domain == "out")
-        return with_less_noise(latents.generator, family.generator, torch.full((1, 1, 1, 1), OF_A_LOOK**strength))
+        return torch.full((1, 1, 1, 1), OF_A_LOOK**strength)
     change_of = change_of or change_at_strength_1
     changes = [abs(part.strength) * change_of(part, latents.codes, family) for part in config.parts]
     gone = ((torch.stack(changes).sum(0) - CHANGE[0]) / (CHANGE[1] - CHANGE[0])).clamp(0, 1)
-    return with_less_noise(latents.generator, family.generator, 1 - gone * gone * (3 - 2 * gone))
+    return 1 - gone * gone * (3 - 2 * gone)
 
 
 @torch.no_grad()

@@ -23,7 +23,7 @@ from tempcons.inversion.settings import OPTIMISATION, InversionConfig, PivotalCo
 from tempcons.networks.generator import FaceGenerator
 from tempcons.results import Aligned, Latents
 from tempcons.training.fit import fit
-from tempcons.weights.assets import load_state, save_generator, save_state, saved_generator
+from tempcons.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
 log = logging.getLogger(__name__)
 
@@ -45,7 +45,7 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
         last = find_codes(aligned, config, context, "draft_codes")
     else:
         last = find_codes(aligned, config, context, "codes", find_codes(aligned, config, context, "rough_codes"))
-    codes, codes_key = load_state(last / "codes.safetensors")[0]["codes"], last.name
+    codes, codes_key = saved_codes(last / "codes.safetensors"), last.name
     if draft or (config.noise is None and config.pivotal is None):
         return Latents(codes, aligned.frame_ids, family.generator, codes_key)
 
@@ -57,8 +57,8 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
             found = learn_noise(generator, found, aligned.frames, config.noise, context, folder)
         if config.pivotal is not None:
             generator = tune(found, aligned.frames, config.pivotal, context, folder)
-        save_state(folder / "codes.safetensors", {"codes": found}, {})
-        save_generator(folder / "generator.safetensors", generator)
+        save_codes(folder / "last_row.safetensors", found[:, -1:])  # the others stay
+        save_generator(folder / "generator.safetensors", generator, family.generator)
         psnr = reconstruction_psnr(generator, found, aligned.frames, family.device)
         log.info("invert: %s reconstructs the clip at %.2f dB PSNR", config.name, psnr)
         return {"psnr_db": psnr}
@@ -72,8 +72,9 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
         **family.cache_key("perceptual"),
     }
     folder = context.cache.get("invert", depends, make, resumable=True)
-    codes = load_state(folder / "codes.safetensors")[0]["codes"]
-    return Latents(codes, aligned.frame_ids, saved_generator(folder / "generator.safetensors"), folder.name)
+    codes[:, -1:] = saved_codes(folder / "last_row.safetensors")
+    generator = saved_generator(folder / "generator.safetensors", family.generator)
+    return Latents(codes, aligned.frame_ids, generator, folder.name)
 
 
 def find_codes(
@@ -101,7 +102,8 @@ def find_codes(
                 with suppress(NotCachedError):
                     resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
             codes = project_clip(before or start, aligned.frames, config.codes, context, folder, step)
-        save_state(folder / "codes.safetensors", {"codes": codes}, {})
+        if step != "rough_codes":  # the next pass reads their state
+            save_codes(folder / "codes.safetensors", codes)
 
     depends = {
         "aligned": aligned.key,

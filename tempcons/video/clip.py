@@ -34,8 +34,8 @@ FEWEST = 2  # frames that can be consistent over time
 SKIPPED = 60  # frames of a source are decoded in place of a seek, which begins at a key frame up to 250 before
 FOLDER_FPS = 25.0
 ROUNDED_S = 1e-3  # times in files are, by so much
-COPIES = 2  # of the whole frames at most: the clip's and the result's
-FACE_MB = 0.5  # of crops and edited patches, for each frame of a video that isn't copied
+COPIED_UP_TO = 128e6  # bytes of a video's pixels; more are decoded whenever they are read
+FACE_MB = 0.3  # of crops, codes and layers, for each frame
 WORTH_SAYING_MB = 500
 
 
@@ -172,13 +172,15 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
     found, ids = _select(source, config)
     if isinstance(found, VideoInfo):
         size, fps = found.size, float(found.fps)
-        reader = _choose_reader(found, config.reader)
+        can_seek = found.pts is not None and not found.has_alpha
+        is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= COPIED_UP_TO
+        reader = _choose_reader(found, config.reader) if is_copied else "pyav"
         if not found.colour.is_standard:
             kind = "HDR" if found.colour.is_hdr else "of a wide gamut"
             log.warning("clip: %s is %s; it is edited and written as ordinary video", source.name, kind)
         frames = read_decord(found, ids) if reader == "decord" else read_pyav(found, ids)
     else:
-        size, fps, reader = image_size(found[0]), config.fps or FOLDER_FPS, "images"
+        size, fps, reader, is_copied = image_size(found[0]), config.fps or FOLDER_FPS, "images", True
         frames = read_images([found[frame_id] for frame_id in ids])
     log.info("clip: %d of %d frames of %s, read by %s", len(ids), len(found), source.name, reader)
     transparent: list[bool] = []
@@ -187,8 +189,6 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
         transparent.append(is_transparent(frame))
         return on_grey(frame)[None]
 
-    can_seek = isinstance(found, VideoInfo) and found.pts is not None and not found.has_alpha
-    is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= PACKED_ABOVE
     check_space(folder, len(ids), size, is_copied)
     if is_copied:
         write_frames(folder / "frames.npy", (len(ids), *size), map(opaque, track(frames, "reading frames", len(ids))))
@@ -221,7 +221,7 @@ def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool
     """
     whole = 3 * total * math.prod(size)
     share = PACKED_SHARE if whole > PACKED_ABOVE else 1
-    needed = COPIES * share * whole / 1e6 if is_copied else FACE_MB * total
+    needed = is_copied * share * whole / 1e6 + FACE_MB * total
     free = shutil.disk_usage(folder).free / 1e6
     if needed > free:
         found = f"{total} frames of {size[1]}x{size[0]} need {needed:.1f} MB in the cache, {free:.1f} MB are free"

@@ -15,7 +15,7 @@ from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.progress import track
 from tempcons.results import Clip
-from tempcons.threads import ahead, in_threads
+from tempcons.threads import ahead, in_threads, opencv_in_one_thread
 from tempcons.video.clip import read_alpha
 from tempcons.video.encode import COMMENT
 from tempcons.video.labels import with_label
@@ -98,7 +98,8 @@ def write_full(
     if clip.has_alpha:
         frames = off_grey(frames, (alpha[even] for alpha in read_alpha(clip)))
         kind = "webm" if clip.source.suffix.lower() in VP9_FILES and not config.lossless else "mov"
-    files = {"full": write_video(folder / f"full.{kind}", frames, settings)}
+    with opencv_in_one_thread():  # the frames are pasted in several
+        files = {"full": write_video(folder / f"full.{kind}", frames, settings)}
     if config.layer:
         layers = change_layers((frame[even] for frame in clip.frames.stream()), result("writing the layer"))
         files["layer"] = write_video(folder / "layer.mov", layers, replace(settings, lossless=False, source=None))

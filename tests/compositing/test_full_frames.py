@@ -142,7 +142,19 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
     first, second = (paste_faces(clip, aligned, edited, edited, FEATHER, context) for _ in range(2))
     assert first.key == second.key and first.frame_ids.tolist() == clip.frame_ids.tolist()
     expected = full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, FEATHER)
-    np.testing.assert_array_equal(first.frames.take(slice(None)), np.stack(list(expected)))
+    # Layers are stored in whole levels.
+    np.testing.assert_allclose(first.frames.take(slice(None)).astype(int), np.stack(list(expected)), atol=1)
+
+
+@pytest.mark.parametrize(("config", "drawn"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["carried", "drawn"])
+def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, drawn) -> None:
+    aligned = replace(aligned, cuts=())
+    edited = edit_of(aligned.only(drawn), [50 * at for at in drawn])
+    frames = paste_faces(clip, aligned, edited, edited, config, small_context(tmp_path)).frames
+    in_order = np.stack(list(frames.stream()))
+    assert (in_order != clip.frames.array).any(axis=(1, 2, 3)).nonzero()[0].tolist() == WITH_FACE.tolist()
+    for at in reversed(range(TOTAL)):
+        np.testing.assert_array_equal(frames.take(at), in_order[at])
 
 
 @pytest.mark.parametrize("wrong", [{"feather": 0.7}, {"tuning": TUNED.tuning}])

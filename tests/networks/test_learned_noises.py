@@ -7,7 +7,7 @@ from tiny import tiny_codes, tiny_generator, tiny_mobile
 from tempcons.editing.kept_noise import with_less_noise
 from tempcons.editing.load import add_change
 from tempcons.networks.generator import noise_at
-from tempcons.weights.assets import save_generator, saved_generator
+from tempcons.weights.stored import save_generator, saved_generator
 
 
 @torch.no_grad()
@@ -24,6 +24,8 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
     torch.testing.assert_close(clip.synthesis(codes), base.synthesis(codes))
 
     images[1][0, ..., 2] += 1
+    for image in images:
+        image.copy_(image.half())  # as files keep them
     changed = clip.synthesis(codes)
     assert (changed - base.synthesis(codes)).abs().max() > 0.01
     save_generator(tmp_path / "clip.safetensors", clip)
@@ -37,10 +39,12 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
 def test_learned_noises_change_with_the_last_row_of_the_codes(tmp_path):
     base, clip = tiny_mobile(seed=3), tiny_mobile(seed=3)
     codes = tiny_codes(base, 2)
-    clip.learn_noises([8], changes=1)[0][1] = 1.0
+    [images] = clip.learn_noises([8], changes=1)
+    images[1] = 1.0
     codes[:, -1, 0] = torch.tensor([0.0, 0.5])
     still, moved = (clip.synthesis(codes) - base.synthesis(codes)).abs().amax(dim=(1, 2, 3))
     assert still < 1e-5 < 0.01 < moved
+    images.copy_(images.half())  # as files keep them
     save_generator(tmp_path / "clip.safetensors", clip)
     assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), clip.synthesis(codes))
     torch.testing.assert_close(

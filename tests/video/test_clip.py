@@ -81,7 +81,7 @@ def test_missing_frames_of_a_folder_are_named(folder, read, caplog) -> None:
 
 def test_a_clip_that_the_disk_cannot_hold_is_refused_at_once(video, read, monkeypatch) -> None:
     monkeypatch.setattr("shutil.disk_usage", lambda path: SimpleNamespace(free=300_000))
-    with pytest.raises(InputError, match=r"20 frames of 64x48 need 0\.4 MB .*, 0\.3 MB are free; .*output\.cache"):
+    with pytest.raises(InputError, match=r"20 frames of 64x48 need 6\.2 MB .*, 0\.3 MB are free; .*output\.cache"):
         read(video)
 
 
@@ -151,12 +151,13 @@ def test_times_beyond_the_clip_or_that_are_none(video, read) -> None:
 
 def test_a_large_video_is_read_where_it_is(video, read, tmp_path, monkeypatch) -> None:
     copied = read(video, reader="pyav").frames.array[1::2]
-    monkeypatch.setattr("tempcons.video.clip.PACKED_ABOVE", 0)
+    monkeypatch.setattr("tempcons.video.clip.COPIED_UP_TO", 0)
     monkeypatch.setattr("tempcons.video.read.SEEK_BEYOND", 4)
     clip = read(video, start=1, stride=2)
     assert [file.name for file in (tmp_path / "cache" / "clip" / clip.key).iterdir()] == ["manifest.json"]
     for index in (slice(None), 7, 7, 3, -1, [0, 9, 2, 5]):
         np.testing.assert_array_equal(clip.frames.take(index), copied[index])
+    assert clip.reader == "pyav"
     moved = video.rename(video.with_name("b.mp4"))
     with pytest.raises(InputError, match="changed or moved during the run"):
         clip.frames.take(0)

@@ -1,0 +1,64 @@
+"""What an edit shows on each of the crops that were drawn."""
+
+from collections.abc import Iterator, Sequence
+from functools import lru_cache, partial
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.arms import with_arms
+from tempcons.compositing.blinks import find_blinks
+from tempcons.compositing.close_up import SIZE as CLOSE_UP
+from tempcons.compositing.detail import Picture, detail_layers, leaves_eyes
+from tempcons.compositing.filters import GRID, load
+from tempcons.compositing.in_front import InFront, find_in_front
+from tempcons.compositing.mask import edit_mask
+from tempcons.compositing.paste import Layer
+from tempcons.compositing.settings import StitchConfig
+from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
+from tempcons.faces.crop import side_px
+from tempcons.frames import Frames
+from tempcons.results import COME, Aligned, Change
+
+
+def keeps_detail(change: Change, config: StitchConfig) -> bool:
+    """Whether the source takes on the edit's difference; else the drawn face replaces it."""
+    return config.detail and change.domain == "in"
+
+
+def drawn_layers(
+    aligned: Aligned,
+    before: Frames,
+    change: Change,
+    after: Frames,
+    config: StitchConfig,
+    finer: Sequence[Picture] | None = None,
+    are_all: bool = True,
+    in_front: InFront | None = None,
+) -> Iterator[Layer]:
+    """A layer for each of the aligned frames; where the drawn face replaces the source's, only the hole for it.
+
+    Args:
+        aligned: where the face is, in the frames that were drawn.
+        before, after: the generator's frames without and with the edit, one for each of ``aligned``.
+        finer: functions that draw both as large as the face is; None: from these frames.
+        are_all: no frames were left out between these.
+        in_front: what hides the face; None: as these frames tell.
+    """
+    hidden = lru_cache(1)(in_front or find_in_front(aligned, before.take))
+    mask = edit_mask(aligned, before, after, change, config, hidden)
+    if not keeps_detail(change, config):
+        nothing = np.zeros((*after.size, 3), np.float32)
+        return (Layer(1 - mask(at, len(nothing)), nothing) for at in range(len(after)))
+    drawn = finer or [partial(load, before), partial(load, after)]
+    drawn_px = max(after.size[0], CLOSE_UP if finer else 0)
+    size = max(GRID, min(drawn_px, int(side_px(aligned.quads).max())))  # no finer than the face is in the frame
+    own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
+    layers = detail_layers(aligned, drawn, size, change.glasses, GAPS if are_all else GAPS_BETWEEN_SOME, own_eyes)
+    shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
+    if change.glasses in COME:
+        return (with_arms(layer, aligned, at, hidden(at)) for at, layer in enumerate(shown))
+    if change.glasses is None and not own_eyes:
+        blink = find_blinks(aligned)
+        return (layer.faded(1 - cv2.resize(blink(at), (size, size))) for at, layer in enumerate(shown))
+    return shown
