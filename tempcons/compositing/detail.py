@@ -35,6 +35,7 @@ from tempcons.compositing.filters import (
 from tempcons.compositing.glasses import behind_dark_lenses, glints_on_lids, new_rims, where_rims_were
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.smoothing import GAPS, Drawn, Motion, motion_of, rigid, smooth_along_motion
+from tempcons.compositing.temples import bare_temples
 from tempcons.faces.region import region_of
 from tempcons.frames import Frames, spread
 from tempcons.results import COME, GO, Aligned, Glasses
@@ -115,7 +116,12 @@ def _changed(
         eyes = resized(blur(region_of(aligned, at, GRID, "both eyes").astype(np.float32), FINE), size)
         keep = np.maximum(keep, eyes) if own_eyes else keep
         change = change - eyes * fine_part(change)
-    return np.dstack([keep, change, new + light])
+    shown = new + light
+    if glasses == "off":
+        bare, holds = bare_temples(aligned, at, coarse_old, resized(shown, GRID))
+        holds = resized(holds * (1 - was_dark), size)
+        shown, change = shown + holds * (resized(bare, size) - shown), change * (1 - holds)
+    return np.dstack([keep, change, shown])
 
 
 def leaves_eyes(aligned: Aligned, before: Frames, after: Frames) -> bool:

@@ -58,8 +58,9 @@ def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray, oth
     """
     change = gray(fine_part(after - before))
     brighter = blur(abs(change) if others_come else change.clip(0), 1)  # new rims may lie on the old ones
-    gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS)) * (1 - eyes.astype(np.float32))
-    return blur(gone, 1.5)[..., None]
+    gone = cv2.dilate(ramp(brighter, VANISHED), disc(AROUND_RIMS))
+    gone = cv2.morphologyEx(gone, cv2.MORPH_CLOSE, np.ones((1, AROUND_RIMS)))  # a lower rim may be too pale to find
+    return blur(gone * (1 - eyes.astype(np.float32)), 1.5)[..., None]
 
 
 def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
@@ -68,4 +69,4 @@ def glints_on_lids(aligned: Aligned, at: int) -> np.ndarray:
     lines = cv2.morphologyEx(source, cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
     long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))
     eyes = cv2.dilate(region_of(aligned, at, GRID, "both eyes").astype(np.float32), disc(AROUND_EYES))
-    return blur(cv2.dilate(ramp(long, BRIGHTER), np.ones(GLINT)) * eyes, 0.7)[..., None]
+    return blur(cv2.dilate(ramp(long, BRIGHTER), np.ones((GLINT[0], 2 * GLINT[1]))) * eyes, 0.7)[..., None]

@@ -129,6 +129,17 @@ def test_other_glasses_leave_nothing_of_the_persons_own():
     assert frame[ROW + 20, LEFT:RIGHT].max() < 60
 
 
+def test_glasses_that_go_leave_the_persons_own_temples():
+    def head(hair_from: int, wears: bool) -> np.ndarray:
+        image = with_glasses() if wears else face()
+        image[:, :hair_from], image[:150, hair_from:78] = 230, 70  # wall and hair
+        return cv2.line(image, (LEFT - 20, ROW - 6), (55, ROW - 6), DARK, 2) if wears else image
+
+    off, temple = replace(GLASSES, glasses="off"), np.s_[ROW - 14 : ROW + 4, 55:76]
+    [frame] = pasted(aligned_of([head(62, True)]), head(70, False), off, before=head(70, True))  # drawn too narrow
+    assert np.abs(frame[temple].astype(int) - head(62, False)[temple]).max() < 15
+
+
 def test_a_dark_lens_hides_eyes_that_were_dark_before():
     shaded = cv2.ellipse(face(), (LEFT, ROW), (14, 9), 0, 0, 360, DARK, -1)
     after = cv2.rectangle(face(), (LEFT - 30, ROW - 12), (RIGHT + 30, ROW + 26), DARK, -1)
