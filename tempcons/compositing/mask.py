@@ -11,7 +11,16 @@ from tempcons.compositing.glasses import behind_dark_lenses, new_rims
 from tempcons.compositing.in_front import InFront
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.smoothing import largest
-from tempcons.faces.region import around_jaw, dilated, fit_outline, rectangle, region_of, soften
+from tempcons.faces.region import (
+    around_jaw,
+    dilated,
+    fit_outline,
+    from_between_eyes,
+    nose_aside,
+    rectangle,
+    region_of,
+    soften,
+)
 from tempcons.frames import Frames, spread
 from tempcons.results import COME, GO, Aligned, Change
 
@@ -20,6 +29,7 @@ RIM_PX, RIMS = 1.5, (6.0, 14.0)  # blur; levels by which a place is brighter whe
 AROUND_ARMS, ARMS_FEATHER = 9, 0.03  # px; share of the side
 LENS_EDGE = 0.075, 0.03  # down and across, as shares of the side
 BELOW_ARMS, SKIN = slice(round(0.49 * GRID), None), (12.0, 26.0)  # rows; levels of more red than blue
+HIDES_EAR = 0.05, 0.09  # eye distances by which the nose points to its side
 NEXT_TO_JAW = 0.03  # share of the side
 CALM, SHAVED = 11.0, 18.0  # levels of a change beyond it; the same where a beard goes, which stood out
 CHIN, BEARD = ((0.8, 0.88), (0.42, 0.58)), 0.25  # rows and columns; logarithm of how much darker a beard makes it
@@ -113,8 +123,10 @@ def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) 
     old, new = (load(frames, at, GRID) for frames in (before, after))
     lenses = behind_dark_lenses(old, new)[..., 0] * soften(region_of(aligned, at, GRID, "glasses"), ARMS_FEATHER)
     glasses = np.maximum(lenses, new_rims(aligned, at, old, new))
-    # An ear that the edit has moved is a dark line on the wall too.
-    is_ear = ramp(new[..., 0] - new[..., 2], SKIN)
+    # An ear that the edit has moved is a dark line on the wall too; but a turned face hides it, and has a rim there.
+    across, _, _ = from_between_eyes(aligned.landmarks[at], aligned.quads[at], GRID)
+    is_hidden = ramp(np.sign(across) * nose_aside(aligned.landmarks[at]), HIDES_EAR).astype(np.float32)
+    is_ear = ramp(new[..., 0] - new[..., 2], SKIN) * (1 - is_hidden)
     glasses[BELOW_ARMS] *= 1 - (is_ear * (1 - soften(region_of(aligned, at, GRID, "face"), ARMS_FEATHER)))[BELOW_ARMS]
     _, pieces = cv2.connectedComponents((glasses > JOINED).astype(np.uint8))
     is_worn = np.isin(pieces, pieces[region_of(aligned, at, GRID, "face") & (pieces > 0)])  # else a speck on the wall

@@ -120,6 +120,15 @@ def test_a_line_on_the_wall_that_hangs_on_nothing_is_no_part_of_glasses():
     assert not glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)[:, :75].any()
 
 
+@pytest.mark.parametrize(("nose", "is_rim"), [(0, False), (8, True)], ids=["from the front", "turned"])
+def test_a_brown_line_beside_the_face_is_an_ear_unless_the_face_hides_that(nose, is_rim):
+    after, aligned = with_glasses(), aligned_of([face()], nose)
+    cv2.line(after, (RIGHT + 20, ROW - 8), (RIGHT + 36, ROW - 8), DARK, 2)
+    cv2.line(after, (RIGHT + 36, ROW - 8), (RIGHT + 36, ROW + 18), (70, 35, 20), 2)
+    shown = glasses_that_come(aligned, aligned.frames, Frames(after[None]), 0)[ROW + 9 : ROW + 16, RIGHT + 36]
+    assert shown.min() > 0.9 if is_rim else shown.max() < 0.1
+
+
 def test_other_glasses_leave_nothing_of_the_persons_own():
     own = cv2.rectangle(face(), (LEFT - 16, ROW - 14), (RIGHT + 16, ROW + 12), DARK, 2)
     camera = cv2.line(own.copy(), (LEFT, ROW + 15), (RIGHT, ROW + 15), (255, 255, 255), 1)  # the generator has no glint
