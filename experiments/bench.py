@@ -30,7 +30,7 @@ from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import even_size, write_video
 
 ROOT = Path(__file__).parent.parent
-UNTIL_VIDEO, WHOLE, MEMORY = "until the video is written", "the whole run", "memory, MB"
+UNTIL_VIDEO, WHOLE, MEMORY, DISK = "until the video is written", "the whole run", "memory, MB", "cache, MB"
 
 
 def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
@@ -57,7 +57,7 @@ def one_core_busy() -> Iterator[None]:
 
 
 def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
-    """Seconds of each step of a run of the code in a folder, and since its start; its memory at most, on Linux."""
+    """Seconds of each step of a run of the code in a folder, and since its start; its memory (Linux) and disk."""
     with TemporaryDirectory(dir=scratch) as folder:
         output = [f"output.root={folder}", f"output.cache={folder}/cache"]
         command = [sys.executable, str(code / "train.py"), *output, *settings]
@@ -67,6 +67,7 @@ def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
         if status:
             raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), command)
         whole, results = {WHOLE: time.time() - began, MEMORY: used.ru_maxrss / 1024}, Path(folder, "latest")
+        whole[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
         video = next(results.glob("full.*"), None)
         written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - began}
         steps = pd.DataFrame(json.loads((results / "manifest.json").read_text())["steps"])
