@@ -10,21 +10,20 @@ from tempcons.networks.stylegan2 import Generator
 from tempcons.weights.assets import load_state, save_state
 
 NETWORKS: dict[str, type[FaceGenerator]] = {"stylegan2": Generator, "mobile": MobileStyleGAN}
-STILL = 1e-5  # numbers of the codes that change less over a clip differ by rounding alone
+STILL = 5e-6  # numbers of the codes that change less over a clip differ by rounding alone
 
 
 def save_codes(path: Path, codes: Tensor) -> None:
-    """Write codes (T, L, D): the first frame's, and in 16 bits how those numbers differ from them that do."""
-    change = codes - codes[0]
-    moves = ~(change.abs() < STILL).all(0)
-    save_state(path, {"first": codes[0], "moves": moves, "change": change[:, moves].half()}, {})
+    """Write codes (T, L, D): the first frame's, and of all frames the numbers that change."""
+    moves = ~((codes - codes[0]).abs() < STILL).all(0)
+    save_state(path, {"first": codes[0], "moves": moves, "moving": codes[:, moves]}, {})
 
 
 def saved_codes(path: Path) -> Tensor:
     """The codes (T, L, D) that :func:`save_codes` wrote."""
     tensors, _ = load_state(path)
-    codes = tensors["first"].repeat(len(tensors["change"]), 1, 1)
-    codes[:, tensors["moves"]] += tensors["change"]
+    codes = tensors["first"].repeat(len(tensors["moving"]), 1, 1)
+    codes[:, tensors["moves"]] = tensors["moving"]
     return codes
 
 

@@ -37,8 +37,8 @@ def test_of_codes_only_what_moves_is_written_for_each_frame(frames, tmp_path):
     codes = 10 * torch.randn(1, 18, 64, generator=random).repeat(frames, 1, 1)
     codes[:, :8] += 0.1 * torch.randn(frames, 8, 64, generator=random)
     save_codes(path, codes)
-    torch.testing.assert_close(saved_codes(path), codes, atol=3e-4, rtol=0)
-    assert path.stat().st_size < codes.nbytes / 4 + 2 * codes[0].nbytes
+    assert saved_codes(path).equal(codes)
+    assert path.stat().st_size < codes.nbytes / 2 + 2 * codes[0].nbytes
 
 
 def test_codes_that_have_diverged_stay_so(tmp_path):
