@@ -35,7 +35,7 @@ SKIPPED = 60  # frames of a source are decoded in place of a seek, which begins 
 FOLDER_FPS = 25.0
 ROUNDED_S = 1e-3  # times in files are, by so much
 COPIED_UP_TO = 128e6  # bytes of a video's pixels; more are decoded whenever they are read
-FACE_MB = 0.3  # of crops, codes and layers, for each frame
+STEPS_MB, FACE_MB = 120, 0.3  # of the steps of any run; of crops, codes and layers, for each frame
 WORTH_SAYING_MB = 500
 
 
@@ -221,7 +221,7 @@ def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool
     """
     whole = 3 * total * math.prod(size)
     share = PACKED_SHARE if whole > PACKED_ABOVE else 1
-    needed = is_copied * share * whole / 1e6 + FACE_MB * total
+    needed = is_copied * share * whole / 1e6 + STEPS_MB + FACE_MB * total
     free = shutil.disk_usage(folder).free / 1e6
     if needed > free:
         found = f"{total} frames of {size[1]}x{size[0]} need {needed:.1f} MB in the cache, {free:.1f} MB are free"

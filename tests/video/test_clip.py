@@ -81,7 +81,7 @@ def test_missing_frames_of_a_folder_are_named(folder, read, caplog) -> None:
 
 def test_a_clip_that_the_disk_cannot_hold_is_refused_at_once(video, read, monkeypatch) -> None:
     monkeypatch.setattr("shutil.disk_usage", lambda path: SimpleNamespace(free=300_000))
-    with pytest.raises(InputError, match=r"20 frames of 64x48 need 6\.2 MB .*, 0\.3 MB are free; .*output\.cache"):
+    with pytest.raises(InputError, match=r"20 frames of 64x48 need 126\.2 MB .*, 0\.3 MB are free; .*output\.cache"):
         read(video)
 
 
