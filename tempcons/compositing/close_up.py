@@ -42,7 +42,7 @@ def close_up(
         glasses: that the edit puts on or takes off; their arms show too.
     """
     generator = rendering.generator
-    is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE
+    is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE and glasses != "on"  # one pair costs one frame
     if not isinstance(generator, MobileStyleGAN) or not generator.with_head or is_small:
         return partial(load, rendering.frames)
     network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)

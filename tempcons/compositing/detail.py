@@ -65,6 +65,7 @@ def detail_layers(
     glasses: Glasses,
     gaps: Sequence[int] = GAPS,
     own_eyes: bool = False,
+    scenes: Sequence[range] | None = None,
 ) -> Iterator[Layer]:
     """What to show of each frame; a few frames are held at a time.
 
@@ -75,9 +76,10 @@ def detail_layers(
         glasses: whether the edit puts some on or takes them off.
         gaps: see :mod:`~tempcons.compositing.smoothing`.
         own_eyes: eyes are the source's own: see :func:`leaves_eyes`.
+        scenes: positions of the frames that are asked for, in runs that are smoothed together; None: all.
     """
     motion = layer_motion(aligned, glasses)
-    for scene in aligned.scenes:
+    for scene in aligned.scenes if scenes is None else scenes:
         changes = in_threads(lambda at: Drawn(_changed(aligned, drawn, at, size, glasses, own_eyes), at), scene)
         for values, _ in ahead(smooth_along_motion(changes, motion, gaps)):
             keep, change, new = np.split(values, [1, 4], axis=2)
@@ -86,8 +88,12 @@ def detail_layers(
 
 def layer_motion(aligned: Aligned, glasses: Glasses) -> Motion:
     """How what an edit draws moves from frame to frame: with the skin, but glasses with the head."""
-    crop = partial(gray_crop, aligned.frames)
-    return rigid(motion_of(crop, rows=EYE_ROWS)) if glasses in COME else motion_of(crop)
+    return rigid(flow_around_eyes(aligned)) if glasses in COME else motion_of(partial(gray_crop, aligned.frames))
+
+
+def flow_around_eyes(aligned: Aligned) -> Motion:
+    """The source's flow in the rows that tell how the head moves."""
+    return motion_of(partial(gray_crop, aligned.frames), rows=EYE_ROWS)
 
 
 def _changed(

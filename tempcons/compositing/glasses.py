@@ -5,6 +5,7 @@ import numpy as np
 
 from tempcons.compositing.filters import BLACK, FINE, GRID, blur, disc, fine_part, gray, load, ramp, resized
 from tempcons.faces.region import region_of
+from tempcons.frames import Frames
 from tempcons.results import Aligned
 
 DARK = 0.3, 0.6  # logarithm of how much a lens darkens what is behind it
@@ -46,6 +47,12 @@ def behind_dark_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     alike = 1 - ramp(new - np.average(new, weights=sure), LIKE_LENS)
     near = cv2.dilate(cv2.morphologyEx(sure, cv2.MORPH_CLOSE, disc(LENS)), disc(LENS))
     return share * np.maximum(blur(sure, 1), alike * blur(near, FINE))[..., None]
+
+
+def rims_of_clear_glasses(aligned: Aligned, before: Frames, after: Frames, at: int) -> np.ndarray:
+    """(GRID, GRID) the :func:`new_rims` of a frame; none of dark glasses, which merge with brows and hair."""
+    old, new = (load(frames, at, GRID) for frames in (before, after))
+    return new_rims(aligned, at, old, new) * (1 - behind_dark_lenses(old, new).max())
 
 
 def where_rims_were(before: np.ndarray, after: np.ndarray, eyes: np.ndarray, others_come: bool) -> np.ndarray:

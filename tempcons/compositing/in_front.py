@@ -47,7 +47,7 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
     def in_front(at: int) -> np.ndarray:
         undrawn, changed = (_strength(part, usual[at][..., 3:]) for part in np.dsplit(difference(at) - usual[at], 2))
         unusual, face = np.minimum(undrawn, changed), region_of(aligned, at, GRID, "face")
-        # On the edge of the face, most of a hand is beside it.
+        # On the edge of the face, most of a hand is next to it.
         sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST)) * face
         _, parts = cv2.connectedComponents((unusual * face > MAYBE).astype(np.uint8))
         found = (np.isin(parts, np.unique(parts[sure > 0])) & (parts > 0)).astype(np.float32)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
+from itertools import chain
 
 import cv2
 import numpy as np
@@ -11,11 +12,14 @@ from tempcons.compositing.blinks import find_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
 from tempcons.compositing.detail import Picture, detail_layers, leaves_eyes
 from tempcons.compositing.filters import GRID, load
+from tempcons.compositing.glasses import rims_of_clear_glasses
 from tempcons.compositing.in_front import InFront, find_in_front
 from tempcons.compositing.mask import edit_mask
+from tempcons.compositing.one_pair import best_half, pair_of
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
+from tempcons.compositing.wearing import wearing
 from tempcons.faces.crop import side_px
 from tempcons.frames import Frames
 from tempcons.results import COME, Aligned, Change
@@ -54,11 +58,20 @@ def drawn_layers(
     drawn_px = max(after.size[0], CLOSE_UP if finer else 0)
     size = max(GRID, min(drawn_px, int(side_px(aligned.quads).max())))  # no finer than the face is in the frame
     own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
-    layers = detail_layers(aligned, drawn, size, change.glasses, GAPS if are_all else GAPS_BETWEEN_SOME, own_eyes)
-    shown = (layer.faded(mask(at, size)) for at, layer in enumerate(layers))
-    if change.glasses in COME:
-        return (with_arms(layer, aligned, at, hidden(at)) for at, layer in enumerate(shown))
-    if change.glasses is None and not own_eyes:
-        blink = find_blinks(aligned)
-        return (layer.faded(1 - cv2.resize(blink(at), (size, size))) for at, layer in enumerate(shown))
-    return shown
+    gaps = GAPS if are_all else GAPS_BETWEEN_SOME
+    blink = find_blinks(aligned) if change.glasses is None and not own_eyes else None
+    rims = partial(rims_of_clear_glasses, aligned, before, after)
+
+    def of_scene(scene: range) -> Iterator[Layer]:
+        if change.glasses == "on" and len(scene) > 1 and (half := best_half(aligned, scene, rims)):
+            [layer] = detail_layers(aligned, drawn, max(size, CLOSE_UP), "on", scenes=[range(half.at, half.at + 1)])
+            yield from wearing(pair_of(half, layer, aligned).resized(size), half.at, aligned, scene, rims, hidden)
+            return
+        layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes, [scene])
+        for at, layer in zip(scene, layers, strict=True):
+            layer = layer.faded(mask(at, size))
+            if change.glasses in COME:
+                layer = with_arms(layer, aligned, at, hidden(at))
+            yield layer if blink is None else layer.faded(1 - cv2.resize(blink(at), (size, size)))
+
+    return chain.from_iterable(map(of_scene, aligned.scenes))

@@ -61,11 +61,17 @@ def rigid(motion: Motion) -> Motion:
     def of_head(here: int, there: int) -> np.ndarray:
         flow = motion(here, there)
         points = np.dstack(np.meshgrid(*[np.arange(len(flow), dtype=np.float32)] * 2))
-        before, after = (at[rectangle(EYES, len(flow))][::4, ::4].reshape(-1, 2) for at in (points, points + flow))
-        matrix, _ = cv2.estimateAffinePartial2D(before, after, method=cv2.LMEDS)
-        return cv2.transform(points, matrix) - points
+        return cv2.transform(points, head_motion(flow)) - points
 
     return of_head
+
+
+def head_motion(flow: np.ndarray) -> np.ndarray:
+    """(2, 3) the similarity by which most of what is around the eyes moves, from the flow (N, N, 2) in px of a crop."""
+    rows, columns = rectangle(EYES, len(flow))
+    points = np.dstack(np.meshgrid(*(np.arange(len(flow), dtype=np.float32)[part][::4] for part in (columns, rows))))
+    before, after = (at.reshape(-1, 2) for at in (points, points + flow[rows, columns][::4, ::4]))
+    return cv2.estimateAffinePartial2D(before, after, method=cv2.LMEDS)[0]
 
 
 def smooth_along_motion(frames: Iterable[Drawn], motion: Motion, gaps: Sequence[int] = GAPS) -> Iterator[Drawn]:

@@ -20,7 +20,7 @@ DARKER, AROUND = (12.0, 28.0), 5  # levels from which a rim is left; px
 def bare_temples(aligned: Aligned, at: int, before: np.ndarray, after: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """A frame without arms, (GRID, GRID, 3) levels, and where to show it, (GRID, GRID, 1) in [0, 1].
 
-    That is beside the eyes, but for where the median leaves something dark: a thick arm, the side of a rim.
+    That is next to the eyes, but for where the median leaves something dark: a thick arm, the side of a rim.
 
     Args:
         before, after: (GRID, GRID, 3) levels, drawn with the glasses; and without them, in the source's light.
