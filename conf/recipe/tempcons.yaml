@@ -25,7 +25,7 @@ mapper: motion
 mapper_init: zero
 thumbnails: true
 phase1:
-  lr: {in: 6.0, out: 6.0, eyeglasses: 2.0}
+  lr: {in: 6.0, out: 6.0, eyeglasses: 3.5}
   epochs: 2
   schedule: cosine
   kernel_lr: null

@@ -4,7 +4,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.filters import GRID
-from tempcons.compositing.placement import in_crop
+from tempcons.compositing.placement import FRONT, MIRRORED, in_crop
 
 MIDDLE, ALONG = np.array([-0.55, 0.15]), np.linspace(0.12, 0.8, 128)  # on the front; eye distances from there
 RAYS, ALIKE, AS_WIDE = 90, 9, 21  # around the middle; neighbours that meet the rim about as far out, and as wide
@@ -29,6 +29,14 @@ def flaws(opacity: np.ndarray, corners: np.ndarray) -> float:
 def outlines(opacity: np.ndarray, corners: np.ndarray) -> list[np.ndarray]:
     """The inner and the outer edge of a smooth rim, (RAYS, 2) points on the front; closed where the rim has gaps."""
     return [MIDDLE + far[:, None] * DIRECTIONS for far in _edges(_along_rays(opacity, corners))]
+
+
+def around_bridge(opacity: np.ndarray, corners: np.ndarray) -> np.ndarray:
+    """(4, 2) the corners, moved until both lenses are as near to the middle; the same if the right one has no rim."""
+    if gaps(opacity, corners[MIRRORED]) > 0.5:
+        return corners
+    left, right = (outlines(opacity, one)[0][:, 0].max() for one in (corners, corners[MIRRORED]))
+    return in_crop(FRONT + np.array([(left - right) / 2, 0]), corners)
 
 
 def beyond(points: np.ndarray, corners: np.ndarray, size: int) -> np.ndarray:

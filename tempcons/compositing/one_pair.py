@@ -20,7 +20,7 @@ from tempcons.faces.region import nose_aside
 from tempcons.results import Aligned
 
 LOOKED_AT = 24  # frames at most
-FRONTAL = 0.08, 0.16  # eye distances by which the nose points aside at most: more than in the most frontal, and in all
+FRONTAL = 0.08, 0.35  # eye distances by which the nose points aside at most: more than in the most frontal, and in all
 MOST_GAPS = 0.1  # share of a rim
 GAPS, FLAWS, FAR_SIDE = 6.0, 30.0, 1.5  # weights against a half; behind the far one are hair and wall, not skin
 CORE, ACROSS, SHADE = 5, 9, 5.0  # px: wider than a rim's edge, and than a rim; blur
@@ -75,7 +75,7 @@ def best_half(aligned: Aligned, scene: range, rims: Callable[[int], np.ndarray])
     first, guess = drawn[frontal[0]], front_of(aligned, frontal[0])
     if (mirror := fitted(first, guess[MIRRORED], first, guess)) is None:
         return None
-    home = (guess + mirror) / 2  # with the bridge in the middle
+    home = (guess + mirror) / 2  # as wide on both sides
     places = {at: fitted(first, home, one, front_of(aligned, at)) for at, one in drawn.items()}
     found = [(at, place) for at, place in places.items() if place is not None]
     halves = [Half(at, corners) for at, place in found for corners in (place, place[MIRRORED])]
@@ -87,7 +87,8 @@ def best_half(aligned: Aligned, scene: range, rims: Callable[[int], np.ndarray])
     left = laid[:, on_front(home, GRID)[0] < 0]
     unusual = ((left - left.mean(0)) ** 2).sum(1) / left.mean(0).sum()
     against = unusual + GAPS * gaps + FAR_SIDE * np.outer([aside[at] for at, _ in found], [-1, 1]).ravel()
-    return halves[min(whole, key=lambda one: against[one] + FLAWS * lens.flaws(laid[one], home))]
+    at, corners = halves[min(whole, key=lambda one: against[one] + FLAWS * lens.flaws(laid[one], home))]
+    return Half(at, lens.around_bridge(drawn[at], corners))
 
 
 def pair_of(half: Half, layer: Layer, aligned: Aligned) -> Pair:

@@ -95,7 +95,7 @@ def test_dark_glasses_keep_what_each_lens_mirrors():
 
 
 def test_a_face_that_is_always_turned_far_keeps_what_is_drawn():
-    [frame, _] = worn([glasses(far_rim=False)] * 2, noses=[15, 15])
+    [frame, _] = worn([glasses(far_rim=False)] * 2, noses=[20, 20])
     assert rim_columns(frame)[-1] < RIGHT
 
 
