@@ -11,13 +11,15 @@ import numpy as np
 
 from tempcons.compositing.filters import disc, gray
 from tempcons.compositing.smoothing import largest
-from tempcons.faces.region import region_of
+from tempcons.faces.region import rectangle, region_of
 from tempcons.results import Aligned
 
 GRID, FRAMES = 128, 24  # px: side at which it is looked for; frames that show the usual difference
 BLUR, SMALLEST = 2.0, 9  # px: eyes and lips are never drawn quite as they are, and smaller than what this finds
 SURE, MAYBE = 22.0, 10.0  # levels: a thing reaches from where it is sure to where it may be
 COLOUR = 1.8  # how much more it counts than brightness, which the codes imitate in part
+OPEN_MOUTH = (0.62, 0.9), (0.38, 0.62)  # rows and columns
+ON_CHEEKS = 0.35  # share of a thing before the mouth that is left and right of that, at least
 HOLES, AROUND = 15, 5  # px
 
 
@@ -48,13 +50,28 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
         undrawn, changed = (_strength(part, usual[at][..., 3:]) for part in np.dsplit(difference(at) - usual[at], 2))
         unusual, face = np.minimum(undrawn, changed), region_of(aligned, at, GRID, "face")
         # On the edge of the face, most of a hand is next to it.
-        sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST)) * face
-        _, parts = cv2.connectedComponents((unusual * face > MAYBE).astype(np.uint8))
-        found = (np.isin(parts, np.unique(parts[sure > 0])) & (parts > 0)).astype(np.float32)
+        sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST)) > 0
+        found = _without_mouth(_pieces_with(unusual * face > MAYBE, sure), sure).astype(np.float32)
         found = cv2.dilate(cv2.morphologyEx(found, cv2.MORPH_CLOSE, disc(HOLES)), disc(AROUND))
         return cv2.GaussianBlur(found, (0, 0), BLUR)
 
     return in_front
+
+
+def _without_mouth(found: np.ndarray, sure: np.ndarray) -> np.ndarray:
+    """(GRID, GRID) bool: what was found, but for a mouth that opens wide, with its chin; the generator's doesn't."""
+    rows, columns = rectangle(OPEN_MOUTH, GRID)
+    elsewhere = np.ones_like(sure)
+    elsewhere[rows, columns] = False
+    things = _pieces_with(found, _pieces_with(sure, elsewhere))
+    rest = found & ~things
+    return found if rest[:, columns].sum() < (1 - ON_CHEEKS) * rest.sum() else things
+
+
+def _pieces_with(places: np.ndarray, seeds: np.ndarray) -> np.ndarray:
+    """(N, N) bool: the connected pieces of some places that have a seed in them."""
+    _, pieces = cv2.connectedComponents(places.astype(np.uint8))
+    return np.isin(pieces, pieces[seeds & places])
 
 
 def _strength(change: np.ndarray, colours: np.ndarray) -> np.ndarray:

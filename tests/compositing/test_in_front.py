@@ -34,3 +34,10 @@ def test_a_hand_that_covers_only_the_edge_of_the_face_is_found() -> None:
     shown = np.full((9, 64, 64, 3), 150, np.uint8)
     shown[4, 24:44, :19] = 220, 190, 120
     assert find_in_front(aligned_of(shown), lambda at: shown[0])(4)[56:72, 34:38].min() > 0.9
+
+
+def test_a_mouth_that_opens_wide_hides_nothing_and_a_microphone_before_it_does() -> None:
+    shown = np.full((9, 64, 64, 3), 150, np.uint8)
+    shown[3, 42:54, 26:38] = shown[5, 42:, 26:38] = 30
+    in_front = find_in_front(aligned_of(shown), lambda at: shown[0])
+    assert not in_front(3).any() and in_front(5)[88:104, 56:72].min() > 0.9
