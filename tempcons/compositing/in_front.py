@@ -51,9 +51,9 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
         unusual, face = np.minimum(undrawn, changed), region_of(aligned, at, GRID, "face")
         # On the edge of the face, most of a hand is next to it.
         sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST)) > 0
-        found = _without_mouth(_pieces_with(unusual * face > MAYBE, sure), sure).astype(np.float32)
-        found = cv2.dilate(cv2.morphologyEx(found, cv2.MORPH_CLOSE, disc(HOLES)), disc(AROUND))
-        return cv2.GaussianBlur(found, (0, 0), BLUR)
+        found = _without_mouth(_pieces_with(unusual * face > MAYBE, sure), sure)
+        whole = cv2.dilate(cv2.morphologyEx(found.astype(np.float32), cv2.MORPH_CLOSE, disc(HOLES)), disc(AROUND))
+        return cv2.GaussianBlur(whole, (0, 0), BLUR)
 
     return in_front
 
