@@ -60,13 +60,15 @@ def drawn_layers(
     own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
     gaps = GAPS if are_all else GAPS_BETWEEN_SOME
     blink = find_blinks(aligned) if change.glasses is None and not own_eyes else None
+    one_pair = change.glasses == "on" and config.region == "face"  # another shows all that changes in it
     rims = partial(rims_of_clear_glasses, aligned, before, after)
 
     def of_scene(scene: range) -> Iterator[Layer]:
-        if change.glasses == "on" and len(scene) > 1 and (half := best_half(aligned, scene, rims)):
+        if one_pair and len(scene) > 1 and (half := best_half(aligned, scene, rims)):
             [layer] = detail_layers(aligned, drawn, max(size, CLOSE_UP), "on", scenes=[range(half.at, half.at + 1)])
-            yield from wearing(pair_of(half, layer, aligned).resized(size), half.at, aligned, scene, rims, hidden)
-            return
+            if pair := pair_of(half, layer, aligned):
+                yield from wearing(pair.resized(size), half.at, aligned, scene, rims, hidden)
+                return
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes, [scene])
         for at, layer in zip(scene, layers, strict=True):
             layer = layer.faded(mask(at, size))

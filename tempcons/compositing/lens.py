@@ -2,14 +2,16 @@
 
 import cv2
 import numpy as np
+from scipy.ndimage import gaussian_filter1d, median_filter
 
-from tempcons.compositing.filters import GRID
+from tempcons.compositing.filters import GRID, blur
 from tempcons.compositing.placement import FRONT, MIRRORED, in_crop
 
 MIDDLE, ALONG = np.array([-0.55, 0.15]), np.linspace(0.12, 0.8, 128)  # on the front; eye distances from there
-RAYS, ALIKE, AS_WIDE = 90, 9, 21  # around the middle; neighbours that meet the rim about as far out, and as wide
+RAYS, ALIKE, AS_WIDE = 90, 5, 21  # around the middle; neighbours that meet the rim about as far out, and as wide
 DIRECTIONS = np.stack([f(np.linspace(0, 2 * np.pi, RAYS, endpoint=False)) for f in (np.cos, np.sin)], axis=1)
 POINTS = MIDDLE + DIRECTIONS[:, None] * ALONG[:, None]
+NO_RIM = 0.5  # share of gaps
 NOSE = -0.25  # on the front: from there on are the bridge, its pads and the other lens
 
 
@@ -28,12 +30,13 @@ def flaws(opacity: np.ndarray, corners: np.ndarray) -> float:
 
 def outlines(opacity: np.ndarray, corners: np.ndarray) -> list[np.ndarray]:
     """The inner and the outer edge of a smooth rim, (RAYS, 2) points on the front; closed where the rim has gaps."""
-    return [MIDDLE + far[:, None] * DIRECTIONS for far in _edges(_along_rays(opacity, corners))]
+    edges = (MIDDLE + far[:, None] * DIRECTIONS for far in _edges(_along_rays(opacity, corners)))
+    return [gaussian_filter1d(points, 1, axis=0, mode="wrap") for points in edges]
 
 
 def around_bridge(opacity: np.ndarray, corners: np.ndarray) -> np.ndarray:
     """(4, 2) the corners, moved until both lenses are as near to the middle; the same if the right one has no rim."""
-    if gaps(opacity, corners[MIRRORED]) > 0.5:
+    if gaps(opacity, corners[MIRRORED]) > NO_RIM:
         return corners
     left, right = (outlines(opacity, one)[0][:, 0].max() for one in (corners, corners[MIRRORED]))
     return in_crop(FRONT + np.array([(left - right) / 2, 0]), corners)
@@ -44,7 +47,8 @@ def beyond(points: np.ndarray, corners: np.ndarray, size: int) -> np.ndarray:
     polygon = np.rint((in_crop(points, corners) + 0.5) * size / GRID - 0.5).astype(np.int32)
     outside = cv2.fillConvexPoly(np.ones((size, size), np.uint8), cv2.convexHull(polygon), 0)  # a lens has no dent
     left, right = in_crop(MIDDLE + np.array([[-0.5, 0], [0.5, 0]]), corners) * size / GRID
-    return cv2.distanceTransform(outside, cv2.DIST_L2, cv2.DIST_MASK_PRECISE) / float(np.linalg.norm(right - left))
+    px = blur(cv2.distanceTransform(outside, cv2.DIST_L2, cv2.DIST_MASK_PRECISE), 0.8)  # without the polygon's steps
+    return px / float(np.linalg.norm(right - left))
 
 
 def _along_rays(opacity: np.ndarray, corners: np.ndarray) -> np.ndarray:
@@ -59,9 +63,5 @@ def _edges(rays: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     met, first = is_line.any(1), is_line.argmax(1)
     width = (np.logical_or.accumulate(is_line, 1) & (np.cumsum(~is_line, 1) == first[:, None])).sum(1)
     inner, width = (np.interp(range(RAYS), np.flatnonzero(met), one[met], period=RAYS) for one in (first, width))
-    inner, step = _median_around(inner, ALIKE), ALONG[1] - ALONG[0]
-    return ALONG[0] + step * inner, ALONG[0] + step * (inner + _median_around(width, AS_WIDE))
-
-
-def _median_around(values: np.ndarray, count: int) -> np.ndarray:
-    return np.median([np.roll(values, shift - count // 2) for shift in range(count)], axis=0)
+    inner, step = median_filter(inner, ALIKE, mode="wrap"), ALONG[1] - ALONG[0]
+    return ALONG[0] + step * inner, ALONG[0] + step * (inner + median_filter(width, AS_WIDE, mode="wrap"))

@@ -22,7 +22,7 @@ from tempcons.results import Aligned
 LOOKED_AT = 24  # frames at most
 FRONTAL = 0.08, 0.35  # eye distances by which the nose points aside at most: more than in the most frontal, and in all
 MOST_GAPS = 0.1  # share of a rim
-GAPS, FLAWS, FAR_SIDE = 6.0, 30.0, 1.5  # weights against a half; behind the far one are hair and wall, not skin
+GAPS, FLAWS, FAR_SIDE = 6.0, 30.0, 3.0  # weights against a half; behind the far one are hair and wall, not skin
 CORE, ACROSS, SHADE = 5, 9, 5.0  # px: wider than a rim's edge, and than a rim; blur
 SOLID, MIDDLE = 0.85, (0.8, 1.0)  # share of a rim's contrast that is opaque; of its depth, where its middle begins
 # In eye distances:
@@ -91,17 +91,19 @@ def best_half(aligned: Aligned, scene: range, rims: Callable[[int], np.ndarray])
     return Half(at, lens.around_bridge(drawn[at], corners))
 
 
-def pair_of(half: Half, layer: Layer, aligned: Aligned) -> Pair:
-    """A half and its mirror image, with hinges and without arms, from the layer of its frame."""
+def pair_of(half: Half, layer: Layer, aligned: Aligned) -> Pair | None:
+    """A half and its mirror image, with hinges and without arms; None if the layer of its frame hardly shows it."""
     size = len(layer.keep)
     opacity, colour, shade = _cut_out(layer, load(aligned.frames, half.at, size))
+    if lens.gaps(opacity, half.corners) > lens.NO_RIM:
+        return None
     across, down = on_front(half.corners, size)
     inner, outer = lens.outlines(opacity, half.corners)
     off_lens, off_rim = (lens.beyond(edge, half.corners, size) for edge in (inner, outer))
 
     # An ear or a brow that the edit has moved is a dark line too, so only rim and bridge are kept.
     is_bridge = (across > inner[:, 0].max() - BRIDGE) & (down > outer[:, 1].min()) & (down < lens.MIDDLE[1])
-    around_lens = blur(cv2.dilate((off_lens > 0).astype(np.float32), _disc(3, size)), 1)
+    around_lens = blur(cv2.dilate((off_lens > SOFT).astype(np.float32), _disc(3, size)), 1)
     is_worn = np.maximum(1 - ramp(off_rim, SEAM), is_bridge) * around_lens
     opacity, colour = opacity * is_worn, colour * is_worn[..., None]
 
