@@ -25,11 +25,11 @@ mapper: motion
 mapper_init: zero
 thumbnails: true
 phase1:
-  lr: {in: 6.0, out: 12.0, eyeglasses: 3.5}
+  lr: {in: 6.0, out: 6.0, eyeglasses: 3.5}
   epochs: 2
   schedule: cosine
   kernel_lr: null
-  steps: {in: 36, out: 40}
+  steps: {in: 36, out: 20}
 phase2:
   lr: 1.0e-3
   epochs: 1
