@@ -16,6 +16,7 @@ from tempcons.results import Aligned
 
 # The corners of the front, across and down from between the eyes, in eye distances; and their order in a mirror.
 FRONT, MIRRORED = np.array([[-1.15, -0.45], [1.15, -0.45], [-1.15, 0.75], [1.15, 0.75]]), [1, 0, 3, 2]
+HEIGHT = 0.85  # of the way from the eyes to the mouth: an eye distance of a turned face, whose own has shrunk
 IN_FRONT = 0.5  # of the eyes, as a share of how far the nose's tip is
 PERSPECTIVE, TURNED = 0.25, 0.4  # how much smaller the far side is, by how far aside the nose points; that, at most
 BLURS = 4.0, 1.5  # px, of a first and a second fit
@@ -26,9 +27,10 @@ PASSES = 6  # of smoothing over three frames
 
 def front_of(aligned: Aligned, at: int) -> np.ndarray:
     """(4, 2) px at GRID: the corners of the front in one frame, as its landmarks put them."""
-    (eyes, across, _), aside = face_axes(aligned.landmarks[at]), nose_aside(aligned.landmarks[at])
+    (eyes, across, to_mouth), aside = face_axes(aligned.landmarks[at]), nose_aside(aligned.landmarks[at])
     seen = FRONT / (1 + PERSPECTIVE * np.clip(aside, -TURNED, TURNED) * FRONT[:, :1]) + [IN_FRONT * aside, 0]
-    return transform(source_to_crop(aligned.quads[at], GRID), eyes + seen @ [across, across[::-1] * [-1, 1]])
+    down = across[::-1] * [-1, 1] * max(1.0, HEIGHT * float(np.linalg.norm(to_mouth) / np.linalg.norm(across)))
+    return transform(source_to_crop(aligned.quads[at], GRID), eyes + seen @ [across, down])
 
 
 def fitted(pair: np.ndarray, corners: np.ndarray, other: np.ndarray, guess: np.ndarray) -> np.ndarray | None:

@@ -42,11 +42,13 @@ def wearing(
 
 
 def places(pair: Pair, made_at: int, aligned: Aligned, scene: range, rims: Callable[[int], np.ndarray]) -> np.ndarray:
-    """(T, 4, 2) corners of the pair in a scene; where it fits nothing that is drawn, between those of other frames."""
+    """(T, 4, 2) corners of the pair in a scene; where nothing drawn fits, by the landmarks and the fits around."""
     shape, flow = resized(pair.opacity, GRID)[..., 0], flow_around_eyes(aligned)
-    fits = {at: fitted(shape, pair.corners, rims(at), front_of(aligned, at)) for at in scene}
+    guesses = {at: front_of(aligned, at) for at in scene}
+    fits = {at: fitted(shape, pair.corners, rims(at), guess) for at, guess in guesses.items()}
     found = {at: corners for at, corners in fits.items() if corners is not None} or {made_at: pair.corners}
-    corners = np.apply_along_axis(lambda one: np.interp(scene, list(found), one), 0, list(found.values()))
+    off = [corners - guesses[at] for at, corners in found.items()]
+    corners = np.apply_along_axis(lambda one: np.interp(scene, list(found), one), 0, off) + list(guesses.values())
     return steadied(corners, [head_motion(flow(at, at + 1)) for at in scene[:-1]])
 
 
