@@ -22,7 +22,7 @@ WIDTH, SMALLEST = (
     0.004,
 )  # of an arm at the ear and at its start; the area of a stump that is continued in full
 FADE = 0.15  # over which it comes out of a stump, and vanishes behind the ear
-OUT_OF_HINGE, TURNED = 0.03, (0.03, 0.08)  # over which it comes out of a hinge; the nose is so far aside as it shows
+OUT_OF_HINGE, TURNED = 0.03, (0.045, 0.07)  # over which it comes out of a hinge; the nose is so far aside as it shows
 
 
 class Arm(NamedTuple):
