@@ -17,10 +17,8 @@ from tempcons.results import Aligned
 EAR = 1.1, 3.5  # from between the eyes, seen from the front; times how far the nose points to the other side
 HINGE, ROWS = 0.95, (-0.3, 0.1)  # an arm begins no nearer to the nose; above and below the eyes
 DARKER = 0.15, 0.5  # logarithm of how much: a line begins to be an arm, and is one
-WIDTH, SMALLEST = (
-    (0.045, 0.07),
-    0.004,
-)  # of an arm at the ear and at its start; the area of a stump that is continued in full
+WIDTH = 0.045, 0.07  # of an arm at the ear, and at its start
+SMALLEST = 0.004  # area of a stump that is continued in full
 FADE = 0.15  # over which it comes out of a stump, and vanishes behind the ear
 OUT_OF_HINGE, TURNED = 0.03, (0.045, 0.07)  # over which it comes out of a hinge; the nose is so far aside as it shows
 

@@ -39,10 +39,10 @@ def close_up(
     Args:
         aligned: where the face is in the frames of the rendering.
         region: of the crop, in which the edit shows; what is around it stays as it was learned.
-        glasses: that the edit puts on or takes off; their arms show too.
+        glasses: that the edit puts on or takes off; their arms show too. New ones are always drawn finely.
     """
     generator = rendering.generator
-    is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE and glasses != "on"  # one pair costs one frame
+    is_small = side_px(aligned.quads).max() <= LARGE * HEAD_SIZE and glasses != "on"
     if not isinstance(generator, MobileStyleGAN) or not generator.with_head or is_small:
         return partial(load, rendering.frames)
     network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)

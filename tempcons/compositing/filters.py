@@ -54,3 +54,9 @@ def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
 def disc(width: int) -> np.ndarray:
     """A structuring element, ``width`` px wide."""
     return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
+
+
+def pieces_with(places: np.ndarray, seeds: np.ndarray) -> np.ndarray:
+    """(N, N) bool: the connected pieces of some places that have a seed in them."""
+    _, pieces = cv2.connectedComponents(places.astype(np.uint8))
+    return np.isin(pieces, pieces[seeds & places])

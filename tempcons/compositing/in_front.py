@@ -9,7 +9,7 @@ from collections.abc import Callable
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import disc, gray
+from tempcons.compositing.filters import disc, gray, pieces_with
 from tempcons.compositing.smoothing import largest
 from tempcons.faces.region import rectangle, region_of
 from tempcons.results import Aligned
@@ -51,7 +51,7 @@ def find_in_front(aligned: Aligned, drawn: Callable[[int], np.ndarray]) -> InFro
         unusual, face = np.minimum(undrawn, changed), region_of(aligned, at, GRID, "face")
         # On the edge of the face, most of a hand is next to it.
         sure = cv2.erode((unusual > SURE).astype(np.uint8), disc(SMALLEST)) > 0
-        found = _without_mouth(_pieces_with(unusual * face > MAYBE, sure), sure)
+        found = _without_mouth(pieces_with(unusual * face > MAYBE, sure), sure)
         whole = cv2.dilate(cv2.morphologyEx(found.astype(np.float32), cv2.MORPH_CLOSE, disc(HOLES)), disc(AROUND))
         return cv2.GaussianBlur(whole, (0, 0), BLUR)
 
@@ -63,15 +63,9 @@ def _without_mouth(found: np.ndarray, sure: np.ndarray) -> np.ndarray:
     rows, columns = rectangle(OPEN_MOUTH, GRID)
     elsewhere = np.ones_like(sure)
     elsewhere[rows, columns] = False
-    things = _pieces_with(found, _pieces_with(sure, elsewhere))
+    things = pieces_with(found, pieces_with(sure, elsewhere))
     rest = found & ~things
     return found if rest[:, columns].sum() < (1 - ON_CHEEKS) * rest.sum() else things
-
-
-def _pieces_with(places: np.ndarray, seeds: np.ndarray) -> np.ndarray:
-    """(N, N) bool: the connected pieces of some places that have a seed in them."""
-    _, pieces = cv2.connectedComponents(places.astype(np.uint8))
-    return np.isin(pieces, pieces[seeds & places])
 
 
 def _strength(change: np.ndarray, colours: np.ndarray) -> np.ndarray:

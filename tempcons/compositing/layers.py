@@ -1,5 +1,6 @@
 """What an edit shows on each of the crops that were drawn."""
 
+import logging
 from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from itertools import chain
@@ -15,7 +16,7 @@ from tempcons.compositing.filters import GRID, load
 from tempcons.compositing.glasses import rims_of_clear_glasses
 from tempcons.compositing.in_front import InFront, find_in_front
 from tempcons.compositing.mask import edit_mask
-from tempcons.compositing.one_pair import best_half, pair_of
+from tempcons.compositing.one_pair import LOOKED_AT, best_half, pair_of
 from tempcons.compositing.paste import Layer
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
@@ -23,6 +24,8 @@ from tempcons.compositing.wearing import wearing
 from tempcons.faces.crop import side_px
 from tempcons.frames import Frames
 from tempcons.results import COME, Aligned, Change
+
+log = logging.getLogger(__name__)
 
 
 def keeps_detail(change: Change, config: StitchConfig) -> bool:
@@ -61,7 +64,7 @@ def drawn_layers(
     gaps = GAPS if are_all else GAPS_BETWEEN_SOME
     blink = find_blinks(aligned) if change.glasses is None and not own_eyes else None
     one_pair = change.glasses == "on" and config.region == "face"  # another shows all that changes in it
-    rims = partial(rims_of_clear_glasses, aligned, before, after)
+    rims = lru_cache(2 * LOOKED_AT)(partial(rims_of_clear_glasses, aligned, before, after))
 
     def of_scene(scene: range) -> Iterator[Layer]:
         if one_pair and len(scene) > 1 and (half := best_half(aligned, scene, rims)):
@@ -69,6 +72,9 @@ def drawn_layers(
             if pair := pair_of(half, layer, aligned):
                 yield from wearing(pair.resized(size), half.at, aligned, scene, rims, hidden)
                 return
+        if one_pair and len(scene) > 1:
+            first = aligned.frame_ids[scene[0]]
+            log.info("stitch: no clear lens with a whole rim from frame %d on; each frame has its own glasses", first)
         layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes, [scene])
         for at, layer in zip(scene, layers, strict=True):
             layer = layer.faded(mask(at, size))

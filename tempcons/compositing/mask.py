@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.detail import stubble_that_goes
-from tempcons.compositing.filters import BLACK, GRID, blur, disc, fine_part, gray, load, ramp
+from tempcons.compositing.filters import BLACK, GRID, blur, disc, fine_part, gray, load, pieces_with, ramp
 from tempcons.compositing.glasses import behind_dark_lenses, new_rims
 from tempcons.compositing.in_front import InFront
 from tempcons.compositing.settings import StitchConfig
@@ -128,8 +128,7 @@ def glasses_that_come(aligned: Aligned, before: Frames, after: Frames, at: int) 
     is_hidden = ramp(np.sign(across) * nose_aside(aligned.landmarks[at]), HIDES_EAR).astype(np.float32)
     is_ear = ramp(new[..., 0] - new[..., 2], SKIN) * (1 - is_hidden)
     glasses[BELOW_ARMS] *= 1 - (is_ear * (1 - soften(region_of(aligned, at, GRID, "face"), ARMS_FEATHER)))[BELOW_ARMS]
-    _, pieces = cv2.connectedComponents((glasses > JOINED).astype(np.uint8))
-    is_worn = np.isin(pieces, pieces[region_of(aligned, at, GRID, "face") & (pieces > 0)])  # else a speck on the wall
+    is_worn = pieces_with(glasses > JOINED, region_of(aligned, at, GRID, "face"))  # else a speck on the wall
     return cv2.dilate(glasses * cv2.dilate(is_worn.astype(np.uint8), disc(3)), disc(3))
 
 

@@ -94,9 +94,10 @@ def test_dark_glasses_keep_what_each_lens_mirrors():
     assert frame[ROW + 10, LEFT].min() > 80 and frame[ROW + 10, RIGHT - 4 : RIGHT + 4].max() < 50
 
 
-def test_a_face_that_is_always_turned_far_keeps_what_is_drawn():
+def test_a_face_that_is_always_turned_far_keeps_what_is_drawn(caplog):
+    caplog.set_level("INFO")
     [frame, _] = worn([glasses(far_rim=False)] * 2, noses=[20, 20])
-    assert rim_columns(frame)[-1] < RIGHT
+    assert rim_columns(frame)[-1] < RIGHT and "each frame has its own glasses" in caplog.text
 
 
 def test_corners_move_with_the_head_and_not_with_a_fit_that_went_astray():
