@@ -70,7 +70,7 @@ def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
         whole[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
         video = next(results.glob("full.*"), None)
         written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - began}
-        steps = pd.DataFrame(json.loads((results / "manifest.json").read_text())["steps"])
+        steps = pd.DataFrame(json.loads((results / "manifest.json").read_text(encoding="utf-8"))["steps"])
     return pd.concat([steps.groupby("step", sort=False)["seconds"].sum(), pd.Series(written | whole)])
 
 

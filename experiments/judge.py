@@ -25,7 +25,7 @@ def ridge(x: Tensor, y: Tensor, weight: float) -> Tensor:
 
 def read_faces(folder: Path, keep: int = 1) -> tuple[Tensor, Rows]:
     """uint8 images (N, 3, S, S) of a data set and their labels; one of ``keep`` pictures without a rare expression."""
-    with (folder / f"{folder.name}.csv").open() as file:
+    with (folder / f"{folder.name}.csv").open(encoding="utf-8") as file:
         rows = list(csv.DictReader(file))
     rows = [row for at, row in enumerate(rows) if at % keep == 0 or row.get("emotion") in EXPRESSIONS.values()]
     with tarfile.open(folder / f"{folder.name}.tar") as archive:

@@ -74,7 +74,7 @@ def spin_if_idle() -> None:
     with suppress(OSError):  # only Linux tells
         alone = 0
         for _ in range(LOOKS):  # the shell that started us may not sleep yet
-            alone += LOAD.read_text().split()[3].startswith("1/")
+            alone += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
             time.sleep(0.01)
         if alone > LOOKS / 2 and not os.nice(0):
             os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads

@@ -53,7 +53,7 @@ def hash_array(array: np.ndarray) -> str:
 def write_json(path: Path, value: Any) -> None:
     """Write JSON under a temporary name, then rename."""
     temporary = path.with_name(f"{path.name}.{os.getpid()}.tmp")
-    temporary.write_text(json.dumps(value, indent=2, default=str) + "\n")
+    temporary.write_text(json.dumps(value, indent=2, default=str) + "\n", encoding="utf-8")
     temporary.replace(path)
 
 
@@ -122,7 +122,7 @@ class Cache:
     @staticmethod
     def info(folder: Path) -> dict[str, Any]:
         """What ``make`` returned."""
-        return json.loads((folder / MANIFEST).read_text())["info"]
+        return json.loads((folder / MANIFEST).read_text(encoding="utf-8"))["info"]
 
     def _reusable(self, step: str, folder: Path, remove: bool) -> bool:
         """Whether a finished folder is there; a damaged one is removed under the lock, and said so."""
@@ -153,7 +153,7 @@ def locked(path: Path, step: str) -> AbstractContextManager:
 def find_damage(folder: Path) -> str | None:
     """Name of a file of a finished step that is missing or damaged, or None."""
     try:
-        manifest = json.loads((folder / MANIFEST).read_text())
+        manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
         if manifest.pop("hash") != _hash_manifest(manifest):
             return MANIFEST
     except (OSError, ValueError, KeyError, TypeError, AttributeError):

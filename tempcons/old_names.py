@@ -126,5 +126,5 @@ def nearest_inversion(inversion: dict[str, Any], family: str, files: Path) -> di
     if family == "ffhq" or inversion.get("name") != "pti":
         return inversion
     print("inversion=pti needs family=ffhq now; inversion=joint takes its place", file=sys.stderr)
-    found: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text())
+    found: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text(encoding="utf-8"))
     return found

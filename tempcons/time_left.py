@@ -163,7 +163,7 @@ def read(log: str, parts: Sequence[Part], now: datetime) -> Logged:
 def known_seconds(file: Path) -> dict[str, float]:
     """What parts of jobs took last time, by their marks."""
     try:
-        return {name: float(seconds) for name, seconds in json.loads(file.read_text()).items()}
+        return {name: float(seconds) for name, seconds in json.loads(file.read_text(encoding="utf-8")).items()}
     except (OSError, ValueError, AttributeError, TypeError):  # none yet, or not ours
         return {}
 

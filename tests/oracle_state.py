@@ -39,7 +39,7 @@ def manifest(name: str) -> dict[str, Any]:
     path = oracle_folder() / f"{name}.json"
     if not path.exists():
         pytest.skip(f"no {path} (set TEMPCONS_ORACLES)")
-    return json.loads(path.read_text())
+    return json.loads(path.read_text(encoding="utf-8"))
 
 
 def manifest_state(name: str, device: str = "cpu") -> dict[str, Tensor]:
@@ -120,7 +120,7 @@ def load_case(path: Path) -> Case:
     def part(prefix: str) -> dict[str, Tensor]:
         return {k.removeprefix(prefix): v for k, v in tensors.items() if k.startswith(prefix)}
 
-    return Case(json.loads(path.read_text()), part("in/"), part("out/"), part("state/"), path)
+    return Case(json.loads(path.read_text(encoding="utf-8")), part("in/"), part("out/"), part("state/"), path)
 
 
 def images(uint8: Tensor) -> Tensor:

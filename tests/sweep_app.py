@@ -43,7 +43,7 @@ def write_results(folder: Path, lambda_r: float, alpha: float, phase: str = "bot
 def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
     """Like the pipeline, without its work."""
     is_first = not (folder / "ran.txt").exists()
-    with (folder / "ran.txt").open("a") as file:
+    with (folder / "ran.txt").open("a", encoding="utf-8") as file:
         file.write(f"{os.getpid()}\n")
     if config.alpha < 0:
         raise ConfigError("config", f"alpha = {config.alpha}", "0 or more")

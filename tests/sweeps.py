@@ -24,8 +24,8 @@ def write_job(run: Path, *overrides: str, alpha: float = 0.1) -> Path:
         "seed": int(given.get("seed", 0)),
     }
     (run / "config").mkdir(parents=True)
-    (run / "config" / "config.yaml").write_text(yaml.safe_dump(config))
-    (run / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)))
+    (run / "config" / "config.yaml").write_text(yaml.safe_dump(config), encoding="utf-8")
+    (run / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)), encoding="utf-8")
     lambda_r, alpha = float(given.get("lambda_r", 1)), float(given.get("alpha", alpha))
     metrics = write_results(run, lambda_r, alpha, config["phase"])
     write_json(run / "status.json", {"state": "done", "metrics": metrics})
@@ -40,7 +40,7 @@ def write_sweep(folder: Path) -> Path:
             frames = moving_square(16)
             frames[..., 2] = blue
             write_video(run / f"{name}.mp4", Frames(frames), VideoSettings(FPS, crf=4))
-        (run / "report.html").write_text(f"<!doctype html><title>{lambda_r} {alpha}</title>")
+        (run / "report.html").write_text(f"<!doctype html><title>{lambda_r} {alpha}</title>", encoding="utf-8")
     failed = write_job(folder / "job4", "lambda_r=9", "alpha=1")
     write_json(failed / "status.json", {"state": "failed", "error": "clip: no such file <i>"})
     return folder

@@ -71,9 +71,9 @@ def test_latest_leads_to_the_newest_run(tmp_path):
 def test_what_a_user_called_latest_stays(tmp_path, caplog, kind):
     latest, own = tmp_path / "latest", tmp_path / "own"
     make = {
-        "file": lambda: latest.write_text("holiday"),
+        "file": lambda: latest.write_text("holiday", encoding="utf-8"),
         "folder": latest.mkdir,
-        "link to a file": lambda: own.write_text("holiday") and latest.symlink_to("own"),
+        "link to a file": lambda: own.write_text("holiday", encoding="utf-8") and latest.symlink_to("own"),
         "link to a folder": lambda: own.mkdir() or latest.symlink_to("own"),
         "link to another disk": lambda: latest.symlink_to(tmp_path.parent / "not mounted"),
     }

@@ -200,7 +200,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     (at / "empty").mkdir()
     (at / "empty.mp4").touch()
     for name in ("text.mp4", "text.png"):
-        (at / name).write_text("this is a text")
+        (at / name).write_text("this is a text", encoding="utf-8")
     (at / "link.mp4").symlink_to("nowhere")
     os.mkfifo(at / "pipe.mp4")
     encode_sound(at / "sound.m4a", 1.0)
@@ -214,7 +214,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
     images(at / "sizes", Image.fromarray(FRAMES[0][:40]).save)
     images(at / "cut_image", lambda path: (Image.fromarray(FRAMES[3]).save(path), cut(path, 0.5)))
-    images(at / "text_image", lambda path: path.write_text("no image"))
+    images(at / "text_image", lambda path: path.write_text("no image", encoding="utf-8"))
     images(at / "folder_image", Path.mkdir)
     images(at / "pipe_image", os.mkfifo)
     images(at / "link_image", lambda path: path.symlink_to("nowhere"))

@@ -36,7 +36,7 @@ class Maker:
 
 
 def fail(folder: Path) -> None:
-    (folder / "half.txt").write_text("half")
+    (folder / "half.txt").write_text("half", encoding="utf-8")
     raise RuntimeError("stopped")
 
 
@@ -87,9 +87,13 @@ def flip(path: Path) -> None:
         ("parts/frames.npy", flip, True),
         ("parts/frames.npy", Path.unlink, True),
         ("manifest.json", truncate, False),
-        ("manifest.json", lambda path: path.write_text(""), True),
-        ("manifest.json", lambda path: path.write_text("{}"), True),
-        ("manifest.json", lambda path: path.write_text(path.read_text().replace("42", "43")), True),
+        ("manifest.json", lambda path: path.write_text("", encoding="utf-8"), True),
+        ("manifest.json", lambda path: path.write_text("{}", encoding="utf-8"), True),
+        (
+            "manifest.json",
+            lambda path: path.write_text(path.read_text(encoding="utf-8").replace("42", "43"), encoding="utf-8"),
+            True,
+        ),
         ("manifest.json", Path.unlink, True),
     ],
 )
@@ -138,7 +142,7 @@ def make_slowly(root: Path, killed: bool = False) -> None:
     """In a process of its own: adds a line to made.txt for each time that the step is made."""
 
     def make(folder: Path) -> None:
-        with (root / "made.txt").open("a") as file:
+        with (root / "made.txt").open("a", encoding="utf-8") as file:
             file.write(f"{os.getpid()}\n")
         (folder / "half.txt").touch()
         if killed:
@@ -159,7 +163,7 @@ def run(*processes: multiprocessing.Process) -> list[int | None]:
 def test_processes_that_need_a_step_at_once_make_it_once(tmp_path):
     context = multiprocessing.get_context("fork")
     assert run(*(context.Process(target=make_slowly, args=(tmp_path,)) for _ in range(4))) == [0] * 4
-    assert len((tmp_path / "made.txt").read_text().split()) == 1
+    assert len((tmp_path / "made.txt").read_text(encoding="utf-8").split()) == 1
 
 
 def test_a_killed_process_leaves_nothing_that_is_trusted_and_no_lock(tmp_path):
@@ -185,5 +189,5 @@ def test_hashes_and_json(tmp_path):
     assert hash_array(np.frombuffer(b"abc", np.uint8)) == hash_file(path)
     write_json(tmp_path / "a.json", {"a": 1})
     write_json(tmp_path / "a.json", {"a": Path("x")})
-    assert json.loads((tmp_path / "a.json").read_text()) == {"a": "x"}
+    assert json.loads((tmp_path / "a.json").read_text(encoding="utf-8")) == {"a": "x"}
     assert sorted(p.name for p in tmp_path.iterdir()) == ["a.json", "abc"]

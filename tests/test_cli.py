@@ -123,10 +123,10 @@ def test_experiments_are_choices(folder, tmp_path, monkeypatch):
     monkeypatch.setattr("tempcons.cli.CONF", tmp_path / "conf")
     (tmp_path / folder).mkdir(exist_ok=True)
     mine = tmp_path / folder / "mine.yaml"
-    mine.write_text("defaults:\n  - override /recipe: paper\nphase: latent\n")
+    mine.write_text("defaults:\n  - override /recipe: paper\nphase: latent\n", encoding="utf-8")
     config = compose(["experiment=mine", "seed=3"])
     assert (config.recipe, config.phase, config.seed) == ("paper", "latent", 3)
-    mine.write_text("phase: [latent")
+    mine.write_text("phase: [latent", encoding="utf-8")
     with pytest.raises(ConfigError, match=r"mine\.yaml, line 1: "):
         compose(["experiment=mine"])
 

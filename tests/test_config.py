@@ -30,7 +30,7 @@ def needs(option: str) -> list[str]:
     group, name = option.split("=")
     if group != "edit" or option in NEEDS:
         return NEEDS.get(option, [])
-    edit = yaml.safe_load((CONF / "edit" / f"{name}.yaml").read_text())
+    edit = yaml.safe_load((CONF / "edit" / f"{name}.yaml").read_text(encoding="utf-8"))
     given = {"file": str(CONF / "config.yaml"), "source": "a photo", "target": "a sketch"}
     found = [f"edit.{key}={given[key]}" for key, value in edit.items() if value == "???"]
     if "mobile" in edit:

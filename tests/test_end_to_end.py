@@ -73,7 +73,7 @@ def base(tmp_path_factory) -> Iterator[Base]:
 
 
 def read(folder: Path, name: str) -> Any:
-    return json.loads((folder / name).read_text())
+    return json.loads((folder / name).read_text(encoding="utf-8"))
 
 
 def frames_of(path: Path) -> tuple[int, int]:
@@ -111,7 +111,7 @@ def test_identity_is_measured_if_asked_for(base, monkeypatch):
     folder = base.run("identity", "phase=direct", "metrics.identity=true")
     assert read(folder, "metrics.json")["direct"].keys() >= {"tl_id", "tg_id"}
     assert "facenet-vggface2" in [network["name"] for network in read(folder, "manifest.json")["weights"]]
-    assert "tl_id" in (folder / "report.html").read_text()
+    assert "tl_id" in (folder / "report.html").read_text(encoding="utf-8")
 
 
 def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
@@ -215,4 +215,4 @@ def test_the_command_line_runs_it_and_logs_offline(base, tmp_path, capsys):
         time.sleep(0.1)
     for name in names:
         assert name in log.read_bytes()
-    assert "loss/r" in (folder / "epochs.csv").read_text()
+    assert "loss/r" in (folder / "epochs.csv").read_text(encoding="utf-8")

@@ -148,8 +148,12 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
 
     with pretended_gpu(), patch.object(pipeline, "edit", noted):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
-    steps = json.loads((folder / "manifest.json").read_text())["steps"]
-    return json.loads((folder / "metrics.json").read_text()), {s["step"]: Path(s["path"]) for s in steps}, edits[0]
+    steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
+    return (
+        json.loads((folder / "metrics.json").read_text(encoding="utf-8")),
+        {s["step"]: Path(s["path"]) for s in steps},
+        edits[0],
+    )
 
 
 @pytest.mark.slow

@@ -46,7 +46,7 @@ def room_of(module: str) -> str:
 
 def imported(path: Path) -> Iterator[str]:
     """Modules of the package that a file imports, anywhere in it."""
-    for node in ast.walk(ast.parse(path.read_text())):
+    for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
         if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("tempcons"):
             names = [node.module] if node.module != "tempcons" else [f"tempcons.{a.name}" for a in node.names]
             yield from (str(name).removeprefix("tempcons.") for name in names if name != "tempcons.__version__")

@@ -120,7 +120,9 @@ def test_big_blocks_are_kept_with_an_older_glibc_too(monkeypatch, most):
 
 
 def test_hydra_is_one_without_the_security_fault():
-    wanted = map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"])
+    wanted = map(
+        Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]["dependencies"]
+    )
     [versions] = [one.specifier for one in wanted if one.name == "hydra-core"]
     assert "1.3.3" not in versions and "1.3.4" in versions
 
@@ -132,7 +134,7 @@ def test_threads_spin_only_where_nothing_else_runs(tmp_path, monkeypatch, load, 
     from tempcons import __main__ as command
 
     if load:
-        (tmp_path / "load").write_text(load)
+        (tmp_path / "load").write_text(load, encoding="utf-8")
     monkeypatch.setattr(command, "LOAD", tmp_path / "load")
     monkeypatch.setattr("os.nice", lambda by: 0, raising=False)
     monkeypatch.setattr("os.environ", settings := {})

@@ -141,4 +141,4 @@ def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
     finished = require_whole(jobs)
     assert "| job0" in markdown(finished) and "job2" not in markdown(finished)
     assert [point.settings for point in draw(finished, tmp_path / "pareto.svg")] == ["alpha=0.04", "alpha=0.12"]
-    assert "<svg" in (tmp_path / "pareto.svg").read_text()
+    assert "<svg" in (tmp_path / "pareto.svg").read_text(encoding="utf-8")

@@ -30,10 +30,10 @@ def test_a_photo_gives_one_picture(tmp_path, capsys, name):
     with random_weights(tmp_path / "weights"):
         ended = train([*given, *places, *edit, "inversion=encoder", "trainer=cpu"], capsys)
     assert ended.code == 0, ended.err
-    assert "is a photo" in next((tmp_path / "outputs" / "latest").glob("*.log")).read_text()
+    assert "is a photo" in next((tmp_path / "outputs" / "latest").glob("*.log")).read_text(encoding="utf-8")
     latest = tmp_path / "outputs" / "latest"
     assert leads_to_run(latest), "the next run wouldn't be the latest"
-    weights = json.loads((latest / "manifest.json").read_text())["weights"]
+    weights = json.loads((latest / "manifest.json").read_text(encoding="utf-8"))["weights"]
     assert weights and all(network["licence"] for network in weights)
     [path] = latest.glob("full.*")
     assert path.suffix == name[2:].lower() and f"{path.name}\n" in ended.out

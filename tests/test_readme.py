@@ -16,7 +16,9 @@ FILES = ("edit.file=", "baselines.folder=")
 
 def commands() -> list[str]:
     """Lines ``python train.py ...``, whole where they go over several."""
-    blocks = re.findall(r"^```\w*\n(.*?)^```", (ROOT / "README.md").read_text(), re.MULTILINE | re.DOTALL)
+    blocks = re.findall(
+        r"^```\w*\n(.*?)^```", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL
+    )
     lines = "\n".join(blocks).replace("\\\n", " ").splitlines()
     return [line for line in lines if line.startswith("python train.py")]
 

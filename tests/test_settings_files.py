@@ -16,7 +16,9 @@ TEXT = "# @package _global_\nlambda_r: 200\nname: Zoë\n"
 def read(folder: Path, content: bytes, name: str = "saved.yaml") -> DictConfig:
     """Settings of a small program with an experiment in a file."""
     (folder / "experiment").mkdir()
-    (folder / "program.yaml").write_text("defaults: [_self_, {experiment: null}]\nlambda_r: 50\nname: null\n")
+    (folder / "program.yaml").write_text(
+        "defaults: [_self_, {experiment: null}]\nlambda_r: 50\nname: null\n", encoding="utf-8"
+    )
     (folder / "experiment" / name).write_bytes(content)
     with explain_settings(), initialize_config_dir(str(folder), version_base=None):
         return compose("program", overrides=["experiment=saved"])

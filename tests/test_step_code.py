@@ -24,9 +24,9 @@ def package(tmp_path, monkeypatch):
 
 def change(path, old: str, new: str) -> None:
     """As an editor does, before the next run."""
-    text = path.read_text()
+    text = path.read_text(encoding="utf-8")
     assert old in text
-    path.write_text(text.replace(old, new, 1))
+    path.write_text(text.replace(old, new, 1), encoding="utf-8")
     step_code._read.cache_clear()
 
 
@@ -58,7 +58,7 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
 )
 def test_a_step_depends_on_what_it_imports(package, file, step, counts):
     before = step_code.step_code(f"tempcons.{step}")
-    with (package / file).open("a") as module:
+    with (package / file).open("a", encoding="utf-8") as module:
         module.write("\nmore = 1\n")
     step_code._read.cache_clear()
     assert (step_code.step_code(f"tempcons.{step}") != before) == counts
@@ -66,14 +66,14 @@ def test_a_step_depends_on_what_it_imports(package, file, step, counts):
 
 def test_every_way_to_import_counts(package):
     (package / "mine").mkdir()
-    (package / "mine" / "__init__.py").write_text("from .loss import loss")
-    (package / "mine" / "loss.py").write_text("loss = 1")
+    (package / "mine" / "__init__.py").write_text("from .loss import loss", encoding="utf-8")
+    (package / "mine" / "loss.py").write_text("loss = 1", encoding="utf-8")
     step = package / "consistency" / "step.py"
     keys = set()
     for line in ("from tempcons.mine import loss", "import tempcons.mine.loss as l", "from ..mine import loss"):
-        step.write_text(line)
+        step.write_text(line, encoding="utf-8")
         for value in "12":
-            (package / "mine" / "loss.py").write_text(f"loss = {value}")
+            (package / "mine" / "loss.py").write_text(f"loss = {value}", encoding="utf-8")
             step_code._read.cache_clear()
             keys.add(step_code.step_code("tempcons.consistency.step"))
     assert len(keys) == 6

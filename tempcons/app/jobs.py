@@ -1,5 +1,6 @@
 """Processes that invert a clip or make a video: their log says how far they are."""
 
+import os
 import re
 import signal
 import subprocess
@@ -48,10 +49,11 @@ class Job:
         self.log, self.estimate = log, Estimate(parts, frames, known_seconds(SECONDS))
         self.last = Progress("Waiting", 0.0, self.estimate.left_s)
         command = [sys.executable, "-c", IN_TURN.format(module=module), str(lock), *settings]
-        with log.open("w") as file:
+        with log.open("w", encoding="utf-8") as file:
             own_group = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)  # as Windows calls a session
+            in_utf8 = os.environ | {"PYTHONIOENCODING": "utf-8"}  # as the log is read
             self.process = subprocess.Popen(
-                command, stdout=file, stderr=file, start_new_session=True, creationflags=own_group
+                command, stdout=file, stderr=file, env=in_utf8, start_new_session=True, creationflags=own_group
             )
 
     @property
@@ -72,7 +74,7 @@ class Job:
         """What went wrong, in plain words."""
         if self.is_running or self.was_stopped or not self.process.returncode:
             return None
-        said = re.findall("^error: (.+)", self.log.read_text(), re.MULTILINE)
+        said = re.findall("^error: (.+)", self.log.read_text(encoding="utf-8"), re.MULTILINE)
         return in_plain_words(said[0]) if said else f"Something went wrong; {self.log} says what."
 
     def progress(self) -> Progress:
@@ -80,7 +82,7 @@ class Job:
         if not self.is_running:
             return replace(self.last, left_s=0.0)
         learned = self.estimate.learned_s
-        self.last = self.estimate.update(self.log.read_text(), datetime.now())
+        self.last = self.estimate.update(self.log.read_text(encoding="utf-8"), datetime.now())
         if learned != self.estimate.learned_s:
             write_json(SECONDS, known_seconds(SECONDS) | self.estimate.learned_s)
         return self.last

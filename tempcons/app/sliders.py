@@ -52,7 +52,7 @@ def sliders(family: str) -> list[Slider]:
     """One for each edit that a family has without more settings; looks last."""
     looks = {}
     for path in sorted((CONF / "edit").glob("*.yaml")):
-        values = yaml.safe_load(path.read_text())
+        values = yaml.safe_load(path.read_text(encoding="utf-8"))
         source = values.get(family) or {}
         if source.get("weights") and source["kind"] in KINDS + LOOKS and "component" not in values:
             looks[values["name"]] = source["kind"] in LOOKS

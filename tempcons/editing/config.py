@@ -194,7 +194,7 @@ def _stacked(item: str, shared: dict[str, Any]) -> dict[str, Any]:
     is_text = is_description(name, known)
     if name not in known and not is_text:
         raise ConfigError("config", f"edit.stack: no edit {name!r}", near_names(name, known))
-    values = yaml.safe_load((FILES / f"{'words' if is_text else name}.yaml").read_text())
+    values = yaml.safe_load((FILES / f"{'words' if is_text else name}.yaml").read_text(encoding="utf-8"))
     values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
     values |= {"name": name, "target": name} if is_text else {}
     if "???" in values.values():

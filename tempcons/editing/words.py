@@ -39,7 +39,7 @@ DYED = re.compile(r"\b(blue|green|purple|violet|pink|turquoise|rainbow)[ -](\w+ 
 def text_change(source: str, target: str) -> Tensor:
     """(C,) change of SigLIP's features from one text to another, each in several prompts."""
     network, pieces = registry.require(WORDS).values()
-    listed = json.loads(pieces.read_text())["model"]["vocab"]
+    listed = json.loads(pieces.read_text(encoding="utf-8"))["model"]["vocab"]
     known = {piece: (token, score) for token, (piece, score) in enumerate(listed) if score}
     texts = [prompt.format(text) for text in (source, target) for prompt in PROMPTS]
     features = text_features(torch.stack([tokenize(text, known) for text in texts]), str(network))

@@ -54,7 +54,7 @@ def find_faces(clip: Clip, config: AlignConfig, context: Context) -> Faces:
         write_json(folder / "faces.json", rows)
 
     folder = context.cache.get("faces", {"clip": clip.key, "turn": config.turn}, make)
-    rows = json.loads((folder / "faces.json").read_text())
+    rows = json.loads((folder / "faces.json").read_text(encoding="utf-8"))
     return [[Detection(np.array(box), score, np.array(points)) for box, score, points in some] for some in rows]
 
 

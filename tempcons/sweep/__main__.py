@@ -47,7 +47,7 @@ def main(arguments: Sequence[str]) -> None:
                 options.out.mkdir(parents=True, exist_ok=True)
                 for kind in FORMATS:
                     path = options.out / f"{options.folder.resolve().name}.{kind}"
-                    path.write_text(to_text(table, kind, command))
+                    path.write_text(to_text(table, kind, command), encoding="utf-8")
                     print(path)
         print(count(jobs), file=sys.stderr)
 

@@ -88,10 +88,10 @@ def read_status(folder: Path) -> dict[str, Any]:
     """How a job ended; ``state`` is "missing" where it didn't end or its files are damaged."""
     try:
         name = next((name for name in (STATUS, *ENDS) if (folder / name).exists()), STATUS)
-        status = json.loads((folder / name).read_text())
+        status = json.loads((folder / name).read_text(encoding="utf-8"))
         status["state"] = ENDS.get(name) or status["state"]
         if status["state"] == "done":
-            json.loads((folder / METRICS).read_text())["direct"]
+            json.loads((folder / METRICS).read_text(encoding="utf-8"))["direct"]
         return status
     except (OSError, ValueError, KeyError, TypeError):
         return {"state": "missing"}

@@ -37,7 +37,11 @@ def read_jobs(folder: Path, latest: bool = False) -> pd.DataFrame:
     """
     files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
     # a job that was killed while Hydra wrote its settings left an empty file
-    started = {tuple(yaml.safe_load(path.read_text())): path.parent.parent for path in files if path.stat().st_size}
+    started = {
+        tuple(yaml.safe_load(path.read_text(encoding="utf-8"))): path.parent.parent
+        for path in files
+        if path.stat().st_size
+    }
     rows = []
     asked = planned(folder)
     for overrides in dict.fromkeys(asked if latest and asked else [*asked, *started]):
@@ -118,7 +122,7 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         "seed": config.seed,
         "settings": settings,
     }
-    document = json.loads((run / METRICS).read_text())
+    document = json.loads((run / METRICS).read_text(encoding="utf-8"))
     methods = {**document, **document.get("controls", {})}
     result = next(name for name in ("phase2", "phase1", "direct") if name in methods)
     for name, values in methods.items():

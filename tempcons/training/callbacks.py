@@ -74,11 +74,11 @@ class EpochRecord(pl.Callback):
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if trainer.is_global_zero:
             values = {name: value.item() for name, value in trainer.callback_metrics.items()}
-            with self.path.open("a" if trainer.current_epoch else "w") as file:
+            with self.path.open("a" if trainer.current_epoch else "w", encoding="utf-8") as file:
                 file.write(json.dumps({"epoch": trainer.current_epoch, "step": trainer.global_step, **values}) + "\n")
 
 
 def load_epochs(folder: Path) -> list[dict[str, float]]:
     """A phase's losses and metrics by name, for each epoch that wasn't stopped while it was measured."""
     path = folder / EPOCHS
-    return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
+    return [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()] if path.exists() else []

@@ -52,7 +52,7 @@ def weights_folder() -> Path:
 @cache
 def entries() -> dict[str, Entry]:
     """All downloads by name."""
-    listed = yaml.safe_load(MANIFEST.read_text())
+    listed = yaml.safe_load(MANIFEST.read_text(encoding="utf-8"))
     return {name: Entry(name, **values) for name, values in listed.items() if not name.startswith(".")}
 
 
@@ -129,7 +129,7 @@ def verify(item: Entry, path: Path) -> str:
 def _check_contents(item: Entry, path: Path, sha256: str) -> None:
     """Raise WeightsError unless a file holds what ``item`` does; it is read once for each hash."""
     listed = weights_folder() / CHECKED
-    checked = json.loads(listed.read_text()) if listed.is_file() else {}
+    checked = json.loads(listed.read_text(encoding="utf-8")) if listed.is_file() else {}
     if checked.get(item.name) == sha256:
         return
     from tempcons.weights.load import inspect  # torch takes seconds to load

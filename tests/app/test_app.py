@@ -40,7 +40,9 @@ def test_every_edit_without_further_settings_has_a_slider(tmp_path, monkeypatch)
 
 def test_a_new_edit_has_a_slider_by_itself(tmp_path, monkeypatch):
     (tmp_path / "edit").mkdir()
-    (tmp_path / "edit" / "glasses_off.yaml").write_text("name: glasses_off\nmobile: {kind: direction, weights: x}\n")
+    (tmp_path / "edit" / "glasses_off.yaml").write_text(
+        "name: glasses_off\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
+    )
     monkeypatch.setattr("tempcons.app.sliders.CONF", tmp_path)
     [slider] = sliders("mobile")
     assert (slider.title, slider.low, slider.high) == ("Glasses off", 0, 1)
@@ -145,7 +147,9 @@ def test_what_was_made_has_a_name_and_addresses(tmp_path, monkeypatch):
     for name in ("full.mp4", "report.html"):
         (folder / name).touch()
     settings = ["phase=direct", "edit.stack=[smile:1,eyeglasses:0.7]", "clip.path='/tmp/uploads/0a/Tom\\'s clip.mov'"]
-    (folder / "config" / "overrides.yaml").write_text(yaml.safe_dump([*settings, "output.cache='/tmp/cache'"]))
+    (folder / "config" / "overrides.yaml").write_text(
+        yaml.safe_dump([*settings, "output.cache='/tmp/cache'"]), encoding="utf-8"
+    )
     found = Finished.read(folder)
     assert (found.file, found.report) == ("/outputs/app/run/full.mp4", "/outputs/app/run/report.html")
     assert found.name == "Tom's clip (smile, glasses).mp4"
@@ -156,7 +160,9 @@ def test_a_video_of_several_people_is_named_by_their_edits(tmp_path, monkeypatch
     (tmp_path / "config").mkdir()
     (tmp_path / "full.mp4").touch()
     people = "people=[smile:1+beard:0.5@320x180,smile:1@90x180]"
-    (tmp_path / "config" / "overrides.yaml").write_text(yaml.safe_dump(["clip.path=talk.mp4", people]))
+    (tmp_path / "config" / "overrides.yaml").write_text(
+        yaml.safe_dump(["clip.path=talk.mp4", people]), encoding="utf-8"
+    )
     found = Finished.read(tmp_path)
     assert found.name == "talk (smile, beard).mp4" and people in found.command
 

@@ -131,7 +131,7 @@ def test_the_video_is_saved_under_its_own_name(made):
 
 
 def test_a_wrong_file_leaves_what_is_there(made, tmp_path):
-    (tmp_path / "notes.mp4").write_text("Dear diary")
+    (tmp_path / "notes.mp4").write_text("Dear diary", encoding="utf-8")
     encode(tmp_path / "square.mp4", moving_square(4, 240, 320))
     clip = made.evaluate(CLIP)
     for name in ("notes.mp4", "square.mp4"):

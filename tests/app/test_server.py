@@ -84,7 +84,7 @@ def test_a_long_video_opens_in_part(tmp_path, frames):
 
 
 def test_what_is_no_video_or_shows_no_face_is_refused_and_the_clip_before_stays(tmp_path, frames):
-    (tmp_path / "notes.mp4").write_text("Dear diary")
+    (tmp_path / "notes.mp4").write_text("Dear diary", encoding="utf-8")
     encode(tmp_path / "square.mp4", moving_square(4, 240, 320))
     video = encode(tmp_path / "me.mp4", frames)
 

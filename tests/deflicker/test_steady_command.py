@@ -42,9 +42,9 @@ def test_the_command(tmp_path, output, monkeypatch, capsys):
     video = probe(folder / "steady.mp4")
     assert (len(video), video.size, video.has_audio) == (TOTAL, (72, 128), True)
     assert flicker(read_all(folder / "steady.mp4")) < 0.3 * flicker(EDITED)
-    metrics = json.loads((folder / "metrics.json").read_text())
+    metrics = json.loads((folder / "metrics.json").read_text(encoding="utf-8"))
     assert list(metrics) == ["original", "edited", "steady"] and metrics["edited"]["sharpness"] == 1
-    assert "Without flicker" in (folder / "report.html").read_text()
+    assert "Without flicker" in (folder / "report.html").read_text(encoding="utf-8")
 
 
 def test_without_an_original_and_from_a_folder(tmp_path, output):

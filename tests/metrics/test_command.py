@@ -60,10 +60,10 @@ def test_against_reference_and_input(clips, tmp_path, capsys):
     shown = capsys.readouterr().out
     for column in ("e_warp", "e_long", "distance", "sharpness", "motion", "lai2018"):
         assert column in shown
-    summary = json.loads((tmp_path / "out/metrics.json").read_text())["clean"]
+    summary = json.loads((tmp_path / "out/metrics.json").read_text(encoding="utf-8"))["clean"]
     assert 0 < summary["e_warp"] < 1e-3 and 0 < summary["e_warp_lai2018"] < 1e-3
     assert summary["sharpness"] < 1 and summary["distance"] > 0
-    with (tmp_path / "out/per_frame.csv").open() as file:
+    with (tmp_path / "out/per_frame.csv").open(encoding="utf-8") as file:
         assert [row["frame"] for row in csv.DictReader(file)] == [str(t) for t in range(FRAMES)]
 
 

@@ -22,7 +22,7 @@ pytestmark = pytest.mark.skipif(not CASES, reason=f"no warp_error oracle under {
 
 @pytest.fixture(params=CASES, ids=lambda path: path.stem)
 def case(request) -> dict[str, torch.Tensor]:
-    about = json.loads(request.param.read_text())
+    about = json.loads(request.param.read_text(encoding="utf-8"))
     return load_file(FOLDER / about.get("file", request.param.with_suffix(".safetensors").name))
 
 

@@ -37,7 +37,7 @@ def folder(run, tmp_path_factory) -> Path:
 
 @pytest.fixture(scope="module")
 def html(folder) -> str:
-    return (folder / "report.html").read_text()
+    return (folder / "report.html").read_text(encoding="utf-8")
 
 
 class Elements(HTMLParser):
@@ -56,16 +56,16 @@ class Elements(HTMLParser):
 
 
 def test_files_are_named_in_the_manifest(folder):
-    outputs = json.loads((folder / "manifest.json").read_text())["outputs"]
+    outputs = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["outputs"]
     assert {"input", "direct", "phase2", "side_by_side", "slices"} <= set(outputs)
     assert all((folder / name).stat().st_size for name in outputs.values())
 
 
 def test_metrics_have_the_controls_apart_and_conditions_once(folder):
-    metrics = json.loads((folder / "metrics.json").read_text())
+    metrics = json.loads((folder / "metrics.json").read_text(encoding="utf-8"))
     assert list(metrics) == ["direct", "phase2", "controls", "full_frames", "conditions"]
     assert list(metrics["controls"]) == ["smoothed_codes"]
-    assert len((folder / "per_frame.csv").read_text().splitlines()) == 1 + 3 * FRAMES
+    assert len((folder / "per_frame.csv").read_text(encoding="utf-8").splitlines()) == 1 + 3 * FRAMES
 
 
 def test_page_asks_for_nothing_else(html):
@@ -87,7 +87,7 @@ def test_whole_frames_come_first(html):
 
 def test_page_without_whole_frames_and_masks(run, tmp_path):
     write_report(tmp_path, replace(run, full={}, masks={}))
-    html = (tmp_path / "report.html").read_text()
+    html = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "How it was made" not in html and "Flow and masks" not in html
 
 

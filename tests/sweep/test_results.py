@@ -62,7 +62,7 @@ def test_a_named_sweep_ends_as_its_latest_command_did(tmp_path: Path, monkeypatc
 @pytest.mark.parametrize("damaged", ["status.json", "metrics.json"])
 def test_a_job_with_a_damaged_file_is_missing(tmp_path: Path, damaged: str) -> None:
     write_job(tmp_path / "a", "alpha=1")
-    (write_job(tmp_path / "b", "alpha=2") / damaged).write_text("{ broken")
+    (write_job(tmp_path / "b", "alpha=2") / damaged).write_text("{ broken", encoding="utf-8")
     assert count(read_jobs(tmp_path)) == "1 done, 1 missing"
 
 
@@ -127,7 +127,7 @@ def test_front() -> None:
 
 
 def test_the_page_shows_every_job(folder: Path) -> None:
-    html = write_sweep_page(folder).read_text()
+    html = write_sweep_page(folder).read_text(encoding="utf-8")
     assert html.count('<figure data-name="direct') == 1, "the same for all jobs"
     for at in range(4):
         assert html.count(f'<figure data-name="job{at}"') == html.count(f'href="job{at}/report.html"') == 1
@@ -137,7 +137,7 @@ def test_the_page_shows_every_job(folder: Path) -> None:
 
 def test_a_page_without_videos(folder: Path, tmp_path: Path) -> None:
     copy = Path(shutil.copytree(folder, tmp_path / "copy", ignore=shutil.ignore_patterns("*.mp4")))
-    html = write_sweep_page(copy).read_text()
+    html = write_sweep_page(copy).read_text(encoding="utf-8")
     assert "<figure" not in html and "0.000107" in html
 
 

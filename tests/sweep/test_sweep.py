@@ -107,7 +107,7 @@ def test_the_same_command_has_the_same_folder() -> None:
 def test_runs_that_start_together_have_folders_of_their_own() -> None:
     first, second = (OmegaConf.create({"folder": "${run_id:}", "again": "${run_id:}"}) for _ in range(2))
     assert first.folder == first.again != second.folder
-    assert "${run_id:}" in (ROOT / "conf" / "config.yaml").read_text()
+    assert "${run_id:}" in (ROOT / "conf" / "config.yaml").read_text(encoding="utf-8")
 
 
 def test_the_command_line_replaces_an_experiments_grid() -> None:
@@ -171,7 +171,7 @@ def test_jobs_of_submitit_see_the_gpus(tmp_path: Path, monkeypatch: pytest.Monke
 def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path: Path) -> None:
     for name, overrides in {"0": "- alpha=0.04\n", "1": ""}.items():
         (tmp_path / name / "config").mkdir(parents=True)
-        (tmp_path / name / "config" / "overrides.yaml").write_text(overrides)
+        (tmp_path / name / "config" / "overrides.yaml").write_text(overrides, encoding="utf-8")
     assert list(read_jobs(tmp_path).index) == ["0"]
 
 
@@ -185,7 +185,7 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
     finally:
         os.killpg(started.pid, signal.SIGKILL)
         for waiting in folder.glob("*/waiting"):
-            os.kill(int((waiting.parent / "ran.txt").read_text()), signal.SIGKILL)
+            os.kill(int((waiting.parent / "ran.txt").read_text(encoding="utf-8")), signal.SIGKILL)
     started.communicate()
     finished = {path: path.stat().st_mtime_ns for path in folder.glob("*/status.json")}
     assert "missing" in count(read_jobs(folder))
@@ -209,7 +209,7 @@ def test_the_same_sweep_twice_at_once_runs_every_job_once(tmp_path: Path) -> Non
     for started in both:
         output, _ = started.communicate(timeout=600)
         assert started.returncode == 0 and "2 done" in output, output
-    assert [len(path.read_text().split()) for path in tmp_path.glob("sweeps/s/*/ran.txt")] == [1, 1]
+    assert [len(path.read_text(encoding="utf-8").split()) for path in tmp_path.glob("sweeps/s/*/ran.txt")] == [1, 1]
 
 
 @pytest.mark.slow

@@ -115,7 +115,7 @@ def test_an_older_video_survives_a_failed_write(tmp_path) -> None:
 
 
 def test_a_folder_that_cannot_be_made(tmp_path) -> None:
-    (tmp_path / "file").write_text("")
+    (tmp_path / "file").write_text("", encoding="utf-8")
     with pytest.raises(InputError, match="can't write"):
         write_video(tmp_path / "file" / "a.mp4", FRAMES, VideoSettings(fps=25))
 

@@ -25,7 +25,7 @@ def test_all_together_are_light():
 def test_each_has_licence_and_card(name):
     record = load_asset(name).record
     assert record["licence"].startswith(("Apache-2.0", "CC BY-NC-SA 4.0", "NVIDIA Source Code License"))
-    assert len((ASSETS / record["card"]).read_text()) > 100
+    assert len((ASSETS / record["card"]).read_text(encoding="utf-8")) > 100
 
 
 def test_tensors_and_settings_come_back(tmp_path):

@@ -265,7 +265,7 @@ def test_a_package_as_it_is(entries, tmp_path, monkeypatch):
 def test_a_source_package_is_read_and_not_run(entries, tmp_path, monkeypatch):
     """Also where the environment has no pip, as uv makes them."""
     (tmp_path / "ball.ckpt").write_bytes(b"numbers")
-    (tmp_path / "setup.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')")
+    (tmp_path / "setup.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')", encoding="utf-8")
     with tarfile.open(tmp_path / "ball_game-1.0.tar.gz", "w:gz") as archive:
         for name in ("setup.py", "ball.ckpt"):
             archive.add(tmp_path / name, f"ball_game-1.0/{name}")

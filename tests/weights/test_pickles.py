@@ -186,7 +186,7 @@ def test_damaged_files_give_one_error(kind, tmp_path, monkeypatch):
 
 def test_files_that_are_no_weights_say_so(tmp_path):
     (tmp_path / "empty.pt").touch()
-    (tmp_path / "page.pt").write_text("\n<html>too many downloads</html>")
+    (tmp_path / "page.pt").write_text("\n<html>too many downloads</html>", encoding="utf-8")
     with zipfile.ZipFile(tmp_path / "images.zip", "w") as archive:
         archive.writestr("a.png", b"")
     cases = {
