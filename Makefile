@@ -11,13 +11,31 @@ PYTEST_ARGS ?=
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 
+# The oldest Python that works, as in pyproject.toml.
+OLDEST := 3.11
+CHECK_VERSION := import sys; sys.exit(sys.version_info < tuple(map(int, "$(OLDEST)".split("."))))
+# Empty unless the environment is missing, broken (its Python is gone, or it has no pip) or too old.
+REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
+
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test lint
+.PHONY: setup demo test lint venv-rebuild
 
 setup: $(INSTALLED)
 
-$(INSTALLED): pyproject.toml requirements.txt
-	test -x $(RUN)/python || $(PYTHON) -m venv $(VENV)
+# Nothing is deleted before it is known that a new environment can be made.
+venv-rebuild:
+	@$(PYTHON) -c '$(CHECK_VERSION)' 2>/dev/null || { \
+		echo "error: setup: $(PYTHON) is $$($(PYTHON) --version 2>/dev/null || echo missing);" \
+			"install Python $(OLDEST) or newer, then: make PYTHON=python$(OLDEST)" >&2; exit 1; }
+	@$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { \
+		echo "error: setup: $(PYTHON) can't create virtual environments;" \
+			"install its venv module (Debian, Ubuntu: apt install python3-venv)" >&2; exit 1; }
+	@test -f $(VENV)/pyvenv.cfg || test -z "$$(ls -A $(VENV) 2>/dev/null)" || { \
+		echo "error: setup: $(VENV) is no virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
+	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or older than Python $(OLDEST); replacing it"
+	$(PYTHON) -m venv --clear $(VENV)
+
+$(INSTALLED): pyproject.toml requirements.txt $(REBUILD)
 	$(RUN)/python -m pip install --disable-pip-version-check -c requirements.txt -e ".[dev]"
 	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip mobilestylegan-ffhq
 	touch $@

@@ -18,6 +18,7 @@ from omegaconf import DictConfig
 
 from tempcons import api
 from tempcons.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
+from tempcons.hydra_parser import patch_hydra_parser
 from tempcons.sweep.job import Objectives, run, run_job
 
 LOOKS = 9  # at the load
@@ -90,6 +91,7 @@ def main() -> None:
         sys.argv[1:] = expand_arguments(sys.argv[1:])
         if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
             spin_if_idle()
+        patch_hydra_parser()
         train()
 
 

@@ -1,7 +1,6 @@
 """What a run needs of the machine: device, memory, threads, folders."""
 
 import logging
-import os
 import random
 import shutil
 from collections.abc import Iterator
@@ -17,6 +16,7 @@ from tempcons.cache import make_key
 from tempcons.config import Config
 from tempcons.errors import ConfigError, InputError, TempconsError
 from tempcons.results import Clip
+from tempcons.threads import limit_threads
 from tempcons.time_left import TimeLeftLog, like_the_demo, making
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
@@ -44,8 +44,7 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     random.seed(config.seed)
     np.random.seed(config.seed)
     torch.manual_seed(config.seed)
-    if config.trainer.num_threads is not None:
-        torch.set_num_threads(min(config.trainer.num_threads, os.cpu_count() or 1))
+    limit_threads(config.trainer.num_threads)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     if config.family.name == "mobile":  # at 1024 px the gaps between what is kept take gigabytes
         keep_freed_memory()

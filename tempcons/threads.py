@@ -16,12 +16,27 @@ import cv2
 import torch
 from torch import Tensor
 
+from tempcons.cpu_quota import available_cpus
+
 AT_ONCE = 4  # frames at most; more would fill a small GPU
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
 
 _lock, _opencv_threads = Lock(), list[int]()  # as each open context found them
+
+
+def limit_threads(requested: int | None = None) -> None:
+    """Give PyTorch the ``requested`` number of threads, or those it has, but no more than there are CPUs to use.
+
+    PyTorch counts the host's cores, also in a container with a CPU quota. OpenCV reads the quota itself.
+    """
+    count = min(requested or torch.get_num_threads(), available_cpus())
+    if count != torch.get_num_threads():
+        torch.set_num_threads(count)
+
+
+limit_threads()  # for every command that computes; a run may request another number later
 
 
 def ahead(items: Iterable[Item]) -> Iterator[Item]:

@@ -8,7 +8,8 @@ import pytest
 from tiny import ROOT
 
 LAYERS = """
-    errors old_names progress step_code allocator threads
+    errors old_names progress step_code allocator cpu_quota hydra_parser
+    threads
     quoting settings_files people_settings
     cli cache warp
     frames time_left

@@ -192,7 +192,9 @@ siglip-text:
   licence: Apache-2.0
   page: https://huggingface.co/timm/ViT-B-16-SigLIP
   first_bytes: 441121512  # the half of the file that comes before the one for images
-  sources: [https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/main/open_clip_model.safetensors]
+  first_bytes_sha256: 91131164335233b90a6b07e861727d9b5b1b766cc74b3031e28f0de0e81bf359
+  sources:
+    - https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/41f575766f40e752fdd1383e9565b7f02388c1c4/open_clip_model.safetensors
 siglip-pieces:
   what: pieces of words that SigLIP reads
   file: siglip/tokenizer.json
@@ -200,7 +202,7 @@ siglip-pieces:
   sha256: 83051c8005acc696637fe0c62c711ecee4b59083b4cf07ff9ad5f637eb2a3d2a
   licence: Apache-2.0
   page: https://huggingface.co/timm/ViT-B-16-SigLIP
-  sources: [https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/main/tokenizer.json]
+  sources: [https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/41f575766f40e752fdd1383e9565b7f02388c1c4/tokenizer.json]
 
 raft-large: &torchvision
   what: RAFT trained on FlyingChairs and FlyingThings (the authors' raft-things)

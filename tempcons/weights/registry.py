@@ -1,5 +1,6 @@
 """Published weights by name: what they are, where to download them, and where they are stored."""
 
+import hashlib
 import json
 import os
 import re
@@ -37,6 +38,7 @@ class Entry:
     sources: Sequence[str] = ()
     first_bytes: int | None = None  # how much of the file is needed; None: all
     when_needed: bool = False  # a run that needs it fetches it
+    first_bytes_sha256: str | None = None  # of ``first_bytes`` as they are published, before any conversion
 
     @property
     def path(self) -> Path:
@@ -124,6 +126,19 @@ def verify(item: Entry, path: Path) -> str:
     except WeightsError as error:
         raise WeightsError("weights", error.what, fetch_command(item.name)) from error
     return found
+
+
+def verify_first_bytes(item: Entry, path: Path) -> None:
+    """Raise WeightsError unless a download begins with the published bytes, where their hash is known."""
+    if item.first_bytes is None or item.first_bytes_sha256 is None:
+        return
+    digest = hashlib.sha256()
+    with path.open("rb") as file:
+        while block := file.read(min(1 << 20, item.first_bytes - file.tell())):
+            digest.update(block)
+    if digest.hexdigest() != item.first_bytes_sha256:
+        what = f"{path} is not {item.name}: SHA-256 {digest.hexdigest()[:8]}, {item.first_bytes_sha256[:8]} expected"
+        raise WeightsError("weights", what)
 
 
 def _check_contents(item: Entry, path: Path, sha256: str) -> None:

@@ -1,5 +1,6 @@
 """Downloads from a local server that breaks off, sends a quota page, a wrong file or half a file."""
 
+import hashlib
 import re
 import tarfile
 import zipfile
@@ -23,7 +24,8 @@ from tempcons import weights_command as command
 from tempcons.cache import hash_file
 from tempcons.errors import WeightsError
 from tempcons.weights import layouts, registry
-from tempcons.weights.fetch import fetch, fetch_packaged, keep_convolutions
+from tempcons.weights.convert import keep_convolutions
+from tempcons.weights.fetch import fetch, fetch_packaged
 from tempcons.weights.registry import Entry, record, require
 
 PAGE = b"<!DOCTYPE html><html>Quota exceeded</html>"
@@ -99,6 +101,35 @@ def add(entries: dict[str, Entry], name: str, *sources: str, **changes: Any) -> 
     item = Entry(name, "a generator", f"sub/{name}.pt", "MIT", "https://page.invalid", "stylegan2", 8)
     entries[name] = replace(item, sources=sources, **changes)
     return entries[name]
+
+
+def test_hf_endpoint_replaces_the_hub_and_no_other_host(site, entries, monkeypatch):
+    monkeypatch.setattr("tempcons.weights.fetch.HUB", f"{site.address}/hub")
+    monkeypatch.setenv("HF_ENDPOINT", f"{site.address}/mirror/")
+    site.files["/mirror/org/good.pt"] = site.files["/good.pt"]
+    add(entries, "on_hub", f"{site.address}/hub/org/good.pt")
+    add(entries, "elsewhere", f"{site.address}/good.pt")
+    fetch(["on_hub", "elsewhere"])
+    assert [request.split()[0] for request in site.asked] == ["/mirror/org/good.pt", "/good.pt"]
+    monkeypatch.setenv("HF_ENDPOINT", "no-scheme")
+    add(entries, "other", f"{site.address}/hub/org/good.pt")
+    with pytest.raises(WeightsError, match="HF_ENDPOINT is no address"):
+        fetch(["other"])
+
+
+def test_the_needed_bytes_of_a_download_are_checked_by_their_hash(site, entries):
+    site.files |= {"/published": b"text half, image half", "/changed": b"TEXT half, image half"}
+    pinned = {"kind": None, "first_bytes": 9, "first_bytes_sha256": hashlib.sha256(b"text half").hexdigest()}
+    good, changed = (add(entries, name, f"{site.address}/{name}", **pinned) for name in ("published", "changed"))
+    with pytest.raises(WeightsError, match=r"1 of 2 files(?s:.*)is not changed: SHA-256"):
+        fetch(["published", "changed"])
+    assert list(changed.path.parent.iterdir()) == [good.path]
+
+
+def test_the_text_model_is_pinned_by_revision_and_hash():
+    for item in map(registry.entry, ("siglip-text", "siglip-pieces")):
+        assert len(item.sha256 or item.first_bytes_sha256 or "") == 64
+        assert all(re.search("/resolve/[0-9a-f]{40}/", source) for source in item.sources)
 
 
 def test_a_file_is_fetched_once(site, entries):

@@ -1,0 +1,85 @@
+"""Pythons that are newer, too old or broken: Hydra's parser on 3.14, and what ``make`` does before it installs."""
+
+import argparse
+import shlex
+import shutil
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from tempcons.__main__ import main
+
+ROOT = Path(__file__).parent.parent
+needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
+TOO_OLD = "sys.version_info = (3, 9, 2)"
+
+
+def test_the_command_starts_where_argparse_validates_help_texts(monkeypatch, capsys):
+    """Python 3.14 does, in every ``add_argument``; on earlier versions the test adds the same check."""
+    container, add_argument = argparse._ActionsContainer, argparse._ActionsContainer.add_argument
+
+    def check_help(parser, action):
+        if not isinstance(action.help, str | None):
+            raise ValueError("badly formed help string")
+
+    if sys.version_info < (3, 14):
+        monkeypatch.setattr(container, "_check_help", check_help, raising=False)
+        monkeypatch.setattr(container, "add_argument", lambda p, *a, **k: p._check_help(add_argument(p, *a, **k)))
+    monkeypatch.setattr(sys, "argv", ["tempcons", "--hydra-help"])
+    with pytest.raises(SystemExit) as stop:
+        main()
+    assert stop.value.code == 0 and "--shell-completion" in capsys.readouterr().out
+    with pytest.raises(ValueError, match="badly formed"):  # other parsers keep the check
+        argparse.ArgumentParser().add_argument("--other", help=object())  # type: ignore[arg-type]
+
+
+def fake_python(path: Path, prelude: str = "") -> Path:
+    """A Python that runs ``-c`` code after a prelude, and only prints its ``-m`` commands."""
+    code = shlex.quote(f"import sys; sys.modules.update(pip=sys, ensurepip=sys); {prelude}\nexec(sys.argv[1])")
+    cases = f'-c) exec "{sys.executable}" -S -c {code} "$2";; -m) echo "ran $*";; *) echo Python 3.9.2;;'
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!/bin/sh\ncase $1 in {cases} esac\n", encoding="utf-8")
+    path.chmod(0o755)
+    return path
+
+
+def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
+    command = ["make", "setup", f"PYTHON={python}", f"VENV={venv}"]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, encoding="utf-8")
+
+
+@needs_make
+@pytest.mark.parametrize(
+    ("prelude", "message"),
+    [
+        (TOO_OLD, "is Python 3.9.2; install Python {oldest} or newer"),
+        (None, "is missing; install Python {oldest} or newer"),
+        ("sys.modules['ensurepip'] = None", "apt install python3-venv"),
+    ],
+)
+def test_make_says_what_to_install(tmp_path, prelude, message):
+    python = tmp_path / "python" if prelude is None else fake_python(tmp_path / "python", prelude)
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    done = make_setup(python, tmp_path / "venv")
+    assert done.returncode and message.format(oldest=project["requires-python"].removeprefix(">=")) in done.stderr
+    assert "ran" not in done.stdout.split()
+
+
+@needs_make
+@pytest.mark.parametrize(("prelude", "is_kept"), [("", True), (TOO_OLD, False), ("sys.modules['pip'] = None", False)])
+def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelude, is_kept):
+    venv = fake_python(tmp_path / "venv" / "bin" / "python", prelude).parent.parent
+    for name in ("pyvenv.cfg", ".installed"):
+        (venv / name).touch()
+    done = make_setup(fake_python(tmp_path / "python"), venv)
+    assert done.returncode == 0
+    assert [f"ran -m {command}" in done.stdout for command in ("venv --clear", "pip install")] == [not is_kept] * 2
+
+
+@needs_make
+def test_make_clears_no_folder_that_is_no_environment(tmp_path):
+    done = make_setup(fake_python(tmp_path / "python"), tmp_path)
+    assert done.returncode and "is no virtual environment" in done.stderr and "--clear" not in done.stdout
