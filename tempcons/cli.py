@@ -17,7 +17,8 @@ from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 from tempcons import settings_files  # noqa: F401  Hydra reads files with it
 from tempcons.errors import ConfigError, NotCachedError, TempconsError, near_names
 from tempcons.old_names import renew
-from tempcons.quoting import edit_in_words, for_shell, quote_argument
+from tempcons.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_length
+from tempcons.quoting import STACKS, TEXTS, edit_in_words, for_shell, quote_argument
 
 # An installed package has its settings inside it; in a checkout they are next to it.
 PACKAGE = Path(__file__).parent
@@ -124,13 +125,14 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     """``--cfg`` prints values instead of references; ``-m`` may stand anywhere.
 
     ``--dry-run`` becomes the setting of that name, with those of Hydra that keep it from writing; ``edit.stack``
-    chooses ``edit=stack``, and so do several edits in a list; a text chooses ``edit=words``. Names of earlier releases
-    become today's.
+    chooses ``edit=stack``, and so do several edits in a list; a text chooses ``edit=words``. Everyday names of
+    edits, and names of earlier releases, become today's.
 
     Raises:
-        ConfigError: a dry run of a sweep, a setting without a value, as an unset shell variable leaves it, or one edit
-            next to several.
+        ConfigError: a dry run of a sweep, a setting without a value, as an unset shell variable leaves it, one edit
+            next to several, or a text that is too long.
     """
+    _check_lengths(arguments)
     arguments = renew(arguments)
     for argument in arguments:
         name, _, value = argument.partition("=")
@@ -138,7 +140,9 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
             raise ConfigError("config", f"{argument} gives no value", "NAME=VALUE without blanks, or leave it out")
     sweep = [a for a in arguments if a in SWEEP_FLAGS]
     edits = [path.stem for path in (CONF / "edit").glob("*.yaml")]
-    found = [quote_argument(edit_in_words(a, edits, bool(sweep)), bool(sweep)) for a in arguments if a not in sweep]
+    has_source = any(a.startswith("edit.source=") for a in arguments)
+    found = [edit_in_words(a, edits, bool(sweep), has_source) for a in arguments if a not in sweep]
+    found = [quote_argument(a, bool(sweep)) for a in found]
     found = [DRY_RUN if a == "--dry-run" else re.sub(r"^edit=\[", "edit.stack=[", a) for a in found]
     if any(a.startswith("edit.stack=") for a in found):
         if one := next((a for a in found if a.startswith("edit=") and a != "edit=stack"), None):
@@ -152,3 +156,13 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         found += LEAVES_NOTHING
     asks = re.search(r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(found))  # Hydra can't resolve its own part alone
     return [*sweep, *found, *(["--resolve"] if asks and "--resolve" not in found else [])]
+
+
+def _check_lengths(arguments: Sequence[str]) -> None:
+    """Raise ConfigError for a text that is too long, before Hydra's parser spends minutes on it."""
+    is_sweep = any(argument in SWEEP_FLAGS for argument in arguments)
+    for argument in arguments:
+        name, _, value = argument.lstrip("+").partition("=")
+        if name in (*STACKS, *TEXTS, "people"):
+            is_list = is_sweep or value.startswith("[")
+            check_length(name, value.strip("\"'"), MAX_LIST_LENGTH if is_list else MAX_LENGTH)

@@ -41,7 +41,7 @@ CHOICES = {
     "phase": {"stitch": "full"},
     "trainer": {"80gb": "24gb", "auto": "default"},
 }
-ONE_CHOICE = r"(?<![\w ])\w+(?![\w ])|(?<=, )\w+(?![\w ])"  # no word of a text
+ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # no word of a text
 # On the default family, the method that learns noise was called pivotal tuning, as the one of family=ffhq is.
 LEARNED_NOISE = {
     "inversion=pti(_ffhq)?": "inversion=joint",

@@ -10,6 +10,8 @@ from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Quote, QuotedString
 from hydra.errors import HydraException
 
+from tempcons.edit_names import Request, resolve
+
 # Settings that name a file or a folder of the user's.
 FILES = ("clip.path", "align.landmarks_path", "edit.file")
 TEXTS = ("edit.source", "edit.target")
@@ -34,24 +36,36 @@ def quote_argument(argument: str, sweeps: bool = False) -> str:
 
 def is_description(text: str, edits: Collection[str]) -> bool:
     """Whether a text says what an edit should do, and isn't the name of one, perhaps misspelt."""
-    if " " in text:
-        return text.replace(" ", "_") not in edits
-    return text not in edits and not get_close_matches(text, edits, cutoff=0.8)
+    return " " in text or (text not in edits and not get_close_matches(text, edits, cutoff=0.8))
 
 
-def edit_in_words(argument: str, edits: Collection[str], sweeps: bool = False) -> str:
+def edit_in_words(argument: str, edits: Collection[str], sweeps: bool = False, has_source: bool = False) -> str:
     """``edit=VALUE`` as it is for names of edits, ``edit.target=VALUE`` for a text.
 
-    In a sweep there may be several with commas between them; names and texts together become ``edit.stack``.
+    An everyday name or a negation becomes the edit's name, or ``edit.stack`` if it takes more than a name. In a sweep
+    there may be several with commas between them; names and texts together become ``edit.stack``.
+
+    Args:
+        has_source: ``edit.source`` is given, so that a text is its target as it stands.
     """
     name, _, value = argument.partition("=")
     given = [text.strip("\"'") for text in re.split(r",(?!\s)", value)]
     if name != "edit" or re.match(r"\[|\w+\(", value) or (len(given) > 1 and not sweeps):
         return argument
-    described = [is_description(text, edits) for text in given]
-    if all(described):
+    resolved = [None if has_source else resolve(text, edits) for text in given]
+    if not any(resolved) and all(is_description(text, edits) for text in given):
         return f"edit.target={value}"
-    return f"edit.stack={','.join(f'[{quoted(text)}]' for text in given)}" if any(described) else argument
+    names = [_single_name(text, requests, edits) for text, requests in zip(given, resolved, strict=True)]
+    if all(names):
+        return f"edit={','.join(names)}" if any(resolved) else argument
+    return f"edit.stack={','.join(f'[{quoted(text)}]' for text in given)}"
+
+
+def _single_name(text: str, requests: list[Request] | None, edits: Collection[str]) -> str:
+    """The name of the one edit that a text stands for, perhaps misspelt; empty if there is no such edit."""
+    if requests is None:
+        return "" if is_description(text, edits) else text
+    return requests[0].edit if requests == [Request(requests[0].edit)] else ""
 
 
 def for_shell(name: str, value: str) -> str:

@@ -14,6 +14,7 @@ import torch
 from tempcons.allocator import keep_freed_memory
 from tempcons.cache import make_key
 from tempcons.config import Config
+from tempcons.editing.words import check_texts
 from tempcons.errors import ConfigError, InputError, TempconsError
 from tempcons.results import Clip
 from tempcons.threads import limit_threads
@@ -67,8 +68,11 @@ def fetch_files(config: Config) -> None:
     """Bring the small files that a first run lacks; the official networks are fetched by hand.
 
     Raises:
+        ConfigError: a text of an edit can't be read, so that its network isn't needed.
         WeightsError: one of them can't be fetched.
     """
+    for person in (config, *config.others):
+        check_texts(person.edit, config.family.name)
     fetch_packaged([*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])])
 
 

@@ -52,7 +52,7 @@ def test_flags():
         ("edit=bald", ["edit.target=bald", "edit=words"]),
         ("edit.target=bald", ["edit.target=bald", "edit=words"]),
         ("edit=eyeglases", ["edit=eyeglases"]),  # misspelt
-        ("edit=glasses off", ["edit=glasses off"]),
+        ("edit=glasses off", ["edit=glasses_off"]),
         ("edit=smile,beard", ["edit=smile,beard"]),  # a sweep without -m
         ("edit=nada_text edit.target=oil painting", ["edit=nada_text", "edit.target=oil painting"]),
         ("edit=[smile, a man's hat]", ["edit.stack=['smile','a man\\'s hat']", "edit=stack"]),

@@ -10,8 +10,10 @@ from typing import Any
 import yaml
 
 from tempcons.cli import CONF
+from tempcons.edit_names import Request, resolve
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.clip import require_package
+from tempcons.prompts import check_length
 from tempcons.quoting import is_description
 from tempcons.results import Domain, Part, Span
 from tempcons.training.settings import Schedule
@@ -177,29 +179,33 @@ def parse_edit(values: dict[str, Any], build: Callable[[type, dict[str, Any], st
     if "stack" not in values:
         return build(EditConfig, values, "edit")
     stack = [values["stack"]] if isinstance(values["stack"], str) else values["stack"]
-    parts = [_stacked(str(item), values) for item in stack]
+    parts = [part for item in stack for part in _stacked(str(item), values)]
     if not parts:
         raise ConfigError("config", "edit.stack names no edits", "such as edit.stack=[smile,beard:0.5]")
     name = "+".join(part["name"] for part in parts)
     return build(EditConfig, {**values, "name": name, "stack": parts}, "edit")
 
 
-def _stacked(item: str, shared: dict[str, Any]) -> dict[str, Any]:
-    """Settings of an edit given as NAME or NAME:STRENGTH; ``shared`` overrides those that the edit has.
+def _stacked(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]:
+    """Settings of the edits that NAME or NAME:STRENGTH asks for; ``shared`` overrides those that an edit has.
 
-    A text in place of the name stands for ``edit=words`` with that target.
+    A text in place of the name stands for the edits that it names in everyday words, else for ``edit=words``.
     """
+    check_length("an edit", item)
     name, _, strength = item.partition(":")
-    known = [path.stem for path in FILES.glob("*.yaml") if path.stem != "stack"]
-    is_text = is_description(name, known)
-    if name not in known and not is_text:
-        raise ConfigError("config", f"edit.stack: no edit {name!r}", near_names(name, known))
-    values = yaml.safe_load((FILES / f"{'words' if is_text else name}.yaml").read_text(encoding="utf-8"))
-    values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
-    values |= {"name": name, "target": name} if is_text else {}
-    if "???" in values.values():
-        raise ConfigError("config", f"edit.stack: {name} lacks a setting", "such as +edit.file=PATH")
     try:
-        return {**values, "strength": float(strength or 1)}
+        factor = float(strength or 1)
     except ValueError as error:
         raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
+    known = [path.stem for path in FILES.glob("*.yaml") if path.stem != "stack"]
+    parts = []
+    for edit, is_prompt, sign in resolve(name, known) or [Request(name, is_description(name, known))]:
+        if edit not in known and not is_prompt:
+            raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
+        values = yaml.safe_load((FILES / f"{'words' if is_prompt else edit}.yaml").read_text(encoding="utf-8"))
+        values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
+        values |= {"name": edit, "target": edit} if is_prompt else {}
+        if "???" in values.values():
+            raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
+        parts.append({**values, "strength": sign * factor})
+    return parts

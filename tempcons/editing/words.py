@@ -15,11 +15,14 @@ from functools import cache
 import torch
 from torch import Tensor
 
+from tempcons.edit_names import has_negation
 from tempcons.editing.config import WORDS, EditConfig
 from tempcons.family import Records
-from tempcons.networks.siglip import text_features, tokenize
+from tempcons.networks.siglip import LENGTH, UNKNOWN, segment, text_features, tokenize
+from tempcons.prompts import check_characters, check_length, unknown_to_tokenizer
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
+from tempcons.weights.fetch import fetch_packaged
 
 log = logging.getLogger(__name__)
 
@@ -36,30 +39,62 @@ DYED = re.compile(r"\b(blue|green|purple|violet|pink|turquoise|rainbow)[ -](\w+ 
 
 
 @cache
+def vocabulary() -> dict[str, tuple[int, float]]:
+    """Token and log-probability of each piece that the tokenizer knows."""
+    [path] = registry.require(WORDS[1:]).values()
+    listed = json.loads(path.read_text(encoding="utf-8"))["model"]["vocab"]
+    return {piece: (token, score) for token, (piece, score) in enumerate(listed) if score}
+
+
+def check_texts(edit: EditConfig, family: str) -> None:
+    """Refuse texts that can't be read, before the text model is downloaded; at most its tokenizer (2 MB) is.
+
+    Raises:
+        ConfigError: a text is too long, or has characters that the tokenizer doesn't know.
+    """
+    for part in edit.parts:
+        for setting, text in {"edit.source": part.source, "edit.target": part.target}.items():
+            check_length(setting, text)
+            if part.source_for(family).kind == "words":
+                check_characters(text)
+                if not text.isascii():  # it knows some accented letters
+                    fetch_packaged(WORDS[1:])
+                    if unknown := [word for word in text.split() if UNKNOWN in segment(word, vocabulary())]:
+                        raise unknown_to_tokenizer(text, f"a letter of {unknown[0]!r}")
+
+
+@cache
 def text_change(source: str, target: str) -> Tensor:
     """(C,) change of SigLIP's features from one text to another, each in several prompts."""
-    network, pieces = registry.require(WORDS).values()
-    listed = json.loads(pieces.read_text(encoding="utf-8"))["model"]["vocab"]
-    known = {piece: (token, score) for token, (piece, score) in enumerate(listed) if score}
+    network, _ = registry.require(WORDS).values()
     texts = [prompt.format(text) for text in (source, target) for prompt in PROMPTS]
-    features = text_features(torch.stack([tokenize(text, known) for text in texts]), str(network))
+    features = text_features(torch.stack([tokenize(text, vocabulary()) for text in texts]), str(network))
     before, after = features.unflatten(0, (2, -1)).mean(1)
     return after - before
 
 
 def announce(edit: EditConfig, family: str) -> None:
-    """Say which edits are read as words, and warn of texts that the generator's faces hardly show."""
+    """Say which edits are read as words, and warn of texts that won't do what they say."""
     for part in edit.parts:
         if part.source_for(family).kind != "words":
             continue
-        log.info("edit: in words, from %r to %r", part.source, part.target)
+        ends = (part.source, part.target) if part.strength >= 0 else (part.target, part.source)
+        log.info("edit: in words, from %r to %r", *ends)
+        if has_negation(part.target):
+            other = shlex.quote(f"edit={part.target}")
+            log.warning("edit: the text model ignores the negation in edit.target; %s resolves it", other)
+        # A token has a character or more, and a word takes one more token at most.
+        if 2 * len(part.target) >= LENGTH and len(segment(part.target, vocabulary())) >= LENGTH:
+            log.warning("edit: the text model reads only the first %d tokens of the text, some 50 words", LENGTH - 1)
         if not is_shown(part):
             other = shlex.quote(f"edit.target={part.target}")
             log.warning("edit: faces hardly show %r; edit=nada_text %s learns it as a look", part.target, other)
 
 
 def is_shown(part: EditConfig) -> bool:
-    """Whether the generator's faces show what a text says."""
+    """Whether the generator's faces show what a text says; they show every named edit."""
+    if not part.target:
+        return True
     text = text_change(part.source, part.target)
     is_seen = (text @ SeenInCodes().axes).norm() >= SHOWN * text.norm()
     return bool(is_seen) and not DYED.search(part.target.lower())

@@ -4,6 +4,7 @@ Source: Zhai et al., "Sigmoid Loss for Language Image Pre-Training", ICCV 2023; 
 """
 
 import re
+import unicodedata
 from collections.abc import Mapping
 
 import torch
@@ -17,7 +18,13 @@ UNKNOWN_SCORE = -30.0  # below that of any piece
 
 
 def tokenize(text: str, pieces: Mapping[str, tuple[int, float]]) -> Tensor:
-    """(LENGTH,) tokens of a text: the most likely way to cut it into pieces, by the unigram model of SentencePiece.
+    """(LENGTH,) the first tokens of :func:`segment`, padded with ``END``."""
+    tokens = segment(text, pieces)[: LENGTH - 1]
+    return torch.tensor(tokens + [END] * (LENGTH - len(tokens)))
+
+
+def segment(text: str, pieces: Mapping[str, tuple[int, float]]) -> list[int]:
+    """All tokens of a text: the most likely way to cut it into pieces, by the unigram model of SentencePiece.
 
     Args:
         text: case and punctuation don't count.
@@ -25,7 +32,7 @@ def tokenize(text: str, pieces: Mapping[str, tuple[int, float]]) -> Tensor:
 
     Source: Kudo, "Subword Regularization", ACL 2018.
     """
-    words = re.sub(r"[^\w\s]|_", "", text.lower()).split()
+    words = re.sub(r"[^\w\s]|_", "", unicodedata.normalize("NFKC", text).lower()).split()
     line = "".join(f"▁{word}" for word in words)
     longest = max(map(len, pieces))
     best: list[tuple[float, list[int]]] = [(0.0, [])]  # for the text up to each character
@@ -35,8 +42,7 @@ def tokenize(text: str, pieces: Mapping[str, tuple[int, float]]) -> Tensor:
             if found := pieces.get(line[start:end]):
                 ways.append((best[start][0] + found[1], [*best[start][1], found[0]]))
         best.append(max(ways))
-    tokens = best[-1][1][: LENGTH - 1]
-    return torch.tensor(tokens + [END] * (LENGTH - len(tokens)))
+    return best[-1][1]
 
 
 @torch.no_grad()

@@ -1,0 +1,108 @@
+"""Everyday names and negations of edits: "glasses" is ``eyeglasses``, "no beard" is ``beard_off``.
+
+Text encoders ignore negation: to them "no beard" is a text about a beard. So it is resolved here, before any of them.
+"""
+
+import re
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+
+class Request(NamedTuple):
+    """One edit that a text asks for."""
+
+    edit: str  # the name of an edit, or a text prompt
+    is_prompt: bool = False
+    sign: int = 1  # of the strength
+
+
+class Synonyms(NamedTuple):
+    """What a phrase that matches ``pattern`` asks for; None: it stays a text prompt."""
+
+    pattern: str
+    affirmed: Request | None
+    negated: Request
+
+
+BEARD, BEARD_OFF, GLASSES_OFF = Request("beard"), Request("beard_off"), Request("glasses_off")
+SYNONYMS = (
+    Synonyms("(eye ?|reading )?glasses|spectacles|specs|eyewear", Request("eyeglasses"), GLASSES_OFF),
+    Synonyms("sun ?glasses|shades", Request("sunglasses"), GLASSES_OFF),
+    Synonyms(r"\w+ (sun|eye)?glasses", None, GLASSES_OFF),
+    Synonyms("(full )?beards?|bearded|facial hair", BEARD, BEARD_OFF),
+    Synonyms(r"(\w+ )?(beard|mo?ustache|goatee|stubble)", None, BEARD_OFF),
+    Synonyms("(clean )?shave[dn]?|beardless", BEARD_OFF, BEARD),
+    Synonyms("smiles?|smiling|grin|grinning|happy|happier", Request("smile"), Request("smile", sign=-1)),
+    Synonyms("angry|angrier|anger|mad", Request("angry"), Request("angry", sign=-1)),
+    Synonyms("surprised?|shocked|astonished", Request("surprised"), Request("surprised", sign=-1)),
+    Synonyms("old|older|aged?|age?ing|elderly", Request("older"), Request("younger")),
+    Synonyms("young|younger|youthful|de ?age|rejuvenate", Request("younger"), Request("older")),
+    Synonyms("feminine|female", Request("feminine"), Request("masculine")),
+    Synonyms("masculine|male|manly", Request("masculine"), Request("feminine")),
+    Synonyms("pixar( style)?", Request("nada_pixar"), Request("nada_pixar", sign=-1)),
+    Synonyms("(pencil )?sketch", Request("nada_sketch"), Request("nada_sketch", sign=-1)),
+)
+REMOVAL = r"remov(?:e|ed|al|ing)|delete|erase|get rid of|lose|take (?:off|away|out)|shave off|shave(?= \w)"
+NEGATION = re.compile(rf"\b(?:{REMOVAL}|no longer|no|not|without|less|stop|don'?t|neither|off$|gone$)(?![\w'-])")
+CONJUNCTION = re.compile(r"\s*(?:[,;&+]|\b(and|but|or|nor)\b|(?=\b(?:without|with no)\b))\s*")
+# Words that add nothing to a request.
+FILLER = re.compile(
+    r"\b(please|can|you|add|put|on|give|make|take|do|look|be|is|wears?|wearing|has|have|with|more|so|any"
+    r"|a|an|the|some|pair|of|from|my|his|her|their|him|me|them|it)\b"
+)
+SUBJECT = re.compile(r"\b(person|man|woman|guy|face)('s)?\b")
+# After "remove the glasses and", these are removed too; "a beard" and "smile" are added.
+ALSO_REMOVED = re.compile(r"(the|my|his|her|their) .+|\w*glasses|beard|mo?ustache|hat")
+
+
+def resolve(text: str, names: Collection[str]) -> list[Request] | None:
+    """The edits that a text asks for by everyday names or by negation.
+
+    Args:
+        text: such as "Glasses", "take his glasses off", "no hat", "curly hair and no beard".
+        names: of all edits.
+
+    Returns:
+        None for the exact name of an edit, and for a text that is a prompt as it stands: "a man with a mustache".
+    """
+    if text in names:
+        return None
+    plain = " ".join(re.sub(r"[_.!?:]|(?<=\bno)-", " ", text.lower().replace("\u2019", "'")).split())
+    if plain.replace(" ", "_") in names:
+        return [Request(plain.replace(" ", "_"))]
+    clauses = list(_clauses(plain))
+    requests = [_request(*clause) for clause in clauses]
+    if not any(is_negated for _, is_negated in clauses) and any(request.is_prompt for request in requests):
+        return None
+    # In "a man without glasses" the subject is no request.
+    return list(dict.fromkeys(request for request in requests if _without(request.edit, FILLER, SUBJECT))) or None
+
+
+def has_negation(text: str) -> bool:
+    """Whether a text prompt says that something is absent."""
+    return any(is_negated for _, is_negated in _clauses(text.lower()))
+
+
+def _clauses(text: str) -> Iterator[tuple[str, bool]]:
+    """Each clause of a lower-case text without its negation, and whether it is negated."""
+    pieces, is_negated = CONJUNCTION.split(text), False
+    for conjunction, clause in zip([None, *pieces[1::2]], pieces[::2], strict=True):
+        if clause:
+            continues = conjunction in ("or", "nor") or (conjunction != "but" and ALSO_REMOVED.fullmatch(clause))
+            is_negated = bool(NEGATION.search(clause) or (is_negated and continues))
+            yield _without(clause, NEGATION), is_negated
+
+
+def _request(clause: str, is_negated: bool) -> Request:
+    """The named edit of a clause, or the clause as a prompt. An affirmed one with a subject describes a picture."""
+    phrase = _without(clause.replace("-", " "), FILLER, *([SUBJECT] if is_negated else []))
+    for pattern, affirmed, negated in SYNONYMS:
+        if re.fullmatch(pattern, phrase) and (request := negated if is_negated else affirmed):
+            return request
+    return Request(phrase, is_prompt=True, sign=-1) if is_negated else Request(clause, is_prompt=True)
+
+
+def _without(text: str, *patterns: re.Pattern[str]) -> str:
+    for pattern in patterns:
+        text = pattern.sub(" ", text)
+    return " ".join(text.split())

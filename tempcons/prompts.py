@@ -1,0 +1,37 @@
+"""What a text prompt may be: its length and its characters, checked before any network or parser reads it."""
+
+import unicodedata
+
+from tempcons.errors import ConfigError
+
+MAX_LENGTH = 1000  # characters of a text; text encoders read about 50 words
+MAX_LIST_LENGTH = 20_000  # characters of a setting with several texts: a sweep, a stack, or people
+SHOWN = 8  # unknown characters that an error lists
+
+
+def check_length(setting: str, text: str, limit: int = MAX_LENGTH) -> None:
+    """Raise ConfigError if a text has more than ``limit`` characters."""
+    if len(text) > limit:
+        finding = f"the text of {setting} has {len(text):,} characters, the limit is {limit:,}"
+        raise ConfigError("config", finding, "describe the change in a few words, such as curly hair")
+
+
+def check_characters(text: str) -> None:
+    """Raise ConfigError unless a text has words, all in Latin letters: SigLIP's tokenizer was trained on English."""
+    unknown = [character for character in dict.fromkeys(text) if not _is_known(character)]
+    if unknown:
+        raise unknown_to_tokenizer(text, " ".join(filter(str.isprintable, unknown[:SHOWN])) or ascii(unknown[0]))
+    if not any(character.isalnum() for character in text):
+        raise unknown_to_tokenizer(text, "any word")
+
+
+def unknown_to_tokenizer(text: str, part: str) -> ConfigError:
+    """The error for a text of which the tokenizer can't read a ``part``."""
+    finding = f"the text model's tokenizer doesn't know {part} in {text[:60]!r}"
+    return ConfigError("edit", finding, "write the text in English words, without emoji")
+
+
+def _is_known(character: str) -> bool:
+    """Latin letters and their accents; blanks and punctuation, which the tokenizer drops."""
+    is_dropped = character.isspace() or unicodedata.category(character).startswith("P")
+    return character.isascii() or is_dropped or unicodedata.name(character, "").startswith(("LATIN", "COMBINING"))
