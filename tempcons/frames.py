@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import gc
 import hashlib
 import math
 import mmap
+import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from itertools import islice
 from pathlib import Path
 from threading import Lock
 from typing import Any
+from weakref import WeakSet
 
 import av
 import numpy as np
@@ -43,7 +46,8 @@ def to_frames(images: Tensor) -> np.ndarray:
 class StreamedFrames:
     """(T, H, W, 3) uint8 frames that are decoded when they are read; the last one is held.
 
-    Frames read one after another are decoded once; any others cost a seek. Several threads may read.
+    Frames read one after another are decoded once; any others cost a seek. Several threads may read, and so
+    may a forked process, which opens a decoder of its own.
 
     Args:
         shape: (T, H, W).
@@ -67,6 +71,7 @@ class StreamedFrames:
         self.skipped = skipped
         self._held: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, pixels, the frames that follow
         self._lock = Lock()
+        _streams.add(self)
 
     def __len__(self) -> int:
         return self.shape[0]
@@ -92,6 +97,25 @@ class StreamedFrames:
                 pixels = self.show(next(islice(frames, position - at - 1, None)))
             self._held = position, pixels, frames
             return pixels
+
+
+_streams: WeakSet[StreamedFrames] = WeakSet()
+_inherited_decoders: list[object] = []
+
+
+def _abandon_decoders() -> None:
+    """Keep a forked process, such as a data loader's worker, from using or closing its parent's decoders.
+
+    A fork copies a decoder without its threads, so both would wait for them forever.
+    """
+    for stream in _streams:
+        _inherited_decoders.append(stream._held)
+        stream._held, stream._lock = None, Lock()
+    gc.freeze()  # the collector would close those that the parent has dropped but not yet collected
+
+
+if hasattr(os, "register_at_fork"):  # Windows doesn't fork
+    os.register_at_fork(after_in_child=_abandon_decoders)
 
 
 def unpack(path: Path) -> StreamedFrames:

@@ -1,12 +1,17 @@
 from __future__ import annotations
 
+import gc
+import multiprocessing
 import pickle
 from concurrent.futures import ThreadPoolExecutor
 
+import av
 import numpy as np
+import pytest
+from torch.utils.data import DataLoader
 from videos import moving_square
 
-from tempcons.frames import Frames, write_frames
+from tempcons.frames import PACKED_LONGER, Frames, write_frames
 
 FRAMES = moving_square(20)
 
@@ -26,3 +31,29 @@ def test_large_frames_are_packed_and_read_alike(tmp_path, monkeypatch) -> None:
     with ThreadPoolExecutor(4) as threads:
         together = list(threads.map(frames.take, list(range(20)) * 10))
     np.testing.assert_array_equal(np.stack(together), np.concatenate([FRAMES] * 10))
+
+
+@pytest.mark.skipif("fork" not in multiprocessing.get_all_start_methods(), reason="this system doesn't fork")
+def test_a_forked_worker_reads_frames_whose_decoder_is_open_in_the_parent(tmp_path) -> None:
+    pixels = moving_square(PACKED_LONGER + 10, 128, 128)
+    write_frames(tmp_path / "f.npy", pixels.shape[:3], [pixels])
+    frames = Frames.open(tmp_path / "f.npy")
+    frames.take(7)
+
+    def read(batch: list[int]) -> np.ndarray:
+        gc.collect()
+        return frames.take(batch)
+
+    positions = [7, 8, 300, 2]
+    gc.disable()
+    try:
+        garbage: list[object] = [av.open(str(tmp_path / "f.nut")).decode(video=0)]
+        next(garbage[0])  # type: ignore[call-overload]
+        garbage.append(garbage)
+        del garbage
+        options = {"num_workers": 1, "timeout": 20, "multiprocessing_context": "fork"}
+        [in_worker] = DataLoader(positions, len(positions), collate_fn=read, **options)  # type: ignore[arg-type,var-annotated]
+    finally:
+        gc.enable()
+    np.testing.assert_array_equal(in_worker, pixels[positions])
+    np.testing.assert_array_equal(frames.take(8), pixels[8])
