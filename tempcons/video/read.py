@@ -4,7 +4,8 @@ import logging
 import math
 import os
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
+from contextlib import closing
 from fractions import Fraction
 from itertools import chain
 from pathlib import Path
@@ -24,6 +25,7 @@ from tempcons.video.tracks import clean_aperture, decoded, hides_alpha, picture_
 log = logging.getLogger(__name__)
 
 SEEK_BEYOND = 300  # frames; decoding from the start is exact and cheap below
+SEEK_BACKOFF = 4  # times as far back goes each further attempt to seek
 UNEVEN = 0.1  # of a frame: recorders round times by less
 
 
@@ -174,12 +176,9 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
     """The frames of :func:`read_pyav` as they are coded, but deinterlaced."""
     ids = {} if video.pts is None else {pts: frame_id for frame_id, pts in enumerate(video.pts.tolist())}
     needed, damaged = list(reversed(frame_ids)), []
-    with open_video(video.path) as container:
-        stream = picture_track(container)
-        if video.pts is not None and needed[-1] > SEEK_BEYOND:
-            container.seek(int(video.pts[needed[-1]]), stream=stream)
+    with closing(_decode_from(video, needed[-1])) as frames:
         try:
-            for count, frame in enumerate(deinterlaced(decoded(container), stream)):
+            for count, frame in enumerate(frames):
                 frame_id = ids.get(frame.pts or 0) if ids else count
                 if frame_id != needed[-1]:
                     continue
@@ -199,3 +198,29 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
             f"{video.path} is damaged: frame {needed[-1]} can't be decoded",
             "copy it again, or choose the frames before or after it with clip.start and clip.num_frames",
         )
+
+
+def _decode_from(video: VideoInfo, frame_id: int) -> Generator[av.VideoFrame, None, None]:
+    """Deinterlaced frames that begin at ``frame_id`` or earlier; from there on they equal those decoded from the start.
+
+    A seek is only a hint. MPEG streams have no index and land between keyframes, other containers seek by decoding
+    time, and the leading frames of an open GOP need the GOP before. So each attempt seeks further back, until decoding
+    begins early enough; the last one begins with the file.
+    """
+    distance = 1  # frames; the deinterlacer needs the previous one
+    while video.pts is not None and frame_id > max(SEEK_BEYOND, distance):
+        with open_video(video.path) as container:
+            stream = picture_track(container)
+            try:
+                container.seek(int(video.pts[frame_id - distance]), stream=stream)
+                frames = decoded(container, from_keyframe=True)
+                first = next(frames, None)
+            except av.FFmpegError as error:
+                log.debug("%s: seek to frame %d: %s", video.path, frame_id - distance, error)
+                first = None
+            if first is not None and first.pts is not None and first.pts < video.pts[frame_id]:
+                yield from deinterlaced(chain([first], frames), stream)
+                return
+        distance *= SEEK_BACKOFF
+    with open_video(video.path) as container:
+        yield from deinterlaced(decoded(container), picture_track(container))

@@ -6,6 +6,7 @@ import struct
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import dropwhile, islice
 from pathlib import Path
 
 import av
@@ -34,16 +35,34 @@ def picture_track(container: InputContainer) -> VideoStream:
     return track if isinstance(track, VideoStream) else container.streams.video[0]
 
 
-def decoded(container: InputContainer) -> Iterator[av.VideoFrame]:
-    """The frames that players show, with their transparency."""
+def decoded(container: InputContainer, from_keyframe: bool = False) -> Iterator[av.VideoFrame]:
+    """The frames that players show, with their transparency.
+
+    Args:
+        from_keyframe: leave out all that is coded or shown before the next keyframe; after a seek it lacks references.
+    """
     track = picture_track(container)
     track.thread_type = "AUTO"
-    if not hides_alpha(track):
-        yield from container.decode(track)
-        return
-    decoder = av.Codec(WITH_ALPHA[track.codec.canonical_name]).create("video")
-    for packet in container.demux(track):
-        yield from decoder.decode(packet if packet.size else None)
+    packets: Iterator[av.Packet] = container.demux(track)
+    if from_keyframe:
+        packets = _from_timed_keyframe(packets, container.format.name)
+    if hides_alpha(track):
+        decoder = av.Codec(WITH_ALPHA[track.codec.canonical_name]).create("video")
+        frames = (frame for packet in packets for frame in decoder.decode(packet if packet.size else None))
+    else:
+        frames = (frame for packet in packets for frame in track.decode(packet))
+    return dropwhile(lambda frame: not frame.key_frame, frames) if from_keyframe else frames
+
+
+def _from_timed_keyframe(packets: Iterator[av.Packet], container_format: str) -> Iterator[av.Packet]:
+    """The packets after a seek, from the first keyframe whose timestamp is certain."""
+    packets = dropwhile(lambda packet: not packet.is_keyframe, packets)
+    if container_format != "mpeg":
+        return packets
+    # A program stream stamps only the first frame of each pack, the one with a position. FFmpeg counts on from there,
+    # and miscounts until it has seen a sequence header and, after that, another stamp.
+    packets = dropwhile(lambda packet: packet.pos is None, islice(packets, 1, None))
+    return dropwhile(lambda packet: not packet.is_keyframe, packets)
 
 
 def hides_alpha(track: VideoStream) -> bool:
