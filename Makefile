@@ -1,7 +1,7 @@
 # make demo    edit the demo clip; DEMO_ARGS="edit=beard" changes it
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
 # make lint    ruff and mypy
-# make setup   only the virtual environment and the three files that it needs (the others do it first)
+# make setup   only the virtual environment and the four files that it needs (the others do it first)
 
 PYTHON ?= python3
 VENV ?= .venv
@@ -37,7 +37,7 @@ venv-rebuild:
 
 $(INSTALLED): pyproject.toml requirements.txt $(REBUILD)
 	$(RUN)/python -m pip install --disable-pip-version-check -c requirements.txt -e ".[dev]"
-	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip mobilestylegan-ffhq
+	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip face-mesh mobilestylegan-ffhq
 	touch $@
 
 demo: $(INSTALLED)

@@ -3,7 +3,7 @@
 import dataclasses
 from dataclasses import dataclass
 from types import NoneType, UnionType
-from typing import Any, Literal, get_args, get_origin, get_type_hints
+from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
 from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
@@ -14,6 +14,7 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
@@ -64,8 +65,7 @@ class Config:
 
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and full frames)
     seed: int
-    # draw the edit on every frame; else, where whole frames are made, on about every third, and carry it to those
-    # between (compositing/between.py)
+    # render the edit on every frame; else, where the video is composited, on keyframes alone
     every_frame: bool
     draft: bool  # only the direct edit, drawn by codes alone: a first look
     anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
@@ -117,6 +117,7 @@ class Config:
         """Names of all downloads that the run needs."""
         family = self.family.name
         names = self.family.official_weights(self.inversion.encoder) + self.edit.official_weights(family)
+        names += [FACE_MESH]
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights(family)]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))
@@ -210,7 +211,7 @@ def convert(hint: Any, value: Any, where: str) -> Any:
     origin, arguments = get_origin(hint), get_args(hint)
     if dataclasses.is_dataclass(hint):
         return value if isinstance(value, hint) else build(hint, value, where)  # type: ignore[arg-type]
-    if origin is UnionType:
+    if origin in (UnionType, Union):
         last = [kind for kind in arguments if kind is not NoneType][-1]
         return convert(next((kind for kind in arguments if type(value) is kind), last), value, where)
     if origin is dict and isinstance(value, dict):

@@ -1,6 +1,6 @@
 """The steps of a run, in order.
 
-clip -> aligned frames -> latents -> direct edit -> phase 1 -> phase 2 -> full frames -> metrics, video, report
+clip -> aligned frames -> latents, geometry -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
 """
 
 import logging
@@ -13,8 +13,6 @@ import numpy as np
 
 from tempcons.baselines.controls import controls
 from tempcons.cache import Cache, write_json
-from tempcons.compositing.between import frames_to_draw
-from tempcons.compositing.full_frames import paste_faces
 from tempcons.config import Config
 from tempcons.consistency.generator_phase import tune_generator
 from tempcons.consistency.latent_phase import refine_latents
@@ -22,17 +20,18 @@ from tempcons.consistency.settings import Recipe
 from tempcons.consistency.target import solve_target
 from tempcons.context import Context
 from tempcons.editing import words
-from tempcons.editing.edit import changes_of, edit
-from tempcons.faces.align import align
+from tempcons.editing.config import EditConfig
+from tempcons.editing.edit import edit
+from tempcons.editing.plan import PlannedLayer, warn_of_nothing_to_remove
 from tempcons.faces.choice import count_people
 from tempcons.family import load_family
 from tempcons.frames import Frames, around
-from tempcons.inversion.invert import invert
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.identity import load_face_network, with_identity
+from tempcons.person import Person, Rendered, edit_person, invert_person, keyframes_of
 from tempcons.report.full_frames import compare_whole
 from tempcons.report.report import StepResults, gather, made_of, print_tables, write_report
-from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
+from tempcons.results import Clip, Edited, Latents, Rendering
 from tempcons.runtime import explain_memory, prepare_run, time_left
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
@@ -40,8 +39,7 @@ from tempcons.video.render import save_photo, write_full
 
 log = logging.getLogger(__name__)
 
-MEASURED = 32  # frames at most, where an edit isn't drawn on all
-DRAFT_SPARSER = 3.0  # times as far apart are the frames that a draft draws
+MEASURED = 32  # keyframes at most, where they aren't all frames
 
 
 def run(config: Config, folder: Path) -> dict[str, float]:
@@ -66,37 +64,35 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     ):
         context = Context(family, cache, config.trainer, config.seed, logs.loggers, config.metrics.every_epochs)
         config.edit.span.check(clip.timestamps_s)  # before the long steps
-        for person in (config, *config.others):
-            words.announce(person.edit, family.name)
+        for one in (config, *config.others):
+            words.announce(one.edit, family.name)
         config, *others = everybody(config, clip, context)
         if is_direct:
             return edit_directly([config, *others], clip, context, folder)
-        aligned, latents = invert_frames(config, clip, context)
-        drawn = positions_to_draw(config, clip, aligned)
-        some = latents.only(drawn), aligned.only(drawn)
-        edited = edit(*some, config.edit, context, config.anchor, config.anchor_window)
-        shown = around(edited.anchor, len(drawn), len(drawn) if config.draws_every_frame else MEASURED)
-        phases = run_phases(config.phase, edited, config.recipe, context, shown)
+        person = invert_person(config, clip, context)
         quiet = replace(context, loggers=lambda phase: [], metrics_every=0)
         stitched, written = None, {}
-        if config.phase == "full":
-            stitched = paste_faces(clip, aligned, edited, [edited, *phases.values()][-1], config.stitch, context)
+        if config.phase != "full":
+            rendered = [render_keyframes(person, config.edit, np.arange(len(person.latents.codes)), config, context)]
+        else:
+            stitched, rendered = run_person(config, person, clip, context)
             for other in others:
-                stitched = edit_person(other, clip, stitched, quiet)
+                stitched, _ = run_person(
+                    replace(other, anchor=None), invert_person(other, clip, quiet), stitched, quiet
+                )
             if not config.dry_run:
                 written = write_full(folder, stitched, clip, config.render, config.title)
                 log.info("%s is finished; now it is measured", written["full"])
-        if len(shown) < len(drawn):
-            edited, phases["phase2"] = edited.excerpt(shown), phases["phase2"].only(shown)
+        edited, phases = measured_part(rendered[0], config)
         videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
-        baselines = run_baselines(config, edited, latents, quiet)
+        baselines = run_baselines(config, edited, person.latents, quiet)
         trivial = controls(edited, context) if config.metrics.controls else {}
         measured = {**videos, **baselines, **trivial}
         metrics = measure(edited, measured, context)
         if faces is not None:
             metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, faces, device)
-        steps = StepResults(clip, aligned, latents, edited, phases, {**baselines, **videos}, metrics)
-        whole = {} if stitched is None else compare_whole(config, steps, stitched, context)
+        steps = StepResults(person, edited, phases, {**baselines, **videos}, metrics)
+        whole = {} if stitched is None else compare_whole(config, steps, rendered, stitched, context)
         report = gather(config, steps, whole, context)
         if config.dry_run:
             print("all steps are in the cache")
@@ -116,8 +112,9 @@ def edit_directly(people: Sequence[Config], clip: Clip, context: Context, folder
     if is_photo:
         log.info("%s is a photo: the edit is made once, without the phases and figures of a video", clip.source.name)
     edited = clip
-    for person in people:
-        edited = edit_person(replace(person, phase="direct"), clip, edited, context)
+    for config in people:
+        direct = replace(config, phase="direct", anchor=None)
+        edited, _ = run_person(direct, invert_person(direct, clip, context), edited, context)
     if context.cache.dry_run:
         print("all steps are in the cache")
         return {}
@@ -143,31 +140,46 @@ def everybody(config: Config, clip: Clip, context: Context) -> list[Config]:
     return [*people[:1], *(replace(person, stitch=others) for person in people[1:])]
 
 
-def edit_person(config: Config, clip: Clip, so_far: Clip, context: Context) -> Clip:
-    """The clip with one more person edited, on top of those edited ``so_far``."""
-    aligned, latents = invert_frames(config, clip, context)
-    drawn = positions_to_draw(config, clip, aligned)
-    edited = edit(latents.only(drawn), aligned.only(drawn), config.edit, context, None, config.anchor_window)
-    phases = run_phases(config.phase, edited, config.recipe, context, shown=range(1))
-    return paste_faces(so_far, aligned, edited, [edited, *phases.values()][-1], config.stitch, context, config.draft)
+def run_person(config: Config, person: Person, background: Clip, context: Context) -> tuple[Clip, list[Rendered]]:
+    """The ``background`` with one more person edited, and the keyframes of each layer; the first are those to measure."""
+    rendered: list[Rendered] = []
+    quiet, has_main = replace(context, loggers=lambda phase: [], metrics_every=0), False
+
+    def render(layer: PlannedLayer) -> Rendered:
+        nonlocal has_main
+        is_main = not has_main and not layer.spec.makes_room  # a run has one set of curves
+        has_main |= is_main
+        indices = keyframes_of(person, layer.spec, config)
+        log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
+        keyframes = render_keyframes(person, layer.edit, indices, config, context if is_main else quiet)
+        rendered.insert(0 if is_main else len(rendered), keyframes)
+        return keyframes
+
+    warn_of_nothing_to_remove(config.edit, person.geometry)
+    return edit_person(person, config.edit, config.stitch, render, background, context, config.draft), rendered
 
 
-def invert_frames(config: Config, clip: Clip, context: Context) -> tuple[Aligned, Latents]:
-    """The face of each frame, and the codes that draw it."""
-    # A single frame has no cuts, and nothing in it moves.
-    settings = config.align if len(clip.frames) > 1 else replace(config.align, scene_cuts=False, steady_s=0.0)
-    aligned = align(clip, settings, context)
-    return aligned, invert(aligned, config.inversion, context, config.draft)
+def render_keyframes(
+    person: Person, edits: EditConfig, indices: np.ndarray, config: Config, context: Context
+) -> Rendered:
+    """The direct edit of some aligned frames, and the phases that the settings ask for."""
+    keyframes = person.latents.only(indices), person.aligned.only(indices)
+    edited = edit(*keyframes, edits, context, config.anchor, config.anchor_window)
+    return Rendered(edited, run_phases(config.phase, edited, config.recipe, context, measured_range(edited, config)))
 
 
-def positions_to_draw(config: Config, clip: Clip, aligned: Aligned) -> np.ndarray:
-    """Which of the aligned frames an edit is drawn on: where it is carried to those between, only some."""
-    every = np.arange(len(aligned.frame_ids))
-    if config.draws_every_frame:
-        return every
-    part = changes_of(config.edit, config.family.name)["part"]
-    some = frames_to_draw(aligned, clip.fps, part, DRAFT_SPARSER if config.draft else 1.0)
-    return np.union1d(some, every[aligned.frame_ids == config.anchor])
+def measured_range(edited: Edited, config: Config) -> range:
+    """Indices of the keyframes that the report shows."""
+    count = len(edited.frame_ids)
+    return around(edited.anchor, count, count if config.draws_every_frame else MEASURED)
+
+
+def measured_part(rendered: Rendered, config: Config) -> Rendered:
+    """The :func:`measured_range` of keyframes; phase 1 has rendered no others."""
+    shown = measured_range(rendered.edited, config)
+    if len(shown) == len(rendered.edited.frame_ids):
+        return rendered
+    return Rendered(rendered.edited.excerpt(shown), rendered.phases | {"phase2": rendered.phases["phase2"].only(shown)})
 
 
 def run_phases(

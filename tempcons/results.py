@@ -6,7 +6,7 @@ Frame ids number the frames of the source video from 0, whatever part or stride 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from itertools import pairwise
 from pathlib import Path
 from typing import Any, Literal, Self
@@ -21,9 +21,6 @@ from tempcons.networks.generator import FaceGenerator
 
 Domain = Literal["in", "out"]
 Part = Literal["eyes", "face", "head"]  # each lies within the next
-# Whether an edit puts them on, takes them off, or both; None for all other edits.
-Glasses = Literal["on", "off", "other"] | None
-COME, GO = ("on", "other"), ("off", "other")
 FADE_S = 0.5
 
 
@@ -198,25 +195,13 @@ def seconds_of(name: str, value: Any) -> float | None:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Change:
-    """What an edit changes in whole frames."""
-
-    domain: Domain
-    part: Part  # what is around the "eyes", the "face", or the "head" with its hair
-    glasses: Glasses = None
-    spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
-    spares_lips: bool = False  # nor about the mouth
-    spares_hat: bool = False  # the person wears one, which the generator would turn into hair
-    span: Span = field(default_factory=Span)  # when it shows
-
-
-@dataclass(frozen=True, kw_only=True)
-class Edited(Rendering, Change):
+class Edited(Rendering):
     """The direct edit, frame by frame: what the phases read. These frames have all of the change, whatever its span.
 
     The codes are edited (in-domain), or the inversion's (out-of-domain).
     """
 
+    domain: Domain
     frame_ids: np.ndarray
     unedited: Rendering  # the same without the edit
     aligned: Frames  # the input

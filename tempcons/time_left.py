@@ -46,6 +46,7 @@ LEARNING = (
     Part("invert", "Learning the face", "invert: done", 3, grows=False),
 )
 EDITING = (
+    Part("geometry", "Fitting the mesh", f"fitting the mesh: {OF}|geometry: done", 3),
     Part("edit", "Editing each frame", "edit: done", 6),
     Part("target", "Looking for flicker", "target: done", 3),
     Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 31, grows=False),

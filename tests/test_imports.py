@@ -28,6 +28,7 @@ LAYERS = """
     editing
     baselines
     config
+    person
     report
     runtime
     pipeline

@@ -2,5 +2,8 @@
 # No public file was found: train one with edit=mapper_text edit.target="a face with a beard".
 name: beard
 description: a full beard
-mobile: {kind: direction, weights: beard, strength: 0.9, own_lips: true}
+layer: surface
+reversed_layer: replacement
+surface: {displacement: 0.0, keep_tone: true}
+mobile: {kind: direction, weights: beard, strength: 0.9}
 ffhq: {kind: mapper, weights: styleclip-beard, strength: 0.1}

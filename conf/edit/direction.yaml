@@ -2,6 +2,7 @@
 # family=ffhq edit.ffhq.kind=mapper or edit.ffhq.kind=checkpoint: your own StyleCLIP mapper or adapted generator.
 name: direction
 description: along your own direction, edit.file=PATH of a .npy or .pt file
+layer: replacement
 file: ???
 rows: null  # rows of the codes to move, such as [0,1,2,3]; null: all
 mobile: {kind: direction}

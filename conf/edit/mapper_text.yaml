@@ -2,6 +2,7 @@
 # clips. Needs the extra "clip" and a GPU. Values: the released code's, without its identity loss.
 name: mapper_text
 description: a mapper trained from edit.source to edit.target (texts), by StyleCLIP's objective
+layer: auto
 source: a face
 target: a face with a beard
 training:

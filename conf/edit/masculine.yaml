@@ -1,4 +1,6 @@
 name: masculine
 description: a more masculine face
-mobile: {kind: direction, weights: masculine, own_lips: true}
+layer: surface
+surface: {keep_tone: true}
+mobile: {kind: direction, weights: masculine}
 ffhq: {kind: direction, weights: masculine}

@@ -1,4 +1,5 @@
 # family=ffhq: a StyleGAN-NADA generator on ReStyle codes, inversion=restyle_psp (Sections 4.1 and 4.2, Table 1).
 name: nada_disney_princess
 description: a cartoon princess
+layer: replacement
 ffhq: {kind: checkpoint, weights: nada-disney-princess}

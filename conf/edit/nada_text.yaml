@@ -3,6 +3,7 @@
 # edit.training.steps=300 edit.training.lr=1.6e-3 edit.training.schedule=constant
 name: nada_text
 description: a look of your own, from a text such as edit.target="oil painting", by StyleGAN-NADA
+layer: replacement
 source: photo
 target: sketch
 training:

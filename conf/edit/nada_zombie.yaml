@@ -1,4 +1,5 @@
 # family=ffhq: a StyleGAN-NADA generator on ReStyle codes, inversion=restyle_psp (Sections 4.1 and 4.2, Table 1).
 name: nada_zombie
 description: a zombie
+layer: replacement
 ffhq: {kind: checkpoint, weights: nada-zombie}

@@ -1,5 +1,7 @@
 # family=ffhq: InterFaceGAN (Shen 2020) along W, any inversion; not in the paper.
 name: older
 description: an older face
-mobile: {kind: direction, weights: older, strength: 1.1, part: head, own_lips: true}
+layer: surface
+surface: {displacement: 0.0, contrast: 1.3, keep_tone: true}
+mobile: {kind: direction, weights: older, strength: 1.45, part: head}
 ffhq: {kind: direction, weights: interfacegan-age, strength: 3.0}

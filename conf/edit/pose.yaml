@@ -1,4 +1,5 @@
 # family=ffhq: InterFaceGAN (Shen 2020) along W, any inversion; not in the paper.
 name: pose
 description: the head turned; edit.strength=-1 turns it the other way
+layer: replacement
 ffhq: {kind: direction, weights: interfacegan-pose, strength: 3.0}

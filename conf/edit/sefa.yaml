@@ -1,6 +1,7 @@
 # SeFa (Shen 2021): a direction computed from the generator's own weights, no file.
 name: sefa
 description: along a direction that changes the styles most, edit.component=0, 1, ...
+layer: replacement
 component: 0
 rows: null  # rows of the codes to analyse and move, such as [4,5,6,7]; null: all
 mobile: {kind: sefa, strength: 2.0}

@@ -2,6 +2,7 @@
 # convolutions (6048 at 1024 px), or of these and the RGB outputs (9088). The styles of all frames move alike.
 name: style
 description: along your own direction in style space, edit.file=PATH of a .npy or .pt file
+layer: replacement
 file: ???
 mobile: {kind: style}
 ffhq: {kind: style}

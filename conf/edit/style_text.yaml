@@ -2,6 +2,7 @@
 # authors measured and CLIP's text features. Needs the extra "clip".
 name: style_text
 description: the change from edit.source to edit.target (texts), by StyleCLIP's global directions
+layer: auto
 source: a face
 target: a smiling face
 threshold: 0.1  # beta; more channels move the lower it is (STIT takes 0.2)

@@ -1,5 +1,6 @@
 # family=ffhq: a StyleCLIP mapper on PTI codes (Sections 4.1 and 4.3, Table 2); the strength is StyleCLIP's.
 name: surprised
 description: wide eyes and an open mouth
+layer: replacement  # it opens a closed mouth, whose inside the source lacks
 mobile: {kind: direction, weights: surprised, strength: 0.8}
 ffhq: {kind: mapper, weights: styleclip-surprised, strength: 0.1}

@@ -1,5 +1,7 @@
 # family=ffhq: InterFaceGAN (Shen 2020) along W, any inversion; not in the paper.
 name: younger
 description: a younger face
-mobile: {kind: direction, weights: younger, own_lips: true}
+layer: surface
+surface: {displacement: 0.0, keep_tone: true}
+mobile: {kind: direction, weights: younger}
 ffhq: {kind: direction, weights: interfacegan-age, strength: -3.0}

@@ -4,7 +4,7 @@ import logging
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from functools import cache, cached_property, lru_cache
+from functools import cached_property
 from math import ceil, copysign
 from pathlib import Path
 from typing import Any
@@ -14,115 +14,124 @@ import torch
 from torch import Tensor
 
 from tempcons.api import compose
-from tempcons.cache import Cache
+from tempcons.cache import Cache, make_key
 from tempcons.cli import report_errors
-from tempcons.compositing.full_frames import full_frames
-from tempcons.compositing.in_front import find_in_front
+from tempcons.compositing.keyframes import select_keyframes
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
-from tempcons.editing.edit import changes_of
-from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.kept_noise import change_at_strength_1, for_edit
 from tempcons.editing.load import load_edit
-from tempcons.faces.attributes import TAKE_OFF, worn
+from tempcons.editing.plan import PlannedLayer
+from tempcons.faces.attributes import TAKE_OFF
 from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
-from tempcons.pipeline import invert_frames
-from tempcons.results import Aligned, Change, Clip, Latents
-from tempcons.runtime import pick_device
+from tempcons.person import Person, Rendered, edit_person, invert_person
+from tempcons.results import Aligned, Clip, Edited, Rendering, anchor_windows
+from tempcons.runtime import fetch_files, pick_device
 from tempcons.video.clip import read_clip
 
 NOISE_STEP = 0.25  # of an edit's strength: between two steps the clip's noise stays, and so does the unedited frame
+REMEMBERED = 8  # layers, and results of each kind; more than a stack has layers
 
 
 @dataclass(frozen=True, eq=False)
 class FrameEditor:
     """An inverted clip, and the networks that edit its frames."""
 
-    clip: Clip
-    aligned: Aligned
-    latents: Latents
-    family: Family
+    person: Person
+    context: Context
     stitch: StitchConfig
-    known: dict[str, tuple[object, Any]] = field(default_factory=dict)  # what several pictures have in common
+    known: dict[str, dict[str, Any]] = field(default_factory=dict)  # what several pictures have in common, by kind
+    layers: dict[str, list[bytes]] = field(default_factory=dict)
+
+    @property
+    def clip(self) -> Clip:
+        """The source."""
+        return self.person.clip
+
+    @property
+    def aligned(self) -> Aligned:
+        """Its frames with the face."""
+        return self.person.aligned
 
     @torch.no_grad()
     def draw(self, frame_id: int, edit: EditConfig, shown: np.ndarray | None = None) -> np.ndarray:
-        """(H, W, 3) uint8: a whole frame with the direct edit; as it is where it shows no face.
+        """(H, W, 3) uint8: a frame with the layers of the direct edit; as it is where it shows no face.
 
         Args:
             shown: the frame with other people's edits; None: as the source has it.
         """
-        one = only(self, frame_id)
-        if shown is not None:
-            one = replace(one, clip=replace(one.clip, frames=Frames(shown[None])))
-        if not len(one.aligned.frame_ids) or not edit.span.shares(one.clip.timestamps_s).any():
-            return one.clip.frames.take(0)
-        codes, (generator, before) = one.latents.codes, self.unedited(frame_id, edit)
-        for part in edit.parts:
-            codes, generator = load_edit(part, self.family).apply(codes, generator)
-        changes = changes_of(edit, self.family.name, self.wears)
-        change = Change(**changes, spares_eyes=all(map(self.spares_eyes, edit.parts)))
-        after = drawn(generator, codes, self.family.device)
-        hidden = self.in_front(self.aligned.frame_ids.tolist().index(frame_id))
-        return next(full_frames(one.clip, one.aligned, before, change, after, self.stitch, in_front=lambda at: hidden))
+        one = self.clip.only(np.flatnonzero(self.clip.frame_ids == frame_id))
+        frame = self.keep("source", frame_id, lambda: one.frames.take(0)) if shown is None else shown
+        if frame_id not in self.aligned.frame_ids or not edit.span.shares(one.timestamps_s).any():
+            return frame
+        person, best = next(scene for scene in self.scenes if frame_id in scene[0].aligned.frame_ids)
+        current = person.aligned.frame_ids.tolist().index(frame_id)
 
-    def unedited(self, frame_id: int, edit: EditConfig) -> tuple[FaceGenerator, Frames]:
-        """The clip's generator with the noise that an edit leaves, and what it draws without the edit."""
+        def render(layer: PlannedLayer) -> Rendered:
+            index = current if layer.spec.kind == "replacement" else best
+            key = make_key("edit", {"edit": repr(layer.edit.parts), "frame": int(person.aligned.frame_ids[index])})
+            return Rendered(self.keep("edit", key, lambda: self.direct_edit(person, index, layer.edit, key)), {})
+
+        background, stitch = replace(one, frames=Frames(frame[None])), replace(self.stitch, tuning=None)
+        edited = edit_person(person, edit, stitch, render, background, self.context, quick=True, memory=self.layers)
+        forget_oldest(self.layers)
+        return edited.frames.take(0)
+
+    @cached_property
+    def scenes(self) -> list[tuple[Person, int]]:
+        """The person in each scene, and the index of its best keyframe."""
+        people = [self.person.only(scene) for scene in self.aligned.scenes]
+        return [(person, int(select_keyframes(person.geometry, 1)[0])) for person in people]
+
+    def direct_edit(self, person: Person, index: int, edit: EditConfig, key: str) -> Edited:
+        """One frame without and with an edit, in memory."""
+        family, aligned = self.context.family, person.aligned.only([index])
         steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
         parts = [replace(part, strength=strength) for part, strength in zip(edit.parts, steps, strict=True)]
-        rough, codes = replace(edit, strength=1.0, stack=parts), only(self, frame_id).latents.codes
-        generator = self.keep("noise", parts, lambda: for_edit(rough, self.latents, self.family, self.change_of))
-        return generator, self.keep("frame", (frame_id, parts), lambda: drawn(generator, codes, self.family.device))
+        rough, plain = replace(edit, strength=1.0, stack=parts), person.latents.codes[[index]]
+        generator = self.keep("noise", parts, lambda: for_edit(rough, self.person.latents, family, self.change_of))
+        before = self.keep("frame", (aligned.frame_ids, parts), lambda: drawn(generator, plain, family.device))
+        unedited, codes = Rendering(codes=plain, generator=generator, frames=before, folder=Path(key)), plain
+        for part in edit.parts:
+            codes, generator = load_edit(part, family).apply(codes, generator)
+        return Edited(
+            codes=codes,
+            generator=generator,
+            frames=drawn(generator, codes, family.device),
+            folder=Path(key),
+            domain=edit.domain,
+            frame_ids=aligned.frame_ids,
+            unedited=unedited,
+            aligned=aligned.frames,
+            windows=anchor_windows(aligned.scenes, None, None),
+            scenes=tuple(aligned.scenes),
+        )
 
     def keep(self, kind: str, of: object, make: Callable[[], Any]) -> Any:
-        """What was made last of a kind, unless that was of something else."""
-        if kind not in self.known or self.known[kind][0] != of:
-            self.known[kind] = of, make()
-        return self.known[kind][1]
+        """A result of a kind, made again unless it is among the latest."""
+        known, key = self.known.setdefault(kind, {}), repr(of)
+        result = known[key] = known.pop(key) if key in known else make()
+        forget_oldest(known)
+        return result
 
     def change_of(self, part: EditConfig, codes: Tensor, family: Family) -> Tensor:
         """What an edit changes in the whole clip, computed once."""
         kind = f"change {part.strength < 0} {part.cache_key(family.name) | {'strength': 0}}"
         return self.keep(kind, None, lambda: change_at_strength_1(part, codes, family))
 
-    def spares_eyes(self, part: EditConfig) -> bool:
-        """Whether an edit isn't about the eyes, computed once for each whole strength."""
-        usual = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
-        return self.keep(f"eyes {usual.cache_key(self.family.name)}", None, lambda: spares_eyes(usual, self.family))
-
     def has(self, edit: str) -> bool:
-        """Whether the person has what an edit takes off."""
-        return TAKE_OFF[edit] in self.wears
-
-    @cached_property
-    def wears(self) -> list[str]:
-        """Which of glasses, a beard and a hat the person has."""
-        return worn(self.aligned.frames)
-
-    @cached_property
-    def in_front(self) -> Callable[[int], np.ndarray]:
-        """What hides the face in each frame; it takes some frames of the whole clip to tell."""
-
-        @torch.no_grad()
-        def unedited(at: int) -> np.ndarray:
-            return drawn(self.latents.generator, self.latents.codes[[at]], self.family.device).take(0)
-
-        return cache(find_in_front(self.aligned, unedited))
+        """Whether the person has what an edit takes off, in any scene."""
+        return any(person.geometry.wears(0, TAKE_OFF[edit]) for person, _ in self.scenes)
 
 
-@lru_cache(4)
-def only(editor: FrameEditor, frame_id: int) -> FrameEditor:
-    """The same for one frame alone, which is read once while one drags."""
-    clip, aligned, latents = editor.clip, editor.aligned, editor.latents
-    [at], face = (np.flatnonzero(step.frame_ids == frame_id).tolist() for step in (clip, aligned))
-    ids, times = clip.frame_ids[[at]], clip.timestamps_s[[at]]
-    clip = replace(clip, frames=Frames(clip.frames.take([at])), frame_ids=ids, timestamps_s=times)
-    aligned = replace(aligned.only(face), frames=Frames(aligned.frames.take(face)), cuts=())
-    return replace(editor, clip=clip, aligned=aligned, latents=latents.only(face))
+def forget_oldest(memory: dict[str, Any]) -> None:
+    """Keep the last ``REMEMBERED`` entries."""
+    for key in list(memory)[:-REMEMBERED]:
+        del memory[key]
 
 
 def drawn(generator: FaceGenerator, codes: Tensor, device: torch.device) -> Frames:
@@ -140,12 +149,15 @@ def open_editor(config: Config) -> FrameEditor:
     Raises:
         TempconsError: something the user can mend.
     """
+    fetch_files(config)
     cache = Cache(Path(config.output.cache))
     clip = read_clip(config.clip, cache)
     device = pick_device(config.trainer, config.family.name)
     family = load_family(config.family, device, config.inversion.encoder)
     context = Context(family, cache, config.trainer, config.seed)
-    return FrameEditor(clip, *invert_frames(config, clip, context), family, config.stitch)
+    editor = FrameEditor(invert_person(config, clip, context), context, config.stitch)
+    _ = editor.scenes  # the geometry takes seconds, once
+    return editor
 
 
 def main() -> None:

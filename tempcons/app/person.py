@@ -77,7 +77,6 @@ class Person:
         from tempcons.app.editor import open_editor
 
         editor = open_editor(compose(*settings))
-        _ = editor.in_front  # takes seconds, once
         self.lacks = [edit for edit in TAKE_OFF if not editor.has(edit)]
         self.editor = editor
 

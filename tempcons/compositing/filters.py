@@ -3,7 +3,6 @@
 import cv2
 import numpy as np
 
-from tempcons.faces.region import smoothstep
 from tempcons.frames import Frames
 
 GRID = 256  # px: side at which structure is measured; lengths are in its pixels
@@ -46,6 +45,12 @@ def fine_part(image: np.ndarray) -> np.ndarray:
     return image - blur(image, WIDE * len(image) / GRID)
 
 
+def smoothstep(x: np.ndarray) -> np.ndarray:
+    """0 up to 0, 1 from 1 on, and smooth between."""
+    x = np.clip(x, 0, 1)
+    return x * x * (3 - 2 * x)
+
+
 def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
     """0 up to the first end, 1 from the second on, and smooth between."""
     return smoothstep((values - ends[0]) / (ends[1] - ends[0]))
@@ -54,9 +59,3 @@ def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
 def disc(width: int) -> np.ndarray:
     """A structuring element, ``width`` px wide."""
     return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
-
-
-def pieces_with(places: np.ndarray, seeds: np.ndarray) -> np.ndarray:
-    """(N, N) bool: the connected pieces of some places that have a seed in them."""
-    _, pieces = cv2.connectedComponents(places.astype(np.uint8))
-    return np.isin(pieces, pieces[seeds & places])

@@ -1,85 +1,180 @@
-"""What an edit shows on each of the crops that were drawn."""
+"""Layers: made from the generator's keyframes, stored, and painted onto each frame of a person."""
 
-import logging
-from collections.abc import Iterator, Sequence
-from functools import lru_cache, partial
-from itertools import chain
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import asdict, dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+from zipfile import ZipFile
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.arms import with_arms
-from tempcons.compositing.blinks import find_blinks
+from tempcons.cache import make_key
+from tempcons.compositing import replacement
+from tempcons.compositing.accessory import Glasses
+from tempcons.compositing.bake import bake_surface
+from tempcons.compositing.blinks import with_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
-from tempcons.compositing.detail import Picture, detail_layers, leaves_eyes
+from tempcons.compositing.close_up import close_up
 from tempcons.compositing.filters import GRID, load
-from tempcons.compositing.glasses import rims_of_clear_glasses
-from tempcons.compositing.in_front import InFront, find_in_front
-from tempcons.compositing.mask import edit_mask
-from tempcons.compositing.one_pair import LOOKED_AT, best_half, pair_of
-from tempcons.compositing.paste import Layer
-from tempcons.compositing.settings import StitchConfig
-from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
-from tempcons.compositing.wearing import wearing
+from tempcons.compositing.glasses_fit import fit_glasses
+from tempcons.compositing.keyframes import Keyframes, Picture, rank_frames
+from tempcons.compositing.paste import Patch
+from tempcons.compositing.settings import LayerSpec, StitchConfig
+from tempcons.compositing.stitch_tuning import tune_borders
+from tempcons.compositing.surface import Surface
+from tempcons.compositing.viewport import estimate_softness
+from tempcons.context import Context
 from tempcons.faces.crop import side_px
-from tempcons.frames import Frames
-from tempcons.results import COME, Aligned, Change
+from tempcons.faces.geometry import Geometry
+from tempcons.progress import track
+from tempcons.results import Clip, Edited, Rendering
+from tempcons.threads import ahead, opencv_in_one_thread
 
-log = logging.getLogger(__name__)
+BAKED = 6  # keyframes of a scene at most that go into a surface or an accessory
+FILE = "layer.zip"
+
+Painter = Callable[[np.ndarray, float], np.ndarray]
+"""From a frame (H, W, 3) uint8 and an amount in (0, 1] to the frame with so much of an edit."""
+Entries = Callable[[int], Iterator[bytes]]
+"""The stored parts of a layer from an index on: one for each scene, or for each keyframe of a replacement."""
 
 
-def keeps_detail(change: Change, config: StitchConfig) -> bool:
-    """Whether the source takes on the edit's difference; else the drawn face replaces it."""
-    return config.detail and change.domain == "in"
+@dataclass(frozen=True)
+class Layer:
+    """An edit of one person."""
+
+    painters: Callable[[int], Iterator[Painter]]  # for the aligned frames from an index on
+    key: str
+    colours: np.ndarray | None = None  # (3, 4) affine map by which all of each frame takes on a style's colours
 
 
-def drawn_layers(
-    aligned: Aligned,
-    before: Frames,
-    change: Change,
-    after: Frames,
+@dataclass(frozen=True)
+class LayerSource:
+    """What a layer is made from."""
+
+    clip: Clip
+    geometry: Geometry  # of all aligned frames
+    edited: Edited  # the direct edit of the keyframes
+    last: Rendering  # the same after the phases, or ``edited`` without them
+    spec: LayerSpec
+
+
+def make_layer(
+    source: LayerSource,
     config: StitchConfig,
-    finer: Sequence[Picture] | None = None,
-    are_all: bool = True,
-    in_front: InFront | None = None,
-) -> Iterator[Layer]:
-    """A layer for each of the aligned frames; where the drawn face replaces the source's, only the hole for it.
+    context: Context,
+    quick: bool = False,
+    memory: dict[str, list[bytes]] | None = None,
+) -> Layer:
+    """A surface, an accessory or a replacement.
 
     Args:
-        aligned: where the face is, in the frames that were drawn.
-        before, after: the generator's frames without and with the edit, one for each of ``aligned``.
-        finer: functions that draw both as large as the face is; None: from these frames.
-        are_all: no frames were left out between these.
-        in_front: what hides the face; None: as these frames tell.
+        quick: a large face is rendered no finer than it was inverted.
+        memory: where it is kept by its key; None: in the cache.
+
+    Raises:
+        ConfigError: stitch tuning of a style.
+        KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
     """
-    hidden = lru_cache(1)(in_front or find_in_front(aligned, before.take))
-    mask = edit_mask(aligned, before, after, change, config, hidden)
-    if not keeps_detail(change, config):
-        nothing = np.zeros((*after.size, 3), np.float32)
-        return (Layer(1 - mask(at, len(nothing)), nothing) for at in range(len(after)))
-    drawn = finer or [partial(load, before), partial(load, after)]
-    drawn_px = max(after.size[0], CLOSE_UP if finer else 0)
-    size = max(GRID, min(drawn_px, int(side_px(aligned.quads).max())))  # no finer than the face is in the frame
-    own_eyes = change.glasses is None and (change.spares_eyes or leaves_eyes(aligned, before, after))
-    gaps = GAPS if are_all else GAPS_BETWEEN_SOME
-    blink = find_blinks(aligned) if change.glasses is None and not own_eyes else None
-    one_pair = change.glasses == "on" and config.region == "face"  # another shows all that changes in it
-    rims = lru_cache(2 * LOOKED_AT)(partial(rims_of_clear_glasses, aligned, before, after))
+    geometry, spec, edited = source.geometry, source.spec, source.edited
+    keyframes = geometry.only(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
+    after, after_key = source.last.frames, source.last.key
+    if config.tuning is not None:
+        after, after_key = tune_borders(source.clip, keyframes, spec.domain, source.last, config, context)
+    if spec.domain == "out":
+        after = with_blinks(after, edited.frames, keyframes)
 
-    def of_scene(scene: range) -> Iterator[Layer]:
-        if one_pair and len(scene) > 1 and (half := best_half(aligned, scene, rims)):
-            [layer] = detail_layers(aligned, drawn, max(size, CLOSE_UP), "on", scenes=[range(half.at, half.at + 1)])
-            if pair := pair_of(half, layer, aligned):
-                yield from wearing(pair.resized(size), half.at, aligned, scene, rims, hidden)
-                return
-        if one_pair and len(scene) > 1:
-            first = aligned.frame_ids[scene[0]]
-            log.info("stitch: no clear lens with a whole rim from frame %d on; each frame has its own glasses", first)
-        layers = detail_layers(aligned, drawn, size, change.glasses, gaps, own_eyes, [scene])
-        for at, layer in zip(scene, layers, strict=True):
-            layer = layer.faded(mask(at, size))
-            if change.glasses in COME:
-                layer = with_arms(layer, aligned, at, hidden(at))
-            yield layer if blink is None else layer.faded(1 - cv2.resize(blink(at), (size, size)))
+    def make() -> Iterator[bytes]:
+        pictures: list[Picture] = [partial(load, edited.unedited.frames), partial(load, after)]
+        size = after.size[0]
+        if replacement.keeps_detail(spec, config) and not quick:
+            region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
+            how = region, context.family.device, context.trainer.used_precision
+            pictures, size = (
+                [close_up(one, keyframes, *how) for one in (edited.unedited, source.last)],
+                max(size, CLOSE_UP),
+            )
+        size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # no finer than the face in the frame
+        if spec.kind != "replacement":
+            return (_bake(source, keyframes, scene, pictures, size) for scene in keyframes.aligned.scenes)
+        frames, are_all = (edited.unedited.frames, after), len(keyframes) == len(geometry)
+        patches = replacement.keyframe_patches(keyframes, frames, pictures, size, spec, config, are_all)
+        return (patch.to_bytes() for patch in track(ahead(patches), "cutting out the edit", len(after)))
 
-    return chain.from_iterable(map(of_scene, aligned.scenes))
+    depends = {
+        "stitch": asdict(config),
+        "spec": asdict(spec),
+        "precision": context.trainer.used_precision,
+        "quick": quick,
+    }
+    depends |= {"geometry": geometry.key, "before": edited.key, "after": after_key}
+    entries, key = _cached(make, depends, context) if memory is None else _in_memory(make, depends, memory)
+    if spec.kind != "replacement":
+        return Layer(partial(_mesh_painters, Surface if spec.kind == "surface" else Glasses, entries, geometry), key)
+
+    def painters(first: int) -> Iterator[Painter]:
+        aligned = geometry.aligned
+        start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
+        rest, origin = range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start]))
+        frames = keyframes.aligned.only(rest), aligned.only(range(origin, len(geometry))), after.only(rest)
+        for index, paste in enumerate(
+            replacement.pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config), origin
+        ):
+            if index >= first:
+                yield partial(_faded, paste)
+
+    recolours = config.recolour and spec.domain == "out"
+    return Layer(painters, key, replacement.style_colours(keyframes.aligned.frames, after) if recolours else None)
+
+
+def _bake(source: LayerSource, keyframes: Geometry, scene: range, pictures: list[Picture], size: int) -> bytes:
+    """The surface or the glasses of one scene."""
+    ranked = [scene[index] for index in rank_frames(keyframes.only(scene), BAKED)]
+    before, after = (partial(_reordered, picture, ranked) for picture in pictures)
+    best = Keyframes(keyframes.only(ranked), before, after, size)
+    if source.spec.kind == "surface":
+        return bake_surface(best, source.spec.surface).to_bytes()
+    frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))
+    return fit_glasses(best, estimate_softness(frame, best.geometry, 0)).to_bytes()
+
+
+def _reordered(picture: Picture, order: list[int], index: int, size: int) -> np.ndarray:
+    return picture(order[index], size)
+
+
+def _mesh_painters(
+    kind: type[Surface] | type[Glasses], entries: Entries, geometry: Geometry, first: int
+) -> Iterator[Painter]:
+    scenes = geometry.aligned.scenes
+    start = next(number for number, scene in enumerate(scenes) if first in scene)
+    for scene, data in zip(scenes[start:], entries(start), strict=True):
+        baked = kind.from_bytes(data)
+        yield from (partial(baked.paint, geometry, index) for index in scene if index >= first)
+
+
+def _faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:
+    return paste(frame) if amount == 1 else cv2.addWeighted(paste(frame), amount, frame, 1 - amount, 0)
+
+
+def _in_memory(
+    make: Callable[[], Iterable[bytes]], depends: dict[str, Any], memory: dict[str, list[bytes]]
+) -> tuple[Entries, str]:
+    key = make_key("stitch", depends)
+    parts = memory[key] = memory.pop(key, None) or list(make())  # the latest comes last
+    return lambda first: iter(parts[first:]), key
+
+
+def _cached(make: Callable[[], Iterable[bytes]], depends: dict[str, Any], context: Context) -> tuple[Entries, str]:
+    def write(folder: Path) -> None:
+        with opencv_in_one_thread(), ZipFile(folder / FILE, "w") as archive:
+            for index, data in enumerate(make()):
+                archive.writestr(str(index), data)
+
+    def read(first: int) -> Iterator[bytes]:
+        with ZipFile(folder / FILE) as archive:
+            yield from map(archive.read, archive.namelist()[first:])
+
+    folder = context.cache.get("stitch", depends, write)
+    return read, folder.name

@@ -15,18 +15,32 @@ from tempcons.faces.crop import crop_to_source, side_px, transform
 
 MARGIN_PX = 2  # of the frame
 REACH_PX = 2  # of the crop: of bicubic interpolation
+STORED_SCALE = np.array([255, 1, 1, 1], np.float32)  # of ``keep`` and the three colours
+STORED_ZERO = 1152  # in 16 bits; halfway between multiples of 256, so that the high byte seldom changes
 
 
 @dataclass(frozen=True)
-class Layer:
+class Patch:
     """What a crop shows, on its grid: ``keep * source + add``."""
 
     keep: np.ndarray  # (N, N) share of the source in [0, 1]
     add: np.ndarray  # (N, N, 3) levels, 0 where all of the source is kept
 
-    def faded(self, mask: np.ndarray) -> Layer:
+    def faded(self, mask: np.ndarray) -> Patch:
         """The same where a mask (N, N) in [0, 1] is 1; the source where it is 0."""
-        return Layer(1 - mask * (1 - self.keep), self.add * mask[..., None])
+        return Patch(1 - mask * (1 - self.keep), self.add * mask[..., None])
+
+    def to_bytes(self) -> bytes:
+        """As a PNG, rounded to whole intensities."""
+        image = np.rint(np.dstack([self.keep, self.add]) * STORED_SCALE + STORED_ZERO).astype(np.uint16)
+        return cv2.imencode(".png", image, (cv2.IMWRITE_PNG_COMPRESSION, 3))[1].tobytes()
+
+    @classmethod
+    def from_bytes(cls, data: bytes) -> Patch:
+        """The inverse of :meth:`to_bytes`."""
+        image = np.asarray(cv2.imdecode(np.frombuffer(data, np.uint8), cv2.IMREAD_UNCHANGED))
+        values = (image.astype(np.float32) - STORED_ZERO) / STORED_SCALE
+        return cls(np.ascontiguousarray(values[..., 0]), np.ascontiguousarray(values[..., 1:]))
 
     @cached_property
     def box(self) -> np.ndarray:
@@ -54,22 +68,22 @@ def unalign(image: np.ndarray, quad: np.ndarray, window: tuple[slice, slice]) ->
     return cv2.warpAffine(image, matrix, extent, flags=cv2.INTER_CUBIC)
 
 
-def paste(frame: np.ndarray, quad: np.ndarray, layer: Layer) -> np.ndarray:
-    """The frame (H, W, 3) uint8 with a layer in its quad (4, 2)."""
-    around = layer.box + REACH_PX * np.array([-1, -1, 1, 1])
-    corners = transform(crop_to_source(quad, len(layer.keep)), around[[[0, 1], [0, 3], [2, 3], [2, 1]]])
+def paste(frame: np.ndarray, quad: np.ndarray, patch: Patch) -> np.ndarray:
+    """The frame (H, W, 3) uint8 with a patch in its quad (4, 2)."""
+    around = patch.box + REACH_PX * np.array([-1, -1, 1, 1])
+    corners = transform(crop_to_source(quad, len(patch.keep)), around[[[0, 1], [0, 3], [2, 3], [2, 1]]])
     window = window_of(corners, frame.shape[:2])
     result = frame.copy()
     if not frame[window].size:
         return result
-    kept = cv2.merge([1 - unalign(1 - layer.keep, quad, window).clip(0, 1)] * 3) * frame[window]
-    result[window] = cv2.add(kept, unalign(layer.add, quad, window), dtype=cv2.CV_8U)
+    kept = cv2.merge([1 - unalign(1 - patch.keep, quad, window).clip(0, 1)] * 3) * frame[window]
+    result[window] = cv2.add(kept, unalign(patch.add, quad, window), dtype=cv2.CV_8U)
     return result
 
 
 def paste_feathered(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: np.ndarray) -> np.ndarray:
     """The frame (H, W, 3) uint8 with an image (N, N, 3) in its quad (4, 2), which fades out with its mask (N, N)."""
-    return paste(frame, quad, Layer(np.zeros_like(mask), image.astype(np.float32)).faded(mask))
+    return paste(frame, quad, Patch(np.zeros_like(mask), image.astype(np.float32)).faded(mask))
 
 
 def paste_poisson(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: np.ndarray) -> np.ndarray:

@@ -1,6 +1,6 @@
 """Settings of full frames, which are checked before torch loads."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 from tempcons.errors import ConfigError, check_number
@@ -54,3 +54,33 @@ class StitchConfig:
         if self.detail and self.tuning is not None:
             finding = "stitch.detail and stitch.tuning are both set"
             raise ConfigError("config", finding, "with the source's detail nothing needs tuning: stitch.detail=false")
+
+
+@dataclass(frozen=True)
+class SurfaceConfig:
+    """What a surface layer takes over from the generator's edit."""
+
+    displacement: float = 1.0  # factor of its change of shape; 0 keeps the person's own
+    contrast: float = 1.0  # factor of the structure that it adds, such as wrinkles
+    keep_tone: bool = False  # without its change of the whole face's colour
+
+    def __post_init__(self) -> None:
+        check_number("edit.surface.displacement", self.displacement, 0)
+        check_number("edit.surface.contrast", self.contrast, 0)
+
+
+LayerKind = Literal["surface", "accessory", "replacement"]
+
+
+@dataclass(frozen=True)
+class LayerSpec:
+    """How one layer is made from the generator's images without and with an edit."""
+
+    kind: LayerKind
+    domain: Literal["in", "out"] = "in"
+    surface: SurfaceConfig = field(default_factory=SurfaceConfig)
+    # Of a replacement:
+    part: Literal["eyes", "face", "head"] = "face"  # that it changes
+    spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
+    removes_glasses: bool = False
+    makes_room: bool = False  # for other glasses: it shows only in the scenes in which the person wears some

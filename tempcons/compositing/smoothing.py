@@ -7,14 +7,15 @@ count less there, or its teeth would blur.
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import lru_cache, reduce
+from functools import lru_cache, partial, reduce
 from itertools import chain, repeat
 from typing import NamedTuple
 
 import cv2
 import numpy as np
 
-from tempcons.faces.region import EYES, rectangle
+from tempcons.compositing.filters import gray_crop
+from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frames; together a triangle over the 3 frames before and after
@@ -36,42 +37,23 @@ class Drawn(NamedTuple):
     at: int
 
 
-def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT, rows: slice = slice(None)) -> Motion:
+def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
     """The (H, W, 2) flow in px from one frame to another, by their positions, from (H, W) uint8 gray images.
 
     Args:
         kept: flows that are remembered.
-        rows: in which it is estimated; it is 0 in the others.
     """
 
     @lru_cache(kept)
     def motion(here: int, there: int) -> np.ndarray:
-        first, second = gray(here), gray(there)
-        flow = np.zeros((*first.shape, 2), np.float32)
-        flow[rows] = DIS.estimate(first[rows], second[rows])
-        return flow
+        return DIS.estimate(gray(here), gray(there))
 
     return motion
 
 
-def rigid(motion: Motion) -> Motion:
-    """Flow (N, N, 2) in px of glasses in aligned crops: the head's around the eyes, without lids and cheeks."""
-
-    @lru_cache(2)  # a layer and the source under it are moved one after the other
-    def of_head(here: int, there: int) -> np.ndarray:
-        flow = motion(here, there)
-        points = np.dstack(np.meshgrid(*[np.arange(len(flow), dtype=np.float32)] * 2))
-        return cv2.transform(points, head_motion(flow)) - points
-
-    return of_head
-
-
-def head_motion(flow: np.ndarray) -> np.ndarray:
-    """(2, 3) the similarity by which most of what is around the eyes moves, from the flow (N, N, 2) in px of a crop."""
-    rows, columns = rectangle(EYES, len(flow))
-    points = np.dstack(np.meshgrid(*(np.arange(len(flow), dtype=np.float32)[part][::4] for part in (columns, rows))))
-    before, after = (at.reshape(-1, 2) for at in (points, points + flow[rows, columns][::4, ::4]))
-    return cv2.estimateAffinePartial2D(before, after, method=cv2.LMEDS)[0]
+def crop_motion(crops: Frames) -> Motion:
+    """The flow between aligned crops."""
+    return motion_of(partial(gray_crop, crops))
 
 
 def smooth_along_motion(frames: Iterable[Drawn], motion: Motion, gaps: Sequence[int] = GAPS) -> Iterator[Drawn]:

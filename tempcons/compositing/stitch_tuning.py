@@ -15,15 +15,16 @@ import torch
 from torch import Tensor
 
 from tempcons.cache import CHECKPOINT
+from tempcons.compositing.regions import dilated, region_of
 from tempcons.compositing.settings import StitchConfig, TuningConfig
 from tempcons.context import Context
 from tempcons.errors import ConfigError
 from tempcons.faces.crop import crop_to_source
-from tempcons.faces.region import dilated, region_of
+from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.progress import track
-from tempcons.results import Aligned, Clip, Domain, Rendering
+from tempcons.results import Clip, Domain, Rendering
 from tempcons.training.settings import TrainerConfig, autocast
 from tempcons.weights.assets import load_state, save_state
 
@@ -41,7 +42,7 @@ class Batch(NamedTuple):
 
 def tune_borders(
     clip: Clip,
-    aligned: Aligned,
+    geometry: Geometry,
     domain: Domain,
     last: Rendering,
     config: StitchConfig,
@@ -53,14 +54,14 @@ def tune_borders(
         ConfigError: an out-of-domain edit.
         KeyboardInterrupt: stopped by the user; the next run resumes after the last finished frames.
     """
-    tuning, trainer = config.tuning, context.trainer
+    tuning, trainer, aligned = config.tuning, context.trainer, geometry.aligned
     assert tuning is not None
     if domain == "out":
         finding = "an out-of-domain edit changes the whole image, so no border can meet the source"
         raise ConfigError("stitch", f"{finding} (paper, Section 3.4)", "set stitch=feather or stitch=poisson")
     codes, generator, frames = last.codes, last.generator, last.frames
     depends = {
-        "aligned": aligned.key,
+        "geometry": geometry.key,
         "edited": last.key,
         "region": config.region,
         "tuning": asdict(tuning),
@@ -69,7 +70,7 @@ def tune_borders(
 
     def load(positions: range) -> Batch:
         size, at = frames.size[0], list(positions)
-        regions = [region_of(aligned, t, size, config.region) for t in at]
+        regions = [region_of(geometry, t, size, config.region) for t in at]
         masks = [border_masks(r, aligned.quads[t], clip.frames.size, tuning) for r, t in zip(regions, at, strict=True)]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
         return Batch(codes[at], aligned.frames.images(at), frames.images(at), border, content)

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 import yaml
 
 from tempcons.cli import CONF
+from tempcons.compositing.settings import SurfaceConfig
 from tempcons.edit_names import Request, resolve
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.clip import require_package
@@ -44,7 +45,7 @@ class EditSource:
     strength: float = 1.0  # usual factor of the change
     # what it edits: glasses, with what is around the "eyes", the "face", or the "head" with its hair
     part: Part = "face"
-    own_lips: bool = False  # it isn't about the mouth: whole frames show the person's own where they can
+    own_lips: bool = False  # in a file that names no ``layer``: it is a surface edit
     # a training towards a text changes the generator from this row of the codes on; those before it hold the person's
     # shape
     first_layer: int = 0
@@ -96,6 +97,13 @@ class EditConfig:
     threshold: float = 0.1  # style channels of smaller relevance to a text stay as they are
     training: TextTrainingConfig | None = None
     stack: list[EditConfig] = field(default_factory=list)  # edits applied one after the other, in place of one
+    # how it is composited; "auto": a surface if it changes only the skin of this face, else a replacement; None: an
+    # accessory if it adds glasses, else a replacement
+    layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
+    reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = (
+        None  # another, for a negative strength
+    )
+    surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     span: Span = field(default_factory=Span)  # when the change shows in whole frames; of a stack, that of all
 
     def __post_init__(self) -> None:

@@ -1,10 +1,8 @@
 """Latents to the direct edit, frame by frame: in-domain the codes move, out-of-domain the generator."""
 
 import copy
-import logging
-from collections.abc import Collection
 from pathlib import Path
-from typing import Any, get_args
+from typing import Any
 
 import torch
 from torch import Tensor
@@ -12,18 +10,14 @@ from torch import Tensor
 from tempcons.context import Context
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
-from tempcons.editing.eyes import spares_eyes
 from tempcons.editing.load import load_edit
 from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
-from tempcons.faces.attributes import TAKE_OFF, worn
 from tempcons.frames import Frames
 from tempcons.networks.generator import FaceGenerator
-from tempcons.results import Aligned, Edited, Latents, Part, Rendering, anchor_windows
+from tempcons.results import Aligned, Edited, Latents, Rendering, anchor_windows
 from tempcons.video.render import render_frames
 from tempcons.weights.assets import load_state, save_state
-
-log = logging.getLogger(__name__)
 
 BEFORE, KEPT = "unedited", "kept_noise.safetensors"
 
@@ -75,8 +69,7 @@ def edit(
         if draws_unedited:
             render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
         render_frames(generator, codes, folder / "frames.npy", family.device)
-        eyes = all(spares_eyes(part, family) for part in config.parts)
-        return {"weights": files, "spares_eyes": eyes, "worn": worn(aligned.frames)}
+        return {"weights": files}
 
     depends = {
         "latents": latents.key,
@@ -86,9 +79,6 @@ def edit(
         **family.cache_key("networks"),
     }
     folder = context.cache.get("edit", depends, make)
-    info = context.cache.info(folder)
-    if draws_unedited:  # else it is a piece of the same clip once more, for the report
-        tell_of_worn(config, family.name, info["worn"])
     plain, codes, generator = applied(folder)
     unedited = Rendering(
         codes=latents.codes,
@@ -106,36 +96,5 @@ def edit(
         windows=windows,
         scenes=tuple(aligned.scenes),
         folder=folder,
-        spares_eyes=info["spares_eyes"],
-        **changes_of(config, family.name, info["worn"]),
+        domain=config.domain,
     )
-
-
-def tell_of_worn(config: EditConfig, family: str, wears: Collection[str]) -> None:
-    """Log where an edit does less than its name says, because of what the person wears or doesn't."""
-    for part in config.parts:
-        if part.name in TAKE_OFF and TAKE_OFF[part.name] not in wears:
-            log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
-    bare = changes_of(config, family)
-    if "hat" in wears and (bare["domain"], bare["part"]) == ("in", "head"):
-        log.info("edit: the person wears a hat, which stays; stitch.region=head changes it too")
-    if "beard" in wears and bare["spares_lips"]:
-        log.info("edit: the person's beard hides where the lips end, so they are the generator's, and move less")
-
-
-def changes_of(config: EditConfig, family: str, wears: Collection[str] = ()) -> dict[str, Any]:
-    """What :class:`Edited` says of an edit's changes, and when they show, on a person who ``wears`` some things."""
-    sources = [part.source_for(family) for part in config.parts]
-    part = max((source.part for source in sources), key=get_args(Part).index)
-    comes = config.parts[-1].strength * sources[-1].strength > 0
-    pairs = zip(config.parts, sources, strict=True)
-    own_lips = [source.own_lips and one.strength >= 0 for one, source in pairs if source.part != "eyes"]
-    put_on = "other" if "glasses" in wears else "on"
-    return {
-        "domain": config.domain,
-        "part": part,
-        "glasses": (put_on if comes else "off") if part == "eyes" else None,  # nothing else is that small
-        "spares_lips": bool(own_lips) and all(own_lips) and "beard" not in wears,  # which hides where they end
-        "spares_hat": "hat" in wears,
-        "span": config.span,
-    }

@@ -32,7 +32,7 @@ Faces = list[list[Detection]]
 def find_scenes(clip: Clip, faces: Faces, config: AlignConfig, family: Family) -> list[range]:
     """Positions of each scene of the clip."""
     total = len(clip.frames)
-    if not config.scene_cuts:
+    if not config.scene_cuts or total == 1:
         return [range(total)]
     pictures = FacePictures(faces)
     cuts = find_cuts(track(pictures.watch(ahead(clip.frames.stream())), "looking for cuts", total))
@@ -67,8 +67,7 @@ def find_person(clip: Clip, faces: Faces, config: AlignConfig, scenes: Sequence[
     """
     pieces = [_pieces(faces, scene) for scene in scenes]
     every = [piece for scene in pieces for piece in scene]
-    if not every:
-        raise InputError("align", "no face in any frame", "check the clip; the face must be seen from the front")
+    _check_any(faces)
     looks = Looks(clip.frames, faces, family)
     face = "0" if config.face == "all" else str(config.face)
     if config.face_box is None and not face.isdigit():
@@ -84,12 +83,22 @@ def find_person(clip: Clip, faces: Faces, config: AlignConfig, scenes: Sequence[
 
 
 def count_people(clip: Clip, config: AlignConfig, context: Context) -> int:
-    """How many people a clip shows, without passers-by: ``align.face`` from 0 on."""
+    """How many people a clip shows, without passers-by: ``align.face`` from 0 on.
+
+    Raises:
+        InputError: nobody.
+    """
     faces = find_faces(clip, config, context)
+    _check_any(faces)
     scenes = find_scenes(clip, faces, config, context.family)
     pieces = [piece for scene in scenes for piece in _pieces(faces, scene)]
     shares = [prominence(person) for person in people_of(pieces, Looks(clip.frames, faces, context.family))]
     return sum(share > LEAST * max(shares) for share in shares)
+
+
+def _check_any(faces: Faces) -> None:
+    if not any(faces):
+        raise InputError("align", "no face in any frame", "check the clip; the face must be seen from the front")
 
 
 def _pieces(faces: Faces, scene: range) -> list[Track]:

@@ -14,8 +14,7 @@ import cv2
 import numpy as np
 from scipy.linalg import solve_banded
 
-from tempcons.faces.crop import corners, source_to_crop
-from tempcons.faces.region import around_eyes
+from tempcons.faces.crop import corners, face_axes, source_to_crop, transform
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 from tempcons.results import Clip
@@ -25,6 +24,8 @@ GRID = 256  # px: side at which flow is measured
 EVERY = 11  # pixel of the face is fitted
 EXACT = 0.2  # px: flow that a head can't explain counts less from here on
 FITS = 10
+# What moves with the skull: towards the mouth, and to either side, in eye-to-mouth or eye distances.
+ABOVE, BELOW, BESIDE = -0.55, 0.7, 1.45
 
 
 def steady_quads(clip: Clip, scene: np.ndarray, tracked: Mapping[str, np.ndarray], reach_s: float) -> np.ndarray:
@@ -65,11 +66,22 @@ def _head_moves(
 
     def move(step: tuple[int, tuple[np.ndarray, np.ndarray]]) -> np.ndarray:
         at, (here, there) = step
-        face = around_eyes(landmarks[at], quads[at], GRID)
+        face = _upper_face(landmarks[at], quads[at])
         moved = flow.estimate(here, there)[face][::EVERY] / (GRID / 2)
         return fit_similarity(points[face][::EVERY], _complex(moved))
 
     return in_threads(move, enumerate(pairwise(crops)))
+
+
+def _upper_face(landmarks: np.ndarray, quad: np.ndarray) -> np.ndarray:
+    """(GRID, GRID) bool: from ear to ear, and from above the brows to the nose. The mesh isn't known yet."""
+    matrix, (eyes, eye_to_eye, eye_to_mouth) = source_to_crop(quad, GRID), face_axes(landmarks)
+    middle, across, down = transform(matrix, eyes), matrix[:, :2] @ eye_to_eye, matrix[:, :2] @ eye_to_mouth
+    x, y = np.arange(GRID)[None] - middle[0], np.arange(GRID)[:, None] - middle[1]
+    width = max(np.linalg.norm(across), np.linalg.norm(down))  # a turned face has its eyes close together
+    u = (x * across[0] + y * across[1]) / (np.linalg.norm(across) * width)
+    v = (x * down[0] + y * down[1]) / (down @ down)
+    return (abs(u) < BESIDE) & (v > ABOVE) & (v < BELOW)
 
 
 def fit_similarity(points: np.ndarray, moved: np.ndarray) -> np.ndarray:

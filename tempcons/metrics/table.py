@@ -37,7 +37,7 @@ def print_table(
         table.add_column(name, justify="right")
     for label, texts in cells(rows, columns, baseline).items():
         table.add_row(escape(label), *texts.values())
-    Console(width=120).print(table)
+    Console(width=160).print(table)
 
 
 def cells(

@@ -4,6 +4,8 @@ The trunk is EfficientNet-Lite0 (Tan and Le, "EfficientNet", ICML 2019; Lite: wi
 batch norms folded into the convolutions.
 """
 
+from collections.abc import Sequence
+
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
@@ -41,6 +43,22 @@ class InvertedResidual(nn.Module):
         return result + x if self.residual else result
 
 
+def make_trunk(stages: Sequence[tuple[int, int, int, int, int]]) -> nn.ModuleList:
+    """The stem, and the blocks of the first ``STAGES``."""
+    trunk, before = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())]), 32
+    for count, kernel, stride, expansion, channels in stages:
+        for number in range(count):
+            trunk.append(InvertedResidual(before, channels, kernel, 1 if number else stride, expansion))
+            before = channels
+    return trunk
+
+
+def normalise(images: Tensor) -> Tensor:
+    """Images (B, 3, H, W) in [-1, 1] as the trunk takes them."""
+    shift, scale = images.new_tensor(COLOURS)[..., None, None]
+    return (((images + 1) / 2 - shift) / scale).contiguous(memory_format=torch.channels_last)
+
+
 class FaceEncoder(nn.Module):
     """(B, 3, S, S) images in [-1, 1] to (B, L, D) codes.
 
@@ -57,12 +75,7 @@ class FaceEncoder(nn.Module):
     def __init__(self, levels: tuple[int, ...] = (*[1] * 8, 10), style_dim: int = 512, rank: int = 320) -> None:
         super().__init__()
         self.levels, self.style_dim = tuple(levels), style_dim
-        self.trunk = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())])
-        before = 32
-        for count, kernel, stride, expansion, channels in STAGES:
-            for number in range(count):
-                self.trunk.append(InvertedResidual(before, channels, kernel, 1 if number else stride, expansion))
-                before = channels
+        self.trunk = make_trunk(STAGES)
         self.reduce = nn.Linear(FEATURES + DETAILS, rank)
         self.codes = nn.Linear(rank, len(levels) * style_dim)
 
@@ -72,9 +85,7 @@ class FaceEncoder(nn.Module):
 
     def with_details(self, images: Tensor) -> Tensor:
         """(B, FEATURES + DETAILS): after the features, finer ones of eyes, mouth and inner face, and the colours."""
-        x = F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)
-        shift, scale = x.new_tensor(COLOURS)[..., None, None]
-        x, taps = (((x + 1) / 2 - shift) / scale).contiguous(memory_format=torch.channels_last), []
+        x, taps = normalise(F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)), []
         for number, layer in enumerate(self.trunk):
             x = layer(x)
             if number in self.TAPS:

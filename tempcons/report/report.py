@@ -26,17 +26,19 @@ from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.context import Context
 from tempcons.faces.landmarks import MTCNN_RECORD
 from tempcons.frames import Frames
+from tempcons.metrics import delivered
 from tempcons.metrics.evaluate import VideoMetrics, conditions
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.identity import FACENET_RECORD
 from tempcons.metrics.table import cells, columns_of, print_table, write_per_frame
+from tempcons.person import Person
 from tempcons.report.page import Video, data_url, templates, title_of
-from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
+from tempcons.results import Clip, Edited, Rendering
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
 
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
-FULL_COLUMNS = ("e_warp", "e_long", "sharpness")
+FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Edited frame by frame", "result": "Result"}
 # Chart -> metric in the rows, and the factor that it is shown with.
 CHARTS = {
@@ -51,9 +53,7 @@ CHARTS = {
 class StepResults:
     """Results of the steps of a run."""
 
-    clip: Clip
-    aligned: Aligned
-    latents: Latents
+    person: Person
     edited: Edited  # the frames that are measured
     phases: Mapping[str, Rendering]  # by name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
@@ -96,14 +96,14 @@ class Run:
 
 def gather(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], context: Context) -> Run:
     """Contents of the report; ``whole`` is from :func:`tempcons.report.full_frames.compare_whole`."""
-    first, last = np.searchsorted(steps.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
+    first, last = np.searchsorted(steps.person.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
     return Run(
         title=config.title,
         videos={"input": steps.edited.aligned, **steps.videos},
-        fps=steps.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
+        fps=steps.person.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
         metrics=steps.metrics,
         conditions=conditions(steps.edited, context.family),
-        manifest=made_of(config, steps.clip, context),
+        manifest=made_of(config, steps.person.clip, context),
         settings=config.composed,
         slice_row=config.metrics.slice_row,
         masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
@@ -154,7 +154,7 @@ def print_tables(run: Run) -> None:
     """Print the metrics of all variants, and of whole frames."""
     print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
     if run.full:
-        print_table("face in whole frames", run.face, FULL_COLUMNS, baseline="source")
+        print_table("the face in the delivered video", run.face, FULL_COLUMNS, baseline="source")
 
 
 def metrics_document(run: Run) -> dict[str, Any]:

@@ -37,6 +37,16 @@ mobilestylegan-ffhq:
   sha256: e5d10e2be7df63f06123855ec591ca35dcb1d059eba47ddcb175d7d26b4019b5
   sources: ["pip:random-face==2021.7.21.1"]
 
+face-mesh:
+  what: MediaPipe's face mesh, 468 points in 3D; 1.2 MB out of a wheel of 36 MB
+  file: face_landmark.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: 1055cb9d4a9ca8b8c688902a3a5194311138ba256bcc94e336d8373a5f30c814
+  # The last version whose wheel carries the models.
+  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_landmark/face_landmark.tflite"]
+
 e4e-ffhq:
   what: e4e encoder for faces; 1.2 GB
   file: e4e_ffhq_encode.pt

@@ -1,7 +1,7 @@
-"""An edit as a layer over time: drawn on some frames, and carried to those between along the source's motion.
+"""Propagation of a replacement from its keyframes to the frames between, along the source's optical flow.
 
-What an edit changes moves with the face, and changes slowly. So two frames of three need no drawing; where the face
-itself changes fast, as in speech or a blink, more are drawn.
+What an edit changes moves with the face, and changes slowly. So about every third frame is a keyframe; where the face
+itself changes fast, as in speech or a blink, more are.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -10,22 +10,21 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.compositing.detail import layer_motion
 from tempcons.compositing.filters import blur, gray_crop, resized
-from tempcons.compositing.paste import Layer
-from tempcons.compositing.smoothing import Drawn, Motion, warped
+from tempcons.compositing.paste import Patch
+from tempcons.compositing.smoothing import Drawn, Motion, crop_motion, warped
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames
-from tempcons.results import Aligned, Glasses, Part
+from tempcons.results import Aligned, Part
 
-APART_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # at most, from one drawn frame to the next
+APART_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # at most, from one keyframe to the next
 CHANGE, CHANGE_PX = 8.0, 128  # levels that eyes or mouth may change in between; side at which that is measured
 UNLIKE = 12.0  # levels: a frame in which the source looks this different counts half
-REACH = 0.04  # of the crop's side: farther than a face moves in it from one drawn frame to the next
+REACH = 0.04  # of the crop's side: farther than a face moves in it from one keyframe to the next
 
 
-def frames_to_draw(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
-    """Positions of the frames to draw an edit on; the first and the last of each scene are among them.
+def dense_keyframes(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
+    """Indices of a replacement's keyframes; the first and the last of each scene are among them.
 
     Args:
         part: that the edit changes; speech changes nothing around the "eyes".
@@ -51,26 +50,26 @@ def changes_over_time(frames: Frames, parts: Sequence[Rectangle]) -> list[float]
     return [0.0, *(max(float(change[place].mean()) for place in places) for change in changes)]
 
 
-def carry(layers: Iterable[Layer], drawn: Aligned, aligned: Aligned, glasses: Glasses = None) -> Iterator[Layer]:
-    """A layer for each of the aligned frames, from those of the drawn ones.
+def propagate(patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned) -> Iterator[Patch]:
+    """A patch for each of the aligned frames, from those of the keyframes.
 
-    Between two drawn frames it is the mean of both, moved with the face. The nearer one counts more, and so does the
+    Between two keyframes it is the mean of both, moved with the face. The nearer one counts more, and so does the
     one in which the source looks as it does here.
     """
-    motion = layer_motion(aligned, glasses)
-    positions = np.searchsorted(aligned.frame_ids, drawn.frame_ids).tolist()
-    earlier: tuple[int, Layer] | None = None
-    for later in zip(positions, layers, strict=True):
+    motion = crop_motion(aligned.frames)
+    positions = np.searchsorted(aligned.frame_ids, keyframes.frame_ids).tolist()
+    earlier: tuple[int, Patch] | None = None
+    for later in zip(positions, patches, strict=True):
         if earlier is not None and later[0] - earlier[0] > 1:
             yield from _between(dict([earlier, later]), aligned.frames, motion)
         yield later[1]
         earlier = later
 
 
-def _between(ends: dict[int, Layer], frames: Frames, motion: Motion) -> Iterator[Layer]:
-    """The layers between those at two positions; only the window in which these change something is calculated."""
-    (first, last), [size] = ends, {len(layer.keep) for layer in ends.values()}
-    boxes, reach = np.array([layer.box for layer in ends.values()]), round(REACH * size)
+def _between(ends: dict[int, Patch], frames: Frames, motion: Motion) -> Iterator[Patch]:
+    """The patches between those at two positions; only the window in which these change something is calculated."""
+    (first, last), [size] = ends, {len(patch.keep) for patch in ends.values()}
+    boxes, reach = np.array([patch.box for patch in ends.values()]), round(REACH * size)
     (left, top), (right, bottom) = (boxes[:, :2].min(0) - reach).clip(0), boxes[:, 2:].max(0) + reach
     window = slice(top, bottom), slice(left, right)
 
@@ -78,7 +77,7 @@ def _between(ends: dict[int, Layer], frames: Frames, motion: Motion) -> Iterator
         """(size, size) levels of the source."""
         return cv2.resize(gray_crop(frames, at).astype(np.float32), (size, size))
 
-    values = {at: Drawn(np.dstack([layer.keep, layer.add]), at) for at, layer in ends.items()}
+    values = {at: Drawn(np.dstack([patch.keep, patch.add]), at) for at, patch in ends.items()}
     sources = {at: Drawn(seen(at)[..., None], at) for at in ends}
     for here in range(first + 1, last):
         source, moved, weights = seen(here)[window], [], []
@@ -87,6 +86,6 @@ def _between(ends: dict[int, Layer], frames: Frames, motion: Motion) -> Iterator
             moved.append(warped(values[at], here, motion, window))
             weights.append(abs(other - here) / (1 + unlike))
         mean = moved[0] + (weights[1] / sum(weights))[..., None] * (moved[1] - moved[0])
-        layer = Layer(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
-        layer.keep[window], layer.add[window] = mean[..., 0], mean[..., 1:]
-        yield layer
+        patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
+        patch.keep[window], patch.add[window] = mean[..., 0], mean[..., 1:]
+        yield patch

@@ -1,0 +1,153 @@
+"""The head parser, trained on portraits that the face mesh and MediaPipe's hair network have labelled.
+
+python -m experiments.fit_parser --portraits DATA/ffhq128 --hair hair_segmentation.tflite --work runs/parser \\
+    --out tempcons/assets/parser.safetensors
+
+Labelling needs the package ai-edge-litert. Labels and checkpoints stay in the work folder; a second start resumes.
+"""
+
+import argparse
+from pathlib import Path
+
+import cv2
+import numpy as np
+import torch
+import torch.nn.functional as F
+from scipy.special import expit
+from torch import Tensor
+
+from experiments.fit_encoder import load_trunk
+from experiments.judge import read_faces
+from experiments.parser_samples import Portraits, make_sample
+from tempcons.allocator import keep_freed_memory
+from tempcons.faces import mesh
+from tempcons.faces.raster import silhouette
+from tempcons.faces.template import load_template
+from tempcons.networks.head_parser import CLASSES, SIZE, HeadParser
+from tempcons.weights.assets import save_asset
+
+BATCH, FROZEN = 12, 6  # samples; first layers of the trunk that stay
+DECODER_RATE, TRUNK_RATE = (
+    6e-3,
+    3e-3,
+)  # the trunk's is relative to each tensor: folded batch norms scale them differently
+CLASS_WEIGHTS = 1.0, 1.0, 2.0, 3.0
+HELD_OUT, SAVE_EVERY = 200, 250
+TEACHER_PX, BORDER, SURE = (
+    512,
+    64,
+    0.7,
+)  # its input; around the portrait; logit below which it marks skin and clothes too
+MOST_HAIR = 0.4  # fraction of a face; the teacher takes some dark faces for hair
+
+
+def label(folder: Path, teacher: Path) -> Portraits:
+    """Meshes and hair of the portraits that show one uncovered face."""
+    from ai_edge_litert.interpreter import Interpreter
+
+    segmenter, network, template = Interpreter(str(teacher), num_threads=1), mesh.load_face_mesh(), load_template()
+    segmenter.allocate_tensors()
+    usual = template.shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
+    images, rows = read_faces(folder)
+    kept = []
+    for image, row in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, strict=True):
+        if (row["faces"], row["mouth_hidden"]) != ("1", "0"):
+            continue
+        points, presence = network(image, mesh.face_window(network(image, mesh.face_window(usual))[0]))
+        large = cv2.resize(image, (TEACHER_PX - 2 * BORDER,) * 2, interpolation=cv2.INTER_CUBIC) / np.float32(255)
+        large = np.pad(large, [(BORDER, BORDER), (BORDER, BORDER), (0, 0)], "edge")
+        segmenter.set_tensor(segmenter.get_input_details()[0]["index"], np.pad(large, [(0, 0), (0, 0), (0, 1)])[None])
+        segmenter.invoke()
+        logits = segmenter.get_tensor(segmenter.get_output_details()[0]["index"])[0, BORDER:-BORDER, BORDER:-BORDER]
+        logits = cv2.resize(logits, (SIZE, SIZE), interpolation=cv2.INTER_AREA)
+        hair = expit(2 * (logits[..., 1] - logits[..., 0] - SURE))
+        face = silhouette(points, hair.shape)
+        if presence < 0.5 or (hair * face).sum() > MOST_HAIR * face.sum():
+            continue
+        if float(row["beard"]) > 0.2:  # a beard belongs to the face
+            hair = hair * (1 - silhouette(points[template.shape[:, 1] > 0.4], hair.shape))
+        kept.append(
+            (image, points.astype(np.float32), np.rint(255 * hair).astype(np.uint8), row["glasses"] != "NoGlasses")
+        )
+    return Portraits(*map(np.stack, zip(*kept, strict=True)))
+
+
+def make_batch(portraits: Portraits, indices: np.ndarray, random: np.random.Generator) -> list[Tensor]:
+    """Images (B, 3, S, S) in [-1, 1], masks and weights (B, 4, S, S)."""
+    samples = zip(*(make_sample(portraits, index, random) for index in indices), strict=True)
+    images, masks, weights = (torch.from_numpy(np.stack(part)).float().permute(0, 3, 1, 2) for part in samples)
+    return [2 * images - 1, masks.contiguous(), weights.contiguous()]
+
+
+def train(portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
+    parser = HeadParser()
+    load_trunk(parser.trunk)
+    parser = parser.to(memory_format=torch.channels_last)  # type: ignore[call-overload]
+    parser.trunk[:FROZEN].requires_grad_(False)
+    for name, value in parser.named_parameters():
+        if ".spatial." in name:  # the gradient of depthwise kernels would take half of a step's time
+            value.requires_grad_(False)
+    decoder = [value for name, value in parser.named_parameters() if not name.startswith("trunk")]
+    trunk = [value for value in parser.trunk.parameters() if value.requires_grad]
+    rates = [DECODER_RATE, *(TRUNK_RATE * float(value.detach().std()) for value in trunk)]
+    optimiser = torch.optim.Adam([{"params": values} for values in (decoder, *trunk)], betas=(0.9, 0.99), fused=True)
+    first = 0
+    if checkpoint.exists():
+        first, network, moments = torch.load(checkpoint, weights_only=True)
+        parser.load_state_dict(network)
+        optimiser.load_state_dict(moments)
+    class_weights = torch.tensor(CLASS_WEIGHTS)[:, None, None]
+    for step in range(first, steps):
+        for group, rate in zip(optimiser.param_groups, rates, strict=True):
+            group["lr"] = rate * min((step + 1) / 30, 1, 2 * (1 - step / steps))
+        random = np.random.default_rng(step)
+        images, masks, weights = make_batch(portraits, random.integers(HELD_OUT, len(portraits.images), BATCH), random)
+        with torch.autocast("cpu", torch.bfloat16):
+            logits = parser(images)
+        loss = F.binary_cross_entropy_with_logits(logits, masks, weights * class_weights)
+        optimiser.zero_grad()
+        loss.backward()
+        torch.nn.utils.clip_grad_norm_(parser.parameters(), 1.0)
+        optimiser.step()
+        if (step + 1) % SAVE_EVERY == 0:
+            torch.save((step + 1, parser.state_dict(), optimiser.state_dict()), checkpoint.with_suffix(".tmp"))
+            checkpoint.with_suffix(".tmp").replace(checkpoint)
+            print(f"step {step + 1}: loss {loss.item():.4f}", flush=True)
+    return parser.eval()
+
+
+@torch.no_grad()
+def held_out_iou(parser: HeadParser, portraits: Portraits) -> dict[str, float]:
+    """Intersection over union of each class, on samples of the portraits that were not trained on."""
+    images, masks, weights = make_batch(portraits, np.arange(HELD_OUT), np.random.default_rng(0))
+    predicted, true = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0, masks > 0.5
+    both, either = (((weights > 0.5) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
+    return {name: round(value, 3) for name, value in zip(CLASSES, (both / either).tolist(), strict=True)}
+
+
+def save_parser(path: Path, state: dict[str, Tensor]) -> None:
+    """Kernels in half precision; the batch norms' variances are beyond its range."""
+    tensors = {name: value.half() if value.ndim == 4 else value for name, value in state.items()}
+    save_asset(path, tensors, "parser", {}, "CC BY-NC-SA 4.0", half=False)
+
+
+def main() -> None:
+    arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name in ("portraits", "hair", "work", "out"):
+        arguments.add_argument(f"--{name}", type=Path, required=True)
+    arguments.add_argument("--steps", type=int, default=5000)
+    args = arguments.parse_args()
+    torch.manual_seed(0)
+    cv2.setNumThreads(1)
+    keep_freed_memory()
+    args.work.mkdir(parents=True, exist_ok=True)
+    if not (labels := args.work / "labels.npz").exists():
+        np.savez(labels, **vars(label(args.portraits, args.hair)))
+    portraits = Portraits(**np.load(labels))
+    parser = train(portraits, args.steps, args.work / "checkpoint.pt")
+    print(f"{len(portraits.images)} portraits; IoU: {held_out_iou(parser, portraits)}")
+    save_parser(args.out, parser.state_dict())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,108 @@
+"""The face template: the mean mesh of generated faces, its mirror symmetry, UV chart and triangles.
+
+python -m experiments.fit_template --out tempcons/assets/template.safetensors
+"""
+
+import argparse
+from collections import deque
+from itertools import combinations
+from pathlib import Path
+
+import numpy as np
+import torch
+from scipy.optimize import linear_sum_assignment
+from scipy.spatial import Delaunay
+from scipy.spatial.distance import cdist
+
+from experiments.generated_faces import LICENCE, load_base
+from tempcons.faces import mesh
+from tempcons.faces.pose import fit_pose
+from tempcons.faces.raster import signed_areas
+from tempcons.faces.template import with_rings
+from tempcons.frames import to_frames
+from tempcons.weights.assets import save_asset
+
+SIZE, FACES, TRUNCATION = 256, 48, 0.7
+FLIP = np.array([-1, 1, 1])
+UNROLL = 0.14  # how much wider the chart is for each squared eye distance of depth, so that cheeks get their texels
+RIGID_FALLOFF = 0.55  # eye distances from the nose bridge, up or down, within which points count for the pose
+
+
+def to_head_coordinates(points: np.ndarray) -> np.ndarray:
+    """A mesh (468, 3) with its origin between the eyes, upright, and with an eye distance of 1."""
+    left, right = (points[eye].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE))
+    distance = np.linalg.norm(right - left)
+    x = (right - left) / distance
+    y = points[mesh.CHIN] - points[mesh.FOREHEAD]
+    y = y - (y @ x) * x
+    y /= np.linalg.norm(y)
+    return (points - (left + right) / 2) @ np.stack([x, y, np.cross(x, y)]).T / distance
+
+
+@torch.no_grad()
+def mean_mesh() -> np.ndarray:
+    """(468, 3) in head coordinates."""
+    (generator, mean), network, meshes = load_base(SIZE), mesh.load_face_mesh(), []
+    whole = np.array([[SIZE / mesh.INPUT_PX, 0, 0], [0, SIZE / mesh.INPUT_PX, 0]])
+    for code in generator.sample_codes(FACES, torch.Generator().manual_seed(0), TRUNCATION, mean):
+        [image] = to_frames(generator.synthesis(code[None]))
+        meshes.append(network(image, mesh.face_window(network(image, whole)[0]))[0])
+    start, equal = to_head_coordinates(meshes[0]), np.ones(mesh.POINTS)
+    return to_head_coordinates(np.mean([fit_pose(start, points, equal).to_head(points) for points in meshes], 0))
+
+
+def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int) -> None:
+    """Flip the diagonals that cross the line between two points until it is an edge; in place (Sloan 1993)."""
+
+    def cross(a: int, b: int, c: int, d: int) -> bool:
+        areas = signed_areas(uv, np.array([[a, b, c], [a, b, d], [c, d, a], [c, d, b]]))
+        return len({a, b, c, d}) == 4 and areas[0] * areas[1] < 0 and areas[2] * areas[3] < 0
+
+    edges = {(min(pair), max(pair)) for one in triangles for pair in combinations(one, 2)}
+    crossing = deque(edge for edge in sorted(edges) if cross(start, end, *edge))
+    while crossing:
+        a, b = crossing.popleft()
+        first, second = (one for one in triangles if a in one and b in one)
+        c, d = {*first, *second} - {a, b}
+        if cross(a, b, c, d):  # else the two triangles aren't convex together
+            first[:], second[:], (a, b) = [c, d, a], [c, d, b], (c, d)
+        if cross(start, end, a, b):
+            crossing.append((a, b))
+
+
+def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
+    """The fields of :class:`tempcons.faces.template.Template`, from a mean mesh (468, 3)."""
+    mirror = linear_sum_assignment(cdist(shape, shape * FLIP, "sqeuclidean"))[1]
+    assert (mirror[mirror] == np.arange(mesh.POINTS)).all() and (mirror[mesh.LEFT_EYE] == mesh.RIGHT_EYE).all()
+    shape = (shape + shape[mirror] * FLIP) / 2
+    flat = shape.copy()
+    flat[:, 0] *= 1 + UNROLL * shape[:, 2].clip(0) ** 2
+    uv = with_rings(flat)[:, :2]
+    uv = (uv - (uv.min(0) + uv.max(0)) / 2) / np.ptp(uv, axis=0) + 0.5
+    triangles = Delaunay(uv * np.ptp(flat[:, :2], axis=0)).simplices.tolist()
+    for contour in (*mesh.OPENINGS, mesh.OUTLINE):
+        for start, end in zip(contour.tolist(), np.roll(contour, 1).tolist(), strict=True):
+            force_edge(uv, triangles, start, end)
+    triangles = np.array([one if signed_areas(uv, np.array([one]))[0] > 0 else one[::-1] for one in triangles])
+    rigid = np.exp(-((shape[:, 1] / RIGID_FALLOFF) ** 4))
+    rigid[np.concatenate([mesh.LEFT_EYE, mesh.RIGHT_EYE])] = 0
+    return {"shape": shape, "uv": uv, "triangles": triangles.astype(np.int64), "mirror": mirror, "rigid": rigid}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--out", type=Path, required=True)
+    args = parser.parse_args()
+    tensors = {name: torch.from_numpy(array.copy()) for name, array in make_template(mean_mesh()).items()}
+    save_asset(
+        args.out,
+        {k: v.float() if v.is_floating_point() else v for k, v in tensors.items()},
+        "template",
+        {},
+        LICENCE,
+        half=False,
+    )
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,141 @@
+"""Quality on real people: run pairs of clip and edit, score the delivered videos, and show their worst frames.
+
+    python -m experiments.quality CLIPS --out runs/before --commit HEAD~5
+    python -m experiments.quality CLIPS --out runs/now --against runs/before
+
+CLIPS is a folder with the clips that the list of pairs names, at any depth. Each pair leaves its run and a contact sheet
+in the output folder, next to scores.csv. A second start runs only the pairs whose video is missing.
+"""
+
+import argparse
+import os
+import subprocess
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import cv2
+import numpy as np
+import pandas as pd
+import torch
+import yaml
+from PIL import Image
+
+from tempcons.api import compose, setting
+from tempcons.cache import Cache
+from tempcons.cli import report_errors
+from tempcons.context import Context
+from tempcons.errors import InputError
+from tempcons.faces.align import align
+from tempcons.faces.crop import crop_face
+from tempcons.faces.geometry import estimate_geometry
+from tempcons.family import load_family
+from tempcons.frames import spread
+from tempcons.metrics.delivered import COLUMNS, FaceScorer, Scores
+from tempcons.runtime import fetch_files
+from tempcons.video.clip import read_clip
+from tempcons.video.read import probe, read_pyav
+
+ROOT = Path(__file__).parent.parent
+PAIRS, VIDEO = Path(__file__).with_suffix(".yaml"), "full.mp4"
+TILE_PX, EVEN = 384, 2  # side of a face on a sheet; frames that are spread over the clip
+
+
+def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
+    """The settings of a pair's run; raises InputError if its clip is missing."""
+    name, *settings = pair
+    path = next((path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file()), None)
+    if path is None:
+        raise InputError("quality", f"no clip {name} in {clips}", "list your own clips and edits with --pairs")
+    return [setting("clip.path", path.absolute()), f"clip.num_frames={frames}", *settings]
+
+
+def run_pair(code: Path, settings: Sequence[str], folder: Path, cache: Path) -> None:
+    """Make a pair's video with the code in a folder."""
+    places = setting("hydra.run.dir", folder), setting("output.root", folder.parent), setting("output.cache", cache)
+    command = [
+        sys.executable,
+        str(code / "train.py"),
+        *settings,
+        *places,
+        "logger.wandb=disabled",
+        "metrics.every_epochs=0",
+    ]
+    subprocess.run(command, env={**os.environ, "PYTHONPATH": str(code)}, stdout=sys.stderr, check=True)
+
+
+def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path, sheet: Path) -> dict[str, Scores]:
+    """Scores of a pair's videos, by name; writes their contact sheet."""
+    config = compose(*settings)
+    fetch_files(config)
+    context = Context(load_family(config.family, torch.device("cpu")), Cache(cache), config.trainer)
+    clip = read_clip(config.clip, context.cache)
+    geometry = estimate_geometry(clip, align(clip, config.align, context), context.cache)
+    indices, scorer = np.searchsorted(clip.frame_ids, geometry.aligned.frame_ids).tolist(), FaceScorer(geometry)
+    streams = {"source": read_pyav(probe(clip.source), geometry.aligned.frame_ids.tolist())}
+    streams |= {name: read_pyav(probe(path), indices) for name, path in videos.items()}
+    frames = {name: list(scorer.watch(name, stream)) for name, stream in streams.items()}
+    scores = scorer.compute()
+    shown = dict.fromkeys(spread(len(indices), EVEN), "")
+    for name in videos:
+        per_frame = scores[name].per_frame
+        shown[int(per_frame["flicker"].argmax())] = f"most flicker ({name})"
+        shown[int(per_frame["change"].argmin())] = f"weakest ({name})"
+    shown[int(scores[list(videos)[-1]].per_frame["lip_error"].argmax())] = "lips differ most"
+    rows = [
+        [_tile(video[index], scorer.quads[index], f"{name} {indices[index]} {shown[index]}") for index in sorted(shown)]
+        for name, video in frames.items()
+    ]
+    Image.fromarray(np.vstack([np.hstack(row) for row in rows])).save(sheet)
+    return {name: scores[name] for name in videos}
+
+
+def _tile(frame: np.ndarray, quad: np.ndarray, label: str) -> np.ndarray:
+    tile = crop_face(frame, quad, TILE_PX)
+    return cv2.putText(tile, label, (4, 16), cv2.FONT_HERSHEY_SIMPLEX, 0.45, (255, 255, 0), 1, cv2.LINE_AA)
+
+
+def main(arguments: Sequence[str] | None = None) -> None:
+    """Print the table, and its medians."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("clips", type=Path, metavar="CLIPS")
+    parser.add_argument("--out", type=Path, default=Path("runs/quality"), help="default runs/quality")
+    parser.add_argument("--against", type=Path, metavar="FOLDER", help="the output folder of an earlier run")
+    parser.add_argument("--commit", help="run this commit in place of the working tree")
+    parser.add_argument("--pairs", type=Path, default=PAIRS, help="another list than experiments/quality.yaml")
+    parser.add_argument("--only", nargs="+", metavar="PAIR", help="these pairs of the list")
+    parser.add_argument("--frames", type=int, default=60, help="of each clip; default 60")
+    parser.add_argument("--cache", type=Path, default=Path(".cache/tempcons"), help="default .cache/tempcons")
+    options = parser.parse_args(arguments)
+    listed, out = yaml.safe_load(options.pairs.read_text(encoding="utf-8")), options.out.absolute()
+    if unknown := set(options.only or []) - set(listed):
+        raise InputError("quality", f"no pair {', '.join(sorted(unknown))}", f"known: {', '.join(listed)}")
+    pairs = {name: settings_of(listed[name], options.clips, options.frames) for name in options.only or listed}
+    earlier = {"earlier": options.against} if options.against else {}
+    if missing := [name for name in pairs for folder in earlier.values() if not (folder / name / VIDEO).is_file()]:
+        raise InputError("quality", f"{options.against} lacks {', '.join(missing)}", "finish that run, or use --only")
+    rows = {}
+    with TemporaryDirectory() as scratch:
+        code = Path(scratch) if options.commit else ROOT
+        if options.commit:
+            subprocess.run(["git", "clone", "--quiet", ROOT, code], check=True)
+            subprocess.run(["git", "checkout", "--quiet", options.commit], cwd=code, check=True)
+        for name, settings in pairs.items():
+            if not (out / name / VIDEO).is_file():
+                run_pair(code, settings, out / name, options.cache)
+            videos = {run: folder / name / VIDEO for run, folder in (earlier | {"now": out}).items()}
+            scores = score_pair(settings, videos, options.cache, out / f"{name}.png")
+            rows |= {(name, run): one.summary for run, one in scores.items()}
+    table = pd.DataFrame.from_dict(rows, orient="index", columns=COLUMNS).astype(float).rename_axis(["pair", "run"])
+    table.to_csv(out / "scores.csv")
+    medians = table.groupby("run").median().reset_index().assign(pair="median")
+    print(pd.concat([table.reset_index(), medians]).to_markdown(index=False, floatfmt=".2f"))
+
+
+if __name__ == "__main__":
+    with report_errors():
+        try:
+            main()
+        except subprocess.CalledProcessError as error:  # it has said why
+            sys.exit(error.returncode)

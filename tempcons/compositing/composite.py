@@ -1,0 +1,44 @@
+"""A person's layers over the frames of a clip."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, replace
+
+import cv2
+import numpy as np
+
+from tempcons.cache import make_key
+from tempcons.compositing.layers import Layer, Painter
+from tempcons.frames import Frames, StreamedFrames
+from tempcons.results import Clip, Span
+from tempcons.threads import in_threads
+
+
+def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: Span) -> Clip:
+    """The clip with layers, the first at the bottom; frames are painted as they are read.
+
+    Args:
+        face_ids: (T,) ids of the aligned frames that the layers belong to; the clip may be a part of them.
+        span: when the layers show.
+    """
+    amounts, has_face = span.shares(clip.timestamps_s).tolist(), np.isin(clip.frame_ids, face_ids)
+
+    def jobs(first: int) -> Iterator[tuple[np.ndarray, float, list[Painter]]]:
+        start = int(np.searchsorted(face_ids, clip.frame_ids[first]))
+        painters = [layer.painters(start) for layer in layers]
+        for index, frame in enumerate(clip.frames.only(range(first, len(amounts))).stream(), first):
+            yield frame, amounts[index], [next(one) for one in painters] if has_face[index] else []
+
+    def paint(job: tuple[np.ndarray, float, list[Painter]]) -> np.ndarray:
+        frame, amount, painters = job
+        if not amount:
+            return frame
+        for colours in (layer.colours for layer in layers if layer.colours is not None):
+            matrix = amount * colours + (1 - amount) * np.eye(3, 4)
+            frame = np.rint(cv2.transform(frame.astype(np.float32), matrix).clip(0, 255)).astype(np.uint8)
+        for painter in painters:
+            frame = painter(frame, amount)
+        return frame
+
+    frames = StreamedFrames((len(amounts), *clip.frames.size), lambda first: in_threads(paint, jobs(first)))
+    key = make_key("composite", {"clip": clip.key, "layers": [layer.key for layer in layers], "span": asdict(span)})
+    return replace(clip, frames=Frames(frames), key=key)

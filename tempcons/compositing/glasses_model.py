@@ -1,0 +1,128 @@
+"""A pair of glasses as a 3D model in head coordinates, in which the distance between the eyes is 1."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+
+WRAP, TILT = 0.13, 0.05  # how the front recedes to the sides (by x squared) and towards the cheeks (by y)
+RIM_POINTS, SECTION_POINTS = 48, 16
+LEAST_DEPTH = 0.05  # of a rim, front to back
+MIRROR = np.array([-1.0, 1.0, 1.0])
+
+
+class LensShape(NamedTuple):
+    """The centre line of the right rim: a superellipse. The defaults are an ordinary pair."""
+
+    gap: float = 0.14  # from the middle of the bridge to the rim
+    y: float = 0.1  # of its centre
+    half_width: float = 0.42
+    half_height: float = 0.29
+    top_power: float = 3.6  # 2 is round, more is angular
+    bottom_power: float = 2.8
+    taper: float = 0.1  # how far its inner side slants away from the nose
+    thickness: float = 0.05  # of the rim
+
+    @property
+    def centre(self) -> np.ndarray:
+        """(2,) x and y."""
+        return np.array([self.gap + self.half_width, self.y])
+
+    def outline(self, count: int = RIM_POINTS) -> np.ndarray:
+        """(count, 2) points, from the outer side downwards."""
+        angles = np.linspace(0, 2 * np.pi, count, endpoint=False)
+        x, y = np.cos(angles), np.sin(angles)
+        x, y = np.array([x, y]) / self._norm(x, y)
+        return self.centre + np.column_stack([(x + (1 - x) * self.taper * y) * self.half_width, y * self.half_height])
+
+    def level(self, x: np.ndarray, y: np.ndarray) -> np.ndarray:
+        """Below 1 inside the outline and above 1 outside, at points of the front."""
+        down = (y - self.y) / self.half_height
+        across, slant = (x - self.centre[0]) / self.half_width, self.taper * down.clip(-2, 2)
+        return self._norm((across - slant) / (1 - slant), down)
+
+    def _norm(self, x: np.ndarray, y: np.ndarray) -> np.ndarray:
+        power = np.where(y < 0, self.top_power, self.bottom_power)
+        return (np.abs(x) ** power + np.abs(y) ** power) ** (1 / power)
+
+
+class TriangleMesh(NamedTuple):
+    """Triangles that face outwards."""
+
+    points: np.ndarray  # (N, 3)
+    triangles: np.ndarray  # (F, 3)
+
+
+@dataclass(frozen=True)
+class GlassesModel:
+    """A pair that fits one person."""
+
+    lens: LensShape
+    front_z: float  # depth of the bridge
+    ear: tuple[float, float, float]  # where the right arm goes behind the ear
+
+    def on_front(self, points: np.ndarray) -> np.ndarray:
+        """Points (..., 2) of the front, with their depth (..., 3)."""
+        depth = self.front_z + WRAP * points[..., :1] ** 2 + TILT * points[..., 1:]
+        return np.concatenate([points, depth], axis=-1)
+
+    @cached_property
+    def frame(self) -> TriangleMesh:
+        """Rims, bridge and arms."""
+        lens, outline = self.lens, self.lens.outline()
+        half, depth = lens.thickness / 2, max(lens.thickness, LEAST_DEPTH) / 2
+        heavier_on_top = 1 - 0.2 * (outline[:, 1] - lens.y) / lens.half_height
+        rim = _sweep(self.on_front(outline), [0, 0, 1], half * heavier_on_top, depth, closed=True)
+        inner, outer = (outline[np.argmax((outline - lens.centre) @ towards)] for towards in ([-1, -0.45], [1, -0.55]))
+        across = np.linspace(-1, 1, 7)
+        arch = np.column_stack([inner[0] * across, inner[1] + 0.03 * across**2])
+        bridge = _sweep(self.on_front(arch), [0, 0, 1], 1.1 * half, depth)
+        corner, ear = self.on_front(outer), np.array(self.ear)
+        side = max(outline[:, 0].max() + half + 0.05, ear[0] - 0.1)
+        hinge = np.array([side, corner[1], corner[2] + 0.12])
+        along = np.linspace(0, 1, 12)[:, None]
+        path = [
+            corner,
+            [side - 0.035, corner[1], corner[2] + 0.025],
+            *(hinge + along * (ear - hinge) + np.sin(np.pi * along) * [0.04, 0, 0]),
+        ]
+        arm = _sweep(np.array(path), [0, 1, 0], 0.018, np.linspace(1.3, 0.8, len(path)) * max(half, 0.028))
+        return _join([bridge, rim, arm, _mirrored(rim), _mirrored(arm)])
+
+    @cached_property
+    def lenses(self) -> TriangleMesh:
+        """Both lenses, as fans."""
+        rim = np.arange(RIM_POINTS)
+        fan = np.column_stack([np.full(RIM_POINTS, RIM_POINTS), rim, np.roll(rim, -1)])
+        right = TriangleMesh(self.on_front(np.vstack([self.lens.outline(), self.lens.centre])), fan)
+        return _join([right, _mirrored(right)])
+
+
+def _sweep(
+    path: np.ndarray, axis: list[int], across: np.ndarray | float, along: np.ndarray | float, closed: bool = False
+) -> TriangleMesh:
+    """A tube around a path (K, 3). Its section is a rounded box, with half sides ``along`` an axis and ``across`` it."""
+    tangents = np.roll(path, -1, 0) - np.roll(path, 1, 0) if closed else np.gradient(path, axis=0)
+    normals = np.cross(tangents, axis)
+    normals /= np.linalg.norm(normals, axis=1, keepdims=True)
+    angles = np.linspace(0, 2 * np.pi, SECTION_POINTS, endpoint=False)
+    first, second = (np.sign(wave) * np.abs(wave) ** 0.6 for wave in (np.cos(angles), np.sin(angles)))
+    sides = np.reshape(across, (-1, 1)) * normals, np.reshape(along, (-1, 1)) * np.array(axis)
+    points = path[:, None] + first[:, None] * sides[0][:, None] + second[:, None] * sides[1][:, None]
+    ring = np.arange(len(path) * SECTION_POINTS).reshape(len(path), -1)
+    a, b = (ring, np.roll(ring, -1, 0)) if closed else (ring[:-1], ring[1:])
+    c, d = np.roll(b, -1, 1), np.roll(a, -1, 1)
+    return TriangleMesh(points.reshape(-1, 3), np.stack([a, d, c, a, c, b], axis=-1).reshape(-1, 3))
+
+
+def _mirrored(part: TriangleMesh) -> TriangleMesh:
+    return TriangleMesh(part.points * MIRROR, part.triangles[:, ::-1])
+
+
+def _join(parts: list[TriangleMesh]) -> TriangleMesh:
+    starts = np.cumsum([0, *(len(part.points) for part in parts[:-1])])
+    triangles = [part.triangles + start for part, start in zip(parts, starts, strict=True)]
+    return TriangleMesh(np.concatenate([part.points for part in parts]), np.concatenate(triangles))

@@ -1,0 +1,109 @@
+"""MediaPipe's face mesh: 468 points in 3D from one image, run by OpenCV.
+
+Points are (x, y, z) in pixels of the image; z grows away from the camera. "Left" and "right" are the image's.
+
+Source: Kartynnik et al., "Real-time Facial Surface Geometry from Monocular Video on Mobile GPUs", 2019. The network is
+Google's, Apache-2.0.
+"""
+
+from functools import cache
+from pathlib import Path
+from threading import Lock
+
+import cv2
+import numpy as np
+from scipy.special import expit
+
+from tempcons.weights import registry
+
+WEIGHTS = "face-mesh"
+POINTS = 468
+INPUT_PX = 192
+MARGIN = 1.5  # side of the network's input over the extent of the face, as in its training
+
+# Closed contours, as indices of points. Those of lips and eyes run along the upper edge first, from corner to corner.
+# fmt: off
+OUTLINE = np.array([10, 338, 297, 332, 284, 251, 389, 356, 454, 323, 361, 288, 397, 365, 379, 378, 400, 377, 152, 148,
+                    176, 149, 150, 136, 172, 58, 132, 93, 234, 127, 162, 21, 54, 103, 67, 109])
+OUTER_LIPS = np.array([61, 185, 40, 39, 37, 0, 267, 269, 270, 409, 291, 375, 321, 405, 314, 17, 84, 181, 91, 146])
+INNER_LIPS = np.array([78, 191, 80, 81, 82, 13, 312, 311, 310, 415, 308, 324, 318, 402, 317, 14, 87, 178, 88, 95])
+LEFT_EYE = np.array([33, 246, 161, 160, 159, 158, 157, 173, 133, 155, 154, 153, 145, 144, 163, 7])
+RIGHT_EYE = np.array([263, 466, 388, 387, 386, 385, 384, 398, 362, 382, 381, 380, 374, 373, 390, 249])
+# fmt: on
+OPENINGS = INNER_LIPS, LEFT_EYE, RIGHT_EYE  # contours around what is no skin
+EYE_CORNERS, TEMPLES = [33, 263], [127, 356]  # left and right
+FOREHEAD, NOSE_BRIDGE, NOSE_TIP, CHIN = 10, 168, 1, 152
+
+
+class FaceMesh:
+    """The network; several threads may call it."""
+
+    def __init__(self, path: Path) -> None:
+        # OpenCV 5.0's default engine returns only one of the outputs; later versions have no other engine.
+        engine = {"engine": cv2.dnn.ENGINE_CLASSIC} if hasattr(cv2.dnn, "ENGINE_CLASSIC") else {}
+        self.network, self.lock = cv2.dnn.readNetFromTFLite(str(path), **engine), Lock()
+        self.outputs = self.network.getUnconnectedOutLayersNames()
+
+    def __call__(self, image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
+        """Points (468, 3) of the face in a window, and the probability that there is one.
+
+        Args:
+            image: (H, W, 3) uint8 RGB.
+            window: (2, 3) from :func:`face_window`.
+        """
+        scale = float(np.linalg.norm(window[:, 0]))
+        samples = int(np.ceil(scale))  # per input pixel and axis, against aliasing
+        matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
+        flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
+        crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)
+        crop = cv2.resize(crop, (INPUT_PX, INPUT_PX), interpolation=cv2.INTER_AREA)
+        with self.lock:
+            self.network.setInput(crop.transpose(2, 0, 1)[None].astype(np.float32) / 255)
+            logit, points = sorted(self.network.forward(self.outputs), key=np.size)
+        points = points.reshape(POINTS, 3).astype(np.float64)
+        in_image = points[:, :2] @ window[:, :2].T + window[:, 2]
+        return np.column_stack([in_image, scale * points[:, 2]]), float(expit(logit.item()))
+
+
+@cache
+def _load(path: Path) -> FaceMesh:
+    registry.verify(registry.entry(WEIGHTS), path)
+    return FaceMesh(path)
+
+
+def load_face_mesh() -> FaceMesh:
+    """The network, loaded once.
+
+    Raises:
+        WeightsError: its file is missing or damaged.
+    """
+    return _load(registry.require([WEIGHTS])[WEIGHTS])
+
+
+def face_window(points: np.ndarray) -> np.ndarray:
+    """(2, 3) map from the network's input, with (0, 0) at its corner, to an upright square around a mesh (468, 2+)."""
+    down = points[CHIN, :2] - points[FOREHEAD, :2]  # unlike the line between the eyes, it holds in profile
+    down = down / max(float(np.linalg.norm(down)), 1e-9)
+    axes = np.array([[down[1], -down[0]], down])
+    upright = points[:, :2] @ axes.T
+    low, high = upright.min(0), upright.max(0)
+    side = MARGIN * max(float((high - low).max()), 1.0)
+    return np.column_stack([side / INPUT_PX * axes.T, ((low + high - side) / 2) @ axes])
+
+
+def mirror_window(window: np.ndarray) -> np.ndarray:
+    """The window (2, 3) through which the network sees the mirror image."""
+    return np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
+
+
+def opposite_points(contour: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Indices along the upper edge of lips or an eye, and of those below them on the lower edge; without corners."""
+    half = len(contour) // 2
+    return contour[1:half], contour[:half:-1]
+
+
+def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
+    """(...) how far lips or lids are apart in their middle, over the height of the face, of meshes (..., 468, 3)."""
+    upper, lower = contour[len(contour) // 4], contour[3 * len(contour) // 4]
+    gap, height = (points[..., a, :] - points[..., b, :] for a, b in ((upper, lower), (FOREHEAD, CHIN)))
+    return np.linalg.norm(gap, axis=-1) / np.linalg.norm(height, axis=-1)

@@ -1,0 +1,72 @@
+"""Rasterisation of a triangle mesh, and interpolation of values on its points."""
+
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+SUBPIXEL_BITS = 4
+
+
+def signed_areas(points: np.ndarray, triangles: np.ndarray) -> np.ndarray:
+    """(F,) areas of triangles (F, 3) of points (N, 2+) in the image plane; negative where they face away."""
+    corners = points[triangles]
+    a, b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
+    return (a[:, 0] * b[:, 1] - a[:, 1] * b[:, 0]) / 2
+
+
+@dataclass(frozen=True)
+class Raster:
+    """A mesh on a grid of pixels."""
+
+    points: np.ndarray  # (N, 2) px
+    triangles: np.ndarray  # (F, 3)
+    index: np.ndarray  # (H, W) int32: the triangle that each pixel shows, -1 for none
+
+    def per_triangle(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
+        """(H, W) float32 image of values (F,)."""
+        return np.append(values, outside).astype(np.float32).take(self.index)
+
+    def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
+        """(H, W, C) float32 image of values (N, C), linear within each triangle."""
+        corners = np.concatenate([self.points[self.triangles], np.ones((*self.triangles.shape, 1))], axis=2)
+        is_flat = np.abs(signed_areas(self.points, self.triangles)) < 1e-6
+        corners[is_flat] = np.eye(3)
+        planes = np.linalg.solve(corners, values[self.triangles])  # (F, 3, C): slopes along x and y, and offset
+        planes[is_flat, :2] = 0
+        background = np.zeros((1, *planes.shape[1:]))
+        background[:, 2] = outside
+        table = np.concatenate([planes, background]).astype(np.float32).transpose(2, 1, 0).copy()
+        y, x = (np.arange(side, dtype=np.float32) for side in self.index.shape)
+        return np.dstack(
+            [a.take(self.index) * x + b.take(self.index) * y[:, None] + c.take(self.index) for a, b, c in table]
+        )
+
+
+def rasterise(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) -> Raster:
+    """The triangles that face the camera, nearer ones over farther ones (the painter's algorithm).
+
+    Args:
+        points: (N, 3) px with depth, or (N, 2) of a mesh that doesn't overlap itself.
+        triangles: (F, 3) indices.
+        size: (H, W).
+    """
+    order = np.flatnonzero(signed_areas(points, triangles) > 0)
+    if points.shape[1] == 3:
+        order = order[np.argsort(-points[triangles[order], 2].mean(1))]
+    index = np.full(size, -1, np.int32)
+    corners = np.rint(points[triangles, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
+    for triangle in order.tolist():
+        cv2.fillConvexPoly(index, corners[triangle], triangle, cv2.LINE_8, SUBPIXEL_BITS)
+    return Raster(points[:, :2], triangles, index)
+
+
+def fill_polygon(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
+    """(H, W) float32 in [0, 1]: the inside of a closed contour (K, 2+) in px, anti-aliased."""
+    corners = np.rint(points[:, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
+    return cv2.fillPoly(np.zeros(size, np.uint8), [corners], 255, cv2.LINE_AA, SUBPIXEL_BITS) / np.float32(255)
+
+
+def silhouette(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
+    """(H, W) float32 in [0, 1]: the convex hull of points (K, 2+) in px."""
+    return fill_polygon(cv2.convexHull(points[:, :2].astype(np.float32))[:, 0], size)

@@ -1,0 +1,59 @@
+"""The face template: a mean mesh with triangles and a UV chart, extended by two rings beyond the face's outline."""
+
+from dataclasses import dataclass
+from functools import cache, cached_property
+
+import numpy as np
+
+from tempcons.faces import mesh
+from tempcons.faces.pose import Pose, fit_pose
+from tempcons.weights.assets import load_asset
+
+RINGS = 1.12, 1.4  # sizes relative to the outline: a beard reaches the first, a displacement ends at the second
+RING_DEPTH = 1e4  # px: the rings are behind every part of the face
+# Points whose means are the five landmarks of a detector: eyes, tip of the nose, corners of the mouth.
+FIVE_POINTS = mesh.LEFT_EYE, mesh.RIGHT_EYE, [mesh.NOSE_TIP], mesh.OUTER_LIPS[:1], mesh.OUTER_LIPS[10:11]
+
+
+@dataclass(frozen=True)
+class Template:
+    """What all meshes share; N counts the 468 points and those of the rings."""
+
+    shape: np.ndarray  # (468, 3) in head coordinates (:mod:`tempcons.faces.pose`)
+    uv: np.ndarray  # (N, 2) in [0, 1]
+    triangles: np.ndarray  # (F, 3) indices, with positive area in the chart
+    mirror: np.ndarray  # (468,) index of each point's mirror image
+    rigid: np.ndarray  # (468,) weights of the points that move with the skull
+
+    @cached_property
+    def is_face(self) -> np.ndarray:
+        """(F,) bool: triangles that don't belong to the rings."""
+        return (self.triangles < mesh.POINTS).all(1)
+
+    def pose_of(self, points: np.ndarray) -> Pose:
+        """The head pose of a mesh (468, 3)."""
+        return fit_pose(self.shape, points, self.rigid)
+
+    def fit_to_landmarks(self, landmarks: np.ndarray) -> np.ndarray:
+        """(468, 3): the template in the pose that puts it on landmarks (5, 2) or (68, 2), in their px."""
+        if len(landmarks) == 68:  # in dlib's order
+            landmarks = np.stack([landmarks[36:42].mean(0), landmarks[42:48].mean(0), *landmarks[[30, 48, 54]]])
+        own = np.stack([self.shape[indices].mean(0) for indices in FIVE_POINTS])
+        affine = np.linalg.lstsq(own - own.mean(0), landmarks - landmarks.mean(0), rcond=None)[0]
+        depth_axis = np.cross(*affine.T)
+        depth_axis /= max(float(np.sqrt(np.linalg.norm(depth_axis))), 1e-9)
+        return fit_pose(own, np.column_stack([landmarks, own @ depth_axis]), np.ones(5)).to_image(self.shape)
+
+
+@cache
+def load_template() -> Template:
+    """The template that comes with the package."""
+    return Template(**{name: value.numpy() for name, value in load_asset("template", "template").tensors.items()})
+
+
+def with_rings(points: np.ndarray) -> np.ndarray:
+    """(N, 3): a mesh (468, 3), followed by the points of the rings around it."""
+    outline = points[mesh.OUTLINE]
+    centre = outline.mean(0)
+    rings = [centre + (outline - centre) * [size, size, 1] + [0, 0, RING_DEPTH * size] for size in RINGS]
+    return np.concatenate([points, *rings])

@@ -1,0 +1,42 @@
+"""Head parser: masks of an aligned crop, from the first stages of EfficientNet-Lite0 and a feature pyramid.
+
+Source of the decoder: Lin et al., "Feature Pyramid Networks for Object Detection", 2017.
+"""
+
+import torch.nn.functional as F
+from torch import Tensor, nn
+
+from tempcons.networks.face_encoder import STAGES, make_trunk, normalise
+
+SIZE = 128  # px of the input and the masks
+# Independent masks: the visible face; scalp hair; a foreign object over or next to the face; the frame of glasses.
+CLASSES = ("face", "hair", "occluder", "glasses")
+
+
+class HeadParser(nn.Module):
+    """(B, 3, SIZE, SIZE) images in [-1, 1] to (B, len(CLASSES), SIZE, SIZE) logits."""
+
+    TAPS = (1, 3, 5, 11)  # layers of the trunk that the decoder reads: 64, 32, 16 and 8 px
+    TAP_CHANNELS, WIDTHS = (16, 24, 40, 112), (16, 24, 48, 64)
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.trunk = make_trunk(STAGES[:5])
+        self.lateral = nn.ModuleList(nn.Conv2d(a, b, 1) for a, b in zip(self.TAP_CHANNELS, self.WIDTHS, strict=True))
+        outputs = (self.WIDTHS[0], *self.WIDTHS[:-1])
+        self.merge = nn.ModuleList(
+            nn.Sequential(nn.Conv2d(a, b, 3, padding=1, bias=False), nn.BatchNorm2d(b), nn.ReLU())
+            for a, b in zip(self.WIDTHS, outputs, strict=True)
+        )
+        self.output = nn.Conv2d(self.WIDTHS[0], len(CLASSES), 1)
+
+    def forward(self, images: Tensor) -> Tensor:
+        x, taps = normalise(images), []
+        for number, layer in enumerate(self.trunk):
+            x = layer(x)
+            if number in self.TAPS:
+                taps.append(x)
+        x = self.merge[-1](self.lateral[-1](taps[-1]))
+        for level in reversed(range(len(taps) - 1)):
+            x = self.merge[level](self.lateral[level](taps[level]) + F.interpolate(x, scale_factor=2))
+        return F.interpolate(self.output(x).float().contiguous(), scale_factor=2, mode="bilinear")
