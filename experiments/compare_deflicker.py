@@ -20,7 +20,7 @@ from tempcons.api import compose
 from tempcons.baselines.dvp import DeepVideoPrior, fit_video_prior
 from tempcons.baselines.methods import DeepVideoPriorBaseline
 from tempcons.cache import Cache
-from tempcons.deflicker.match import resized
+from tempcons.deflicker.pair import resized
 from tempcons.deflicker.run import whole_frames
 from tempcons.deflicker.steps import make_steady
 from tempcons.family import load_lpips

@@ -28,7 +28,8 @@ STEADY = """Take the flicker out of a video that any tool has edited frame by fr
 tempcons steady original.mp4 edited.mp4    along the motion of the original
 tempcons steady edited.mp4                 without an original, along that of the edit itself
 
-Either may be a folder of images. The result has the edit's size, times and sound.
+Either may be a folder of images. The result has the edit's size, times and sound;
+if the edit is a folder, the times and sound of the original.
 output.root=FOLDER says where results go, output.cache=FOLDER where finished steps are kept."""
 
 

@@ -1,14 +1,15 @@
 """Fine detail at full size: the mean of neighbouring frames, warped along the flow of the original."""
 
 from collections.abc import Callable, Sequence
-from functools import lru_cache
+from functools import lru_cache, partial
 
 import cv2
 import numpy as np
 
 from tempcons.compositing.smoothing import motion_of, warp_image
 from tempcons.consistency.along_flow import CHANGED
-from tempcons.deflicker.match import Pair
+from tempcons.deflicker.overlays import Overlays
+from tempcons.deflicker.pair import Pair
 from tempcons.frames import spread
 from tempcons.metrics.evaluate import reduced_size
 
@@ -26,15 +27,17 @@ class Detail:
 
     Args:
         changes: (T, h, w, 4) from :func:`tempcons.deflicker.colours.changes`.
+        gains: (T, 3) factors of the frames' channels, applied last.
         scenes: no frame takes detail from another scene.
     """
 
-    def __init__(self, pair: Pair, changes: np.ndarray, scenes: Sequence[range]) -> None:
-        self.pair, self.changes, self.scenes = pair, changes, scenes
+    def __init__(self, pair: Pair, changes: np.ndarray, gains: np.ndarray, scenes: Sequence[range]) -> None:
+        self.pair, self.changes, self.gains, self.scenes = pair, changes, gains, scenes
         self.size = pair.edited.size
         self.flow_size = reduced_size(self.size, FLOW_PX)
         kept: Callable = lru_cache(2 * REACH + 2)
         self.coloured, self.gray = kept(self._coloured), kept(self._gray)
+        self.overlay = kept(partial(Overlays(pair).layer, size=self.flow_size))
         self.flow = motion_of(self.gray, REACH * (REACH + 3))  # (h, w, 2) in px of its own size
         self.sharper = lru_cache(1)(self._sharper)
         rows, columns = np.indices(self.flow_size, np.float32)
@@ -44,7 +47,8 @@ class Detail:
         """(H, W, 3) uint8."""
         scene = next(scene for scene in self.scenes if position in scene)
         mean = self._mean(position, scene)
-        return np.rint((mean + self.sharper(scene) * fine(mean)).clip(0, 255)).astype(np.uint8)
+        sharpened = mean + self.sharper(scene) * fine(mean)
+        return np.rint((sharpened * self.gains[position].astype(np.float32)).clip(0, 255)).astype(np.uint8)
 
     def _sharper(self, scene: range) -> float:
         """How much of the finest detail makes a scene as sharp as it should be, by the variance of the Laplacian."""
@@ -75,7 +79,7 @@ class Detail:
         return np.dstack([levels, change[..., 3:].clip(1e-3, 1)])
 
     def _gray(self, position: int) -> Image:
-        return cv2.cvtColor(self.pair.source(position, self.flow_size), cv2.COLOR_RGB2GRAY)
+        return cv2.cvtColor(self.pair.guide(position, self.flow_size), cv2.COLOR_RGB2GRAY)
 
     def _warped(self, other: int, to: int) -> Image:
         """A frame in its steady colours, warped onto another one."""
@@ -83,12 +87,16 @@ class Detail:
         return warp_image(self.coloured(other), cv2.resize(self.flow(to, other), self.size[::-1]) * scale)
 
     def _seen(self, here: int, there: int) -> Image:
-        """(H, W) in [0, 1]: where forward and backward flow agree, and the original looks the same."""
+        """(H, W) in [0, 1]: where forward and backward flow agree, and the guide and the overlays look the same."""
         flow = self.flow(here, there)
         places = self.grid + flow
         back = look_up(self.flow(there, here), places)
         other = look_up(self.gray(there), places)
         change = cv2.blur(((self.gray(here).astype(np.float32) - other) / 127.5) ** 2, (5, 5))
+        overlay, other_overlay = self.overlay(here), self.overlay(there)
+        if overlay.any() or other_overlay.any():
+            difference = (overlay.astype(np.float32) - look_up(other_overlay, places)) / 127.5
+            change += cv2.blur((difference**2).mean(2), (5, 5))
         height, width = self.flow_size
         inside = ((places >= 0) & (places <= (width - 1, height - 1))).all(2)
         seen = np.exp(-np.hypot(*np.moveaxis(flow + back, 2, 0)) - change / CHANGED**2) * inside

@@ -46,7 +46,7 @@ def run(edited: str, original: str | None, folder: Path, output: OutputConfig) -
 def write_report(folder: Path, made: Steadied, inputs: Mapping[str, Any]) -> dict[str, Metrics]:
     """Write ``report.html``, ``metrics.json`` and ``manifest.json``; returns the metrics by video."""
     videos = {"edited": made.pair.edited.stream(), "steady": made.stream()}
-    if not made.pair.from_itself:
+    if made.pair.original is not None:
         size = made.pair.edited.size
         originals = (made.pair.source(position, size) for position in range(len(made.pair.edited)))
         videos = {"original": originals, **videos}

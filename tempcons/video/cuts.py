@@ -7,6 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.errors import InputError
+from tempcons.video.bars import picture_area
 
 THUMBNAIL = (64, 36)  # width, height
 REACH = np.ones((7, 7), np.uint8)  # px of a thumbnail around a point, which it doesn't leave from frame to frame
@@ -64,7 +65,12 @@ def thumbnail(frame: np.ndarray) -> np.ndarray:
 
 
 def new_share(before: np.ndarray, after: np.ndarray) -> float:
-    """Share of the pixels of either thumbnail that the other doesn't have nearby, where motion may have taken them."""
+    """Share of the pixels of either thumbnail that the other doesn't have nearby, where motion may have taken them.
+
+    Letterbox bars that both have don't count: they would hide a cut.
+    """
+    area = picture_area(np.stack([before, after]))
+    before, after = before[area], after[area]
     return max(_unlike(before, after), _unlike(after, before))
 
 

@@ -19,7 +19,7 @@ def picture() -> np.ndarray:
 
 def solved(edited: np.ndarray, source: np.ndarray, scenes: list[range]) -> tuple[np.ndarray, np.ndarray]:
     """The edit with its changes, in levels, and how far its frames are trusted."""
-    both = Frames(edited), Frames(source)
+    both = Frames(edited), colours.Guide(Frames(source), Frames(np.zeros_like(source)))
     keys = torch.cat(list(colours.key_colours(*both, scenes)))
     assert len(keys) == sum(len(scene[:: colours.EVERY]) for scene in scenes)
     found = np.concatenate(list(colours.changes(*both, scenes, keys.numpy()))).astype(np.float32)
@@ -49,6 +49,13 @@ def test_a_frame_that_went_wrong_is_mended_and_not_spread():
     assert np.abs(video[9, 12:20, 12:20] - source[9, 12:20, 12:20]).mean() < 12
     assert np.abs(video[[7, 8, 11, 12]] - source[0]).mean() < 1
     assert trusted[9, 12:20, 12:20].mean() < 0.3 < 0.9 < trusted[7].mean()
+
+
+def test_what_the_original_shows_in_a_key_alone_stays_there():
+    source = np.stack([picture()] * 20)
+    source[colours.EVERY, 8:24, 8:24] = 255  # a lamp that flashes
+    video, _ = solved(source, source, [range(20)])
+    assert np.abs(video - source).max() < 3
 
 
 def test_scenes_keep_their_own_colours():

@@ -5,7 +5,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from tempcons.deflicker.match import match, scenes_of, signatures
+from tempcons.deflicker.match import Alignment, match
+from tempcons.deflicker.signatures import common_area, cuts_of, signatures
 from tempcons.errors import InputError
 from tempcons.frames import Frames
 from tempcons.results import Clip
@@ -22,8 +23,18 @@ def clip(frames: np.ndarray, fps: float = 25.0, name: str = "a.mp4") -> Clip:
     return Clip(Frames(frames), ids, ids / fps, fps, Path(name), "pyav", name)
 
 
+def aligned(edited: Clip, original: Clip) -> Alignment:
+    return match(edited, original, signatures(edited.frames.stream()), signatures(original.frames.stream()))
+
+
 def matched(edited: Clip, original: Clip) -> list[int]:
-    return match(edited, original, signatures(edited.frames.stream()), signatures(original.frames.stream())).tolist()
+    return np.rint(aligned(edited, original).positions).astype(int).tolist()
+
+
+def frames_at(video: np.ndarray, positions: np.ndarray) -> np.ndarray:
+    """Frames of a video (T, H, W, 3) at positions (N,); between two frames their blend."""
+    index, fraction = positions.astype(int), (positions % 1)[:, None, None, None]
+    return ((1 - fraction) * video[index] + fraction * video[np.minimum(index + 1, len(video) - 1)]).astype(np.uint8)
 
 
 ORIGINAL = textured(60)
@@ -45,6 +56,28 @@ def test_edited_frames_find_their_originals(taken, fps):
     assert matched(clip(edited, fps), clip(ORIGINAL)) == taken
 
 
+@pytest.mark.parametrize(
+    ("start", "stop", "step"),
+    [(0, 60, 2), (1, 60, 3), (20, 44, 2), (0, 60, 0.5), (10, 20, 0.25), (0, 59, 2.5), (9, 39, 1)],
+)
+def test_the_rate_of_a_folder_is_found_from_what_it_shows(tmp_path, start, stop, step):
+    positions = np.arange(start, stop, step)
+    alignment = aligned(clip(frames_at(ORIGINAL, positions), name=str(tmp_path)), clip(ORIGINAL))
+    assert alignment.step == pytest.approx(step) and alignment.is_interpolated == (step < 1)
+    assert np.abs(alignment.positions - positions).max() <= 0.5 and not alignment.outside(len(ORIGINAL))
+
+
+def test_a_still_picture_keeps_the_usual_rate(tmp_path):
+    still = ORIGINAL[[0] * 20]
+    assert matched(clip(still[:7], name=str(tmp_path)), clip(still)) == list(range(7))
+
+
+@pytest.mark.parametrize("tail", [range(20), range(19, -1, -1), range(4)], ids=["loop", "back and forth", "a little"])
+def test_frames_past_the_end_of_the_original_are_counted(tail):
+    alignment = aligned(clip(ORIGINAL[[*range(20), *tail]]), clip(ORIGINAL[:20]))
+    assert alignment.step == 1 and alignment.outside(20) == len(tail)
+
+
 def test_what_does_not_fit_is_said():
     with pytest.raises(InputError, match="another shape"):
         matched(clip(ORIGINAL[:, :, :72]), clip(ORIGINAL))
@@ -55,4 +88,11 @@ def test_what_does_not_fit_is_said():
 def test_a_wrong_frame_ends_no_scene():
     frames = np.concatenate([ORIGINAL[:10], ORIGINAL[::-1, ::-1, ::-1][:10]])
     frames[5] = np.random.default_rng(2).integers(0, 255, frames[5].shape)
-    assert scenes_of(signatures(frames)) == [range(10), range(10, 20)]
+    assert cuts_of(signatures(frames)) == [10]
+
+
+@pytest.mark.parametrize("padding", [((24, 24), (0, 0)), ((0, 0), (64, 64))], ids=["letterbox", "pillarbox"])
+def test_bars_hide_no_cut(padding):
+    shots = np.concatenate([ORIGINAL[:5], ORIGINAL[:5, ::-1, ::-1]]) // 4 + 150
+    frames = np.pad(shots, ((0, 0), *padding, (0, 0)))
+    assert cuts_of(signatures(frames, common_area(Frames(frames)))) == [5]

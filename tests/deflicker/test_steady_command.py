@@ -4,16 +4,17 @@ import json
 import sys
 from pathlib import Path
 
+import av
 import numpy as np
 import pytest
 from PIL import Image
-from test_match import textured
+from test_match import frames_at, textured
 from videos import encode, read_all
 
 import tempcons
 from tempcons.__main__ import main
 from tempcons.deflicker.detail import Detail
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, InputError
 from tempcons.video.read import probe
 
 TOTAL = 12
@@ -48,13 +49,37 @@ def test_the_command(tmp_path, output, monkeypatch, capsys):
 
 
 def test_without_an_original_and_from_a_folder(tmp_path, output):
-    images = tmp_path / "images"
-    images.mkdir()
-    for t, frame in enumerate(EDITED):
-        Image.fromarray(frame).save(images / f"{t}.png")
+    images = folder_of(EDITED, tmp_path / "images")
     result = tempcons.steady(images, *output, folder=tmp_path / "result")
     assert result.folder == tmp_path / "result" and result.report.stat().st_size
     assert flicker(read_all(result.video)) < 0.5 * flicker(EDITED)
+
+
+def folder_of(frames: np.ndarray, folder: Path) -> Path:
+    folder.mkdir()
+    for t, frame in enumerate(frames):
+        Image.fromarray(frame).save(folder / f"{t}.png")
+    return folder
+
+
+@pytest.mark.parametrize(
+    "positions",
+    [np.arange(0, TOTAL, 2), np.arange(0, TOTAL, 0.5), np.delete(np.arange(TOTAL), [4, 5, 6])],
+    ids=["every second frame", "interpolated", "a gap"],
+)
+def test_a_folder_has_the_times_and_sound_of_its_original(tmp_path, output, positions):
+    original = encode(tmp_path / "original.mp4", ORIGINAL, sound_s=TOTAL / 25)
+    result = tempcons.steady(original, folder_of(frames_at(EDITED, positions), tmp_path / "images"), *output)
+    assert probe(result.video).timestamps_s == pytest.approx(positions / 25, abs=1e-3)
+    with av.open(str(result.video)) as video:
+        durations = [float(track.duration * track.time_base) for track in video.streams]
+    assert durations == pytest.approx([TOTAL / 25] * 2, abs=0.07)  # a packet of sound is 0.064 s
+
+
+def test_a_folder_that_begins_before_its_original_is_refused(tmp_path, output):
+    original = encode(tmp_path / "original.mp4", ORIGINAL[4:])
+    with pytest.raises(InputError, match="images begins 4 frames before original"):
+        tempcons.steady(original, folder_of(EDITED, tmp_path / "images"), *output)
 
 
 def test_a_stopped_run_goes_on(tmp_path, output, monkeypatch):

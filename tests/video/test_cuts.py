@@ -4,6 +4,7 @@ import numpy as np
 import pytest
 
 from tempcons.errors import InputError
+from tempcons.video.bars import picture_area
 from tempcons.video.cuts import find_cuts, split_scenes
 
 
@@ -27,6 +28,21 @@ def test_a_cut_to_another_side_of_the_same_room() -> None:
     wall = np.zeros((48, 64, 3), np.uint8)
     wall[:, :24] = (200, 160, 120)
     assert find_cuts([wall] * 6 + [wall[:, ::-1]] * 6) == [6]
+
+
+@pytest.mark.parametrize("colour", [0, 255])
+@pytest.mark.parametrize("padding", [((40, 40), (0, 0)), ((0, 0), (64, 64))], ids=["letterbox", "pillarbox"])
+def test_bars_hide_no_cut(padding, colour) -> None:
+    before, after = np.full((2, 48, 64, 3), 120, np.uint8)
+    after[:28, :36] = (200, 60, 60)  # a third of the picture, and a ninth of the frame
+    frames = [np.pad(frame, (*padding, (0, 0)), constant_values=colour) for frame in [before] * 4 + [after] * 4]
+    assert find_cuts(frames) == [4]
+
+
+def test_a_dark_background_is_no_pair_of_bars() -> None:
+    rows, columns = np.indices((36, 64))
+    face = np.where(np.hypot(rows - 17.5, (columns - 31.5) / 1.5) < 14, 200, 0).astype(np.uint8)
+    assert picture_area(np.dstack([face] * 3)[None]) == (slice(0, 36), slice(0, 64))
 
 
 def test_a_slow_change_of_light_is_no_cut() -> None:

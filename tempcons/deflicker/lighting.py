@@ -1,0 +1,156 @@
+"""Changes of brightness that are meant: flashes of the original, fades, and slow changes of light.
+
+The solver makes colours constant along the flow, and would remove them too. So scenes are split into segments at a
+flash and at each frame of a fade, and what a segment loses of a slow change is given back as a gain.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby, pairwise
+
+import cv2
+import numpy as np
+from scipy.ndimage import gaussian_filter1d, median_filter
+from scipy.signal import savgol_filter
+
+from tempcons.compositing.smoothing import DIS, warp_image
+from tempcons.deflicker.pair import Pair, resized, without_light
+from tempcons.deflicker.signatures import cropped, split_at
+from tempcons.video.bars import Area
+
+# Intensities are from 0 to 255.
+FLASH = 8.0  # the least change of an original's brightness from one frame to the next that is a flash
+LEAST_CHANGE, LEAST_SLOPE = 12.0, 0.4  # of a fade or a slow change in all; of a fade from frame to frame
+LARGEST_DRIFT = 20.0  # without an original, a slow change of less counts as flicker
+SIGNIFICANT = 5.0  # standard deviations of the flicker that a change exceeds
+# Fraction of the way to black or white that an edit's fade goes: alone, and where the original shows no such change.
+DEPTH_ALONE, DEPTH_AGAINST_ORIGINAL = 0.25, 0.5
+SCALES = (1.0, 4.0, 16.0)  # frames: standard deviations over which slopes are measured
+FADE_END = 0.02  # fraction of a fade that its first and last frame are from the brightness before and after it
+FADE_WINDOW, FADE_GAIN = 9, 1.15  # frames over which a fade's colours are smoothed; the largest gain for that
+SLOW_WINDOW = 25  # frames: what changes within fewer isn't slow
+LUMA = np.array([0.299, 0.587, 0.114])
+
+
+class Brightness:
+    """The mean colours of an edit's frames, or of their originals, inside the bars.
+
+    Attributes:
+        colours: (T, 3) from 0 to 255.
+        luma: (T,).
+    """
+
+    def __init__(self, pair: Pair, area: Area, of_original: bool = False) -> None:
+        self.pair, self.area, self.of_original = pair, area, of_original
+        self.colours = np.array([self._picture(index).mean((0, 1)) for index in range(len(pair.edited))])
+        self.luma = self.colours @ LUMA
+
+    def flashes(self, scene: range) -> Iterator[int]:
+        """The frames of a scene at which the light changes at once."""
+        steps = np.abs(np.diff(self.luma[scene.start : scene.stop]))
+        candidates = (scene.start + 1 + np.flatnonzero(steps > FLASH)).tolist()
+        return (index for index in candidates if self._is_light(range(index - 1, index + 1)))
+
+    def fades(self, scene: range, depth: float) -> list[range]:
+        """The fades of a scene, each from the last frame before it to the first after it.
+
+        Args:
+            depth: the least fraction of the way to black or white.
+        """
+        luma, fades = self.luma[scene.start : scene.stop], list[range]()
+        noise, trend = flicker_of(luma), median_filter(luma, 5, mode="nearest")
+        for run in (run for scale in SCALES for run in _slopes(trend, scale)):
+            before, after = trend[[run[0], run[-1]]]
+            dark, bright = sorted((before, after))
+            if bright - dark >= max(LEAST_CHANGE, SIGNIFICANT * noise, depth * min(bright, 255 - dark)):
+                first, last = _ends(luma[run], before, after, max(FADE_END * (bright - dark), 2 * noise))
+                fade = scene[run.start + first : run.start + last + 1]
+                if fade not in fades and self._is_light(fade):
+                    fades.append(fade)
+        return fades
+
+    def _picture(self, index: int) -> np.ndarray:
+        size = self.pair.edited.size
+        frame = self.pair.source(index, size) if self.of_original else self.pair.edited.take(index)
+        return cropped(frame, self.area)
+
+    def _is_light(self, frames: range) -> bool:
+        """Whether most of the change over some frames is one along the flow, and not of what comes into view."""
+        change, size = 0.0, (96, 96)
+        for before, after in pairwise(resized(self._picture(index), size) for index in frames):
+            flow = DIS.estimate(*(cv2.cvtColor(without_light(x), cv2.COLOR_RGB2GRAY) for x in (after, before)))
+            places = flow + np.dstack(np.meshgrid(*map(np.arange, size)))
+            inside = ((places > -1) & (places < size)).all(2)
+            difference = (after - warp_image(before.astype(np.float32), flow)) @ LUMA
+            change += float(difference[inside].mean() if inside.any() else difference.mean())
+        return bool(change / (self.luma[frames[-1]] - self.luma[frames[0]] or np.inf) > 0.5)
+
+
+class Lighting:
+    """What is meant of the changes of an edit's brightness.
+
+    Attributes:
+        segments: runs of frames that may take colours from each other.
+    """
+
+    def __init__(self, pair: Pair, area: Area, scenes: Sequence[range]) -> None:
+        self.edit = Brightness(pair, area)
+        self.original = None if pair.original is None else Brightness(pair, area, of_original=True)
+        boundaries, self.fades = {scene.start for scene in scenes}, list[range]()
+        for scene in scenes:
+            if self.original is None:
+                self.fades += self.edit.fades(scene, DEPTH_ALONE)
+            else:
+                self.fades += self.edit.fades(scene, DEPTH_AGAINST_ORIGINAL) + self.original.fades(scene, 0.0)
+                boundaries.update(self.original.flashes(scene))
+        self.segments = split_at(len(pair.edited), boundaries.union(*(fade[1:] for fade in self.fades)))
+
+    def gains(self, changes: np.ndarray) -> np.ndarray:
+        """(T, 3) factors of the solved frames: they smooth the colours of fades, and restore slow changes of light.
+
+        Args:
+            changes: (T,) by how much the solver has changed each frame's luma, from 0 to 255.
+        """
+        gains = np.ones_like(self.edit.colours)
+        for inner in (fade[1:-1] for fade in self.fades if len(fade) - 2 > FADE_WINDOW / 2):
+            colours = self.edit.colours[inner]
+            factors = _smoothed(colours, FADE_WINDOW, degree=2) / colours.clip(1)
+            gains[inner] = factors.clip(1 / FADE_GAIN, FADE_GAIN)
+        for segment in (segment for segment in self.segments if len(segment) > 2):
+            lost = _smoothed(-changes[segment])
+            if self._is_meant(float(np.ptp(lost)), segment):
+                gains[segment] = (1 + lost / (self.edit.luma[segment] + changes[segment]).clip(1)).clip(0)[:, None]
+        return gains
+
+    def _is_meant(self, change: float, segment: range) -> bool:
+        """Whether a slow change of so much in a segment is one of light: the original has it too, or it is large."""
+        if self.original is not None:
+            return LEAST_CHANGE <= change < 2 * float(np.ptp(_smoothed(self.original.luma[segment])))
+        return change >= max(LARGEST_DRIFT, SIGNIFICANT * flicker_of(self.edit.luma[segment]))
+
+
+def flicker_of(luma: np.ndarray) -> float:
+    """The standard deviation of the noise in (T,), from the median of second differences, which ramps don't have."""
+    return float(np.median(np.abs(np.diff(luma, 2)))) / (0.6745 * 6**0.5) if len(luma) > 2 else 0.0
+
+
+def _smoothed(values: np.ndarray, window: int = SLOW_WINDOW, degree: int = 1) -> np.ndarray:
+    """(T, ...) as local polynomials over an odd window (Savitzky-Golay), which keep a ramp up to its ends."""
+    return savgol_filter(values, min(window, len(values) - 1 + len(values) % 2), degree, axis=0)
+
+
+def _slopes(trend: np.ndarray, scale: float) -> Iterator[range]:
+    """The runs of frames in which a trend (T,) rises or falls, at a scale in frames."""
+    slope, start = np.diff(gaussian_filter1d(trend, scale, mode="nearest")), 0
+    for sign, steps in groupby(np.sign(slope) * (np.abs(slope) >= LEAST_SLOPE)):
+        stop = start + len(list(steps))
+        if sign:
+            yield range(start, stop + 1)
+        start = stop
+
+
+def _ends(ramp: np.ndarray, before: float, after: float, tolerance: float) -> tuple[int, int]:
+    """The last index at which a ramp (N,) is still at ``before``, and the next at which it has reached ``after``."""
+    progress = (ramp - before) * np.sign(after - before)
+    first = int(max(np.flatnonzero(progress[:-1] <= tolerance), default=0))
+    reached = np.flatnonzero(progress >= abs(after - before) - tolerance)
+    return first, int(min(reached[reached > first], default=len(ramp) - 1))
