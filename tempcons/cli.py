@@ -17,7 +17,7 @@ from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 from tempcons import settings_files  # noqa: F401  Hydra reads files with it
 from tempcons.errors import ConfigError, NotCachedError, TempconsError, near_names
 from tempcons.old_names import renew
-from tempcons.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_length
+from tempcons.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.quoting import STACKS, TEXTS, edit_in_words, for_shell, quote_argument
 
 # An installed package has its settings inside it; in a checkout they are next to it.
@@ -130,7 +130,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
 
     Raises:
         ConfigError: a dry run of a sweep, a setting without a value, as an unset shell variable leaves it, one edit
-            next to several, or a text that is too long.
+            next to several, or a text that is too long or in another script.
     """
     _check_lengths(arguments)
     arguments = renew(arguments)
@@ -150,6 +150,9 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         found += [] if "edit=stack" in found else ["edit=stack"]
     elif any(a.startswith("edit.target=") for a in found) and not any(re.match("(edit|experiment)=", a) for a in found):
         found += ["edit=words"]
+    if "edit=words" in found:  # a run checks all its texts, but only after the seconds that importing torch takes
+        for argument in (a for a in found if a.startswith("edit.target=") and not a.isascii()):
+            check_characters(argument.partition("=")[2].strip("\"'"))
     if DRY_RUN in found:
         if sweep:
             raise ConfigError("config", "--dry-run of a sweep", "try one of its jobs: leave -m out")

@@ -94,10 +94,11 @@ def tokenizer_only(tmp_path, monkeypatch):
     words.vocabulary.cache_clear()
 
 
+@pytest.mark.parametrize("form", ["edit={}", "edit=[smile,{}]"])
 @pytest.mark.parametrize("text", ["戴眼镜", "😎", "curly hair 🥰", "борода", "tóc xoăn", "..."])
-def test_what_the_tokenizer_does_not_know_is_refused_before_the_download(text, tokenizer_only):
+def test_what_the_tokenizer_does_not_know_is_refused_before_the_download(text, form, tokenizer_only):
     with pytest.raises(ConfigError, match=r"tokenizer doesn't know .+; write the text in English"):
-        fetch_files(compose(f"edit={text}"))
+        fetch_files(compose(form.format(text)))
 
 
 def test_known_accents_are_read_and_an_unread_end_is_announced(tokenizer_only, monkeypatch, caplog):
