@@ -34,8 +34,8 @@ def signatures(frames: Iterable[np.ndarray], area: Area = WHOLE) -> np.ndarray:
     """(T, 576) float32 of length 1: the pattern of each frame's area, without colour, light and contrast."""
     patterns = []
     for frame in frames:
-        gray = cv2.cvtColor(cropped(frame, area), cv2.COLOR_RGB2GRAY).astype(np.float32)
-        gray = cv2.resize(gray, THUMBNAIL, interpolation=cv2.INTER_AREA)
+        picture = cv2.cvtColor(cropped(frame, area), cv2.COLOR_RGB2GRAY).astype(np.float32)
+        gray = cv2.resize(picture, THUMBNAIL, interpolation=cv2.INTER_AREA)
         pattern = gray - cv2.blur(gray, (WINDOW_PX, WINDOW_PX))
         patterns.append(pattern.ravel() / max(float(np.linalg.norm(pattern)), 1.0))
     return np.stack(patterns)
