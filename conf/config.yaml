@@ -57,7 +57,9 @@ render:
   label: false  # a visible label in the lower left corner
   lossless: false
   crf: 16  # quality, 0 (best) to 51
-  layer: false  # also the change alone, as a transparent ProRes 4444 to lay over the source in Resolve, After Effects, Blender
+  layer: false  # also the change alone, as a transparent ProRes 4444 or PNG to lay over the source in Resolve, After Effects, Blender
+  keep_depth: true  # a source with more than 8 bits gives a 10-bit video or a 16-bit photo; false: 8 bits, which play everywhere
+  keep_location: false  # copy the source's GPS position
 
 metrics:
   every_epochs: 1  # epochs between two measurements while training; 0 for none

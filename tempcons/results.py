@@ -187,14 +187,14 @@ class Span:
 
 
 def seconds_of(name: str, value: Any) -> float | None:
-    """A setting's 2, 2.5, "2s" or "1:05" in seconds; raises ConfigError for anything else."""
+    """A setting's 2, 2.5, "2s", "1:05" or "1:02:03" in seconds; raises ConfigError for anything else."""
     if value is None:
         return None
-    minutes, _, seconds = str(value).removesuffix("s").rpartition(":")
+    *larger, seconds = str(value).removesuffix("s").rsplit(":", 2)
     try:
-        return 60 * int(minutes or 0) + float(seconds)
+        return sum(60**power * int(part or 0) for power, part in enumerate(reversed(larger), 1)) + float(seconds)
     except ValueError as error:
-        raise ConfigError("config", f"{name} = {value}", "a time such as 2s, 0.5s or 1:05") from error
+        raise ConfigError("config", f"{name} = {value}", "a time such as 2s, 0.5s, 1:05 or 1:02:03") from error
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -17,9 +17,11 @@ from tempcons.errors import ConfigError, InputError, WeightsError, check_number,
 from tempcons.frames import PACKED_ABOVE, PACKED_SHARE, Frames, StreamedFrames, write_frames
 from tempcons.progress import track
 from tempcons.results import Clip, seconds_of
+from tempcons.video.animation import is_animation
 from tempcons.video.companions import check_subtitles
 from tempcons.video.decord_reader import read_decord, why_not_decord
-from tempcons.video.images import image_size, is_photo, list_images, missing_numbers, read_images
+from tempcons.video.image_file import image_size
+from tempcons.video.images import check_format, check_sequence, is_photo, list_images, missing_numbers, read_images
 from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
 from tempcons.video.shown import VideoInfo, shown_like
 from tempcons.video.sound import check_sound
@@ -43,8 +45,8 @@ WORTH_SAYING_MB = 500
 class ClipConfig:
     """Which frames to take."""
 
-    path: str  # a video, a photo, a folder of images, or "demo" for the clip that ``make setup`` downloads
-    start: int | float | str = 0  # id of the first frame; or its time: 2s, 2.5, 1:05
+    path: str  # a video, an animation, a photo, a folder of frames, or "demo" (which ``make setup`` downloads)
+    start: int | float | str = 0  # id of the first frame; or its time: 2s, 2.5, 1:05, 1:02:03
     num_frames: int | None = None  # most frames to take; None takes all
     stride: int = 1  # take every ``stride``-th frame
     reader: Literal["auto", "decord", "pyav"] = "auto"  # "auto": decord where it shows what a player does, else PyAV
@@ -76,23 +78,27 @@ def read_clip(config: ClipConfig, cache: Cache) -> Clip:
     """Read the clip into the cache, frame by frame; a large video stays where it is.
 
     Raises:
-        InputError: the source is missing, damaged, cut short, too short, or of mixed sizes.
+        InputError: the source is missing, damaged, cut short, too short, too large, of mixed sizes, or a folder of
+            separate photos or videos.
     """
     source = find_source(config)
     if config.licence:
         log.info("clip: %s is from %s", source.name, config.licence)
-    if source.is_dir():
-        if missing := id_ranges(chain(*missing_numbers(list_images(source)))):  # without them the clip jumps
-            log.warning("clip: %s has no frames %s; those around them follow each other", source, missing)
-    elif not is_photo(source):
-        with open_video(source) as video:
-            check_sound(video, source)
-            check_pictures(video, source)
-            check_subtitles(video, source)
-    content = [(path.name, hash_file(path)) for path in list_images(source)] if source.is_dir() else hash_file(source)
+    images = _check_images(source, config)
+    if images:
+        # Only the images that are taken: a folder may hold hours.
+        ids = config.frame_ids(_times_s(images, config)) if source.is_dir() else [0]
+        content = [(images[index].name if source.is_dir() else "", hash_file(images[index])) for index in ids]
+    else:
+        if not is_animation(source):
+            with open_video(source) as video:
+                check_sound(video, source)
+                check_pictures(video, source)
+                check_subtitles(video, source)
+        content = [("", hash_file(source))]
     # Neither the place of a clip nor its licence changes its frames.
     depends = {**asdict(config), "path": None, "licence": None, "source": content}
-    folder = cache.get("clip", depends, lambda partial: _write_clip(partial, source, config))
+    folder = cache.get("clip", depends, lambda partial: _write_clip(partial, source, images, config))
     info = cache.info(folder)
     frames = Frames.open(folder / "frames.npy") if info.pop("is_copied") else _from_source(source, info["frame_ids"])
     info |= {name: np.array(info[name]) for name in ("frame_ids", "timestamps_s")}
@@ -113,16 +119,29 @@ def find_source(config: ClipConfig) -> Path:
             raise InputError("clip", "the demo clip is not on this machine", remedy) from error
     source = Path(os.path.expanduser(config.path))
     check_source(source)
+    check_format(source)
     return source
 
 
-def _select(source: Path, config: ClipConfig) -> tuple[VideoInfo | list[Path], list[int]]:
+def _check_images(source: Path, config: ClipConfig) -> list[Path]:
+    """The frames of a folder, or the one of a photo; none for a video."""
+    if not source.is_dir():
+        return [source] if is_photo(source) else []
+    images = list_images(source)
+    if config.fps is None:  # whoever gives a rate says that they are frames
+        check_sequence(images)
+    if missing := id_ranges(chain(*missing_numbers(images))):  # without them the clip jumps
+        log.warning("clip: %s has no frames %s; those around them follow each other", source, missing)
+    return images
+
+
+def _select(source: Path, images: list[Path], config: ClipConfig) -> tuple[VideoInfo | list[Path], list[int]]:
     """The video, or the images of a folder, and the ids of the frames to take."""
     found: VideoInfo | list[Path]
     if source.is_dir():
-        found = list_images(source)
-    elif is_photo(source):
-        return [source], [0]
+        found = images
+    elif images:
+        return images, [0]
     elif config.fps is not None:
         raise ConfigError("clip", "clip.fps is for folders of images", "a video has its own rate")
     else:
@@ -167,9 +186,9 @@ def _from_source(source: Path, ids: list[int]) -> Frames:
     return Frames(StreamedFrames((len(ids), *video.size), decode, shown_like(video), skipped=SKIPPED))
 
 
-def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any]:
+def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConfig) -> dict[str, Any]:
     """Write the frames; returns the other values of :class:`Clip`."""
-    found, ids = _select(source, config)
+    found, ids = _select(source, images, config)
     if isinstance(found, VideoInfo):
         size, fps = found.size, float(found.fps)
         can_seek = found.pts is not None and not found.has_alpha
@@ -177,7 +196,8 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
         reader = _choose_reader(found, config.reader) if is_copied else "pyav"
         if not found.colour.is_standard:
             kind = "HDR" if found.colour.is_hdr else "of a wide gamut"
-            log.warning("clip: %s is %s; it is edited and written as ordinary video", source.name, kind)
+            log.warning("clip: %s is %s; it is edited and written as ordinary video (SDR, BT.709)", source.name, kind)
+        reader = "images" if found.is_animation else reader
         frames = read_decord(found, ids) if reader == "decord" else read_pyav(found, ids)
     else:
         size, fps, reader, is_copied = image_size(found[0]), config.fps or FOLDER_FPS, "images", True
@@ -200,17 +220,6 @@ def _write_clip(folder: Path, source: Path, config: ClipConfig) -> dict[str, Any
         "reader": reader,
         "has_alpha": any(transparent),
     }
-
-
-def read_alpha(clip: Clip) -> Iterator[np.ndarray]:
-    """Transparency (H, W) uint8 of each of the clip's frames, from its source."""
-    ids = clip.frame_ids.tolist()
-    if clip.source.is_dir():
-        images = list_images(clip.source)
-        pictures = read_images([images[frame_id] for frame_id in ids])
-    else:
-        pictures = read_pyav(probe(clip.source, ids[-1]), ids)
-    return (np.full(p.shape[:2], 255, np.uint8) if p.shape[2] == 3 else p[..., 3] for p in pictures)
 
 
 def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool = True) -> None:

@@ -7,7 +7,15 @@ from av.video.reformatter import ColorRange, ColorTrc, Interpolation
 
 BT709, BT601, BT2020 = 1, 6, 9
 UNSPECIFIED = 2
-CONVERTIBLE = {BT709, 4, 5, BT601, 7, BT2020}  # matrices that FFmpeg converts with
+# The matrices that FFmpeg converts with -> the weights of red and blue in their luma.
+LUMA_WEIGHTS = {
+    BT709: (0.2126, 0.0722),
+    4: (0.30, 0.11),
+    5: (0.299, 0.114),
+    BT601: (0.299, 0.114),
+    7: (0.212, 0.087),
+    BT2020: (0.2627, 0.0593),
+}
 HDR = {ColorTrc.SMPTE2084, ColorTrc.ARIB_STD_B67}  # PQ and HLG
 WIDE_GAMUT = {9, 11, 12}  # BT.2020 and P3
 HD_HEIGHT = 720
@@ -43,7 +51,7 @@ def colour_of(frame: av.VideoFrame) -> Colour:
     by_size = BT709 if min(frame.height, frame.width) >= HD_HEIGHT else BT601
     untagged = BT2020 if frame.color_trc in HDR else by_size
     return Colour(
-        space=int(frame.colorspace) if frame.colorspace in CONVERTIBLE else untagged,
+        space=int(frame.colorspace) if frame.colorspace in LUMA_WEIGHTS else untagged,
         primaries=int(frame.color_primaries),
         transfer=int(frame.color_trc),
         full_range=frame.color_range == ColorRange.JPEG or frame.format.name.startswith("yuvj"),

@@ -15,7 +15,8 @@ from av.subtitles.stream import SubtitleStream
 
 log = logging.getLogger(__name__)
 
-OF_THE_FILE = {"major_brand", "minor_version", "compatible_brands", "encoder", "duration"}  # it ends with the old file
+OF_THE_FILE = {"major_brand", "minor_version", "compatible_brands", "encoder", "duration", "timecode"}  # not copied
+LOCATION = ("location", "gps", "xyz")  # in the name of a tag
 SUBTITLES = {"mp4": "mov_text", "mov": "mov_text", "matroska": "ass", "webm": "webvtt"}
 OF_TRACKS = ("language", "title", "handler_name")
 # Languages with two codes, of which FFmpeg writes one alone into a MOV.
@@ -30,6 +31,7 @@ class Part:
     source: Path
     start_s: float = 0.0
     end_s: float = math.inf
+    with_location: bool = True  # whether its metadata includes where it was filmed
 
     def clip(self, start_s: float, end_s: float) -> tuple[float, float] | None:
         """What the part has of a span of the source, in seconds from the part's start; None: nothing."""
@@ -37,10 +39,13 @@ class Part:
         return (start_s, end_s) if start_s < end_s else None
 
 
-def words_of(source: InputContainer) -> dict[str, str]:
+def words_of(source: InputContainer, part: Part) -> dict[str, str]:
     """Title, date and the like. Matroska writes such names in capitals."""
     named = {name.lower() if name.isupper() else name: value for name, value in source.metadata.items()}
-    return {name: value for name, value in named.items() if name not in OF_THE_FILE}
+    location = {name for name in named if not part.with_location and any(word in name.lower() for word in LOCATION)}
+    if location:
+        log.info("render: the GPS position of %s is left out; render.keep_location=true keeps it", part.source.name)
+    return {name: value for name, value in named.items() if name not in OF_THE_FILE | location}
 
 
 def copy_words(track: av.stream.Stream, written: av.stream.Stream) -> None:

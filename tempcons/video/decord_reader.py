@@ -1,19 +1,24 @@
-"""decord, which reads ordinary videos faster than PyAV, and when not to use it."""
+"""The decord reader, which gives the same pixels as PyAV, and when not to use it."""
 
 import math
 from collections.abc import Iterator, Sequence
 from importlib.util import find_spec
 
+import av
+import cv2
 import numpy as np
-from av.video.reformatter import Interpolation
 
 from tempcons.errors import InputError
-from tempcons.video.read import open_video
+from tempcons.video.colour import LUMA_WEIGHTS, Colour
+from tempcons.video.read import decode_frames, open_video
 from tempcons.video.shown import UPRIGHT, VideoInfo, shown_like
 from tempcons.video.tracks import picture_track
 
 DECORD_MOST_MB = 256  # of decoded frames
-SAME_LEVELS = 0.5  # of 255, mean; another YUV matrix differs by more
+# Of 255: the most by which the first frame may differ from PyAV's, in its mean and in its mean absolute difference.
+MAX_BIAS, MAX_DIFFERENCE = 0.1, 0.5
+# Pixel formats that decord converts in fixed point -> rows that share their chroma.
+CHROMA_ROWS = {"yuv420p": 2, "yuvj420p": 2, "yuv422p": 1, "yuvj422p": 1}
 
 
 def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
@@ -24,15 +29,45 @@ def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarr
     """
     import decord
 
+    template, show = next(decode_frames(video, [0])), shown_like(video)
+    is_truncated = template.format.name in CHROMA_ROWS and not (template.height % 2 or template.width % 2)
     decord.logging.set_level(decord.logging.QUIET)
     try:
         reader = decord.VideoReader(str(video.path.absolute()), num_threads=1)
         if len(reader) != len(video):
             raise RuntimeError(f"it counts {len(reader)} frames, {len(video)} are shown")
         for frame_id in frame_ids:
-            yield reader[frame_id].asnumpy()
+            rgb = reader[frame_id].asnumpy()
+            if rgb.shape != (*video.size, 3):
+                raise RuntimeError("its frames don't have the size that is shown")
+            yield show(_to_yuv(rgb, template, video.colour)) if is_truncated else rgb
     except (RuntimeError, decord.DECORDError) as error:
         raise InputError("clip", f"decord can't read {video.path}", "set clip.reader=pyav") from error
+
+
+def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.VideoFrame:
+    """The decoded frame from which decord made (H, W, 3) uint8 RGB; exact but for clipped colours.
+
+    decord hands out RGB alone, from FFmpeg's fast conversion. That repeats the chroma and rounds each term of the
+    matrix down, which darkens by about 1 of 255. It is undone here, so that both readers convert in the same way.
+    """
+    red, blue = LUMA_WEIGHTS[colour.space]
+    green = 1 - red - blue
+    luma_gain, chroma_gain, black = (1.0, 1.0, 0.0) if colour.full_range else (255 / 219, 255 / 224, 16.0)
+    from_chroma = np.array([[0, 1 - red], [-blue * (1 - blue) / green, -red * (1 - red) / green], [1 - blue, 0]])
+    from_chroma *= 2 * chroma_gain
+    rows, (height, width) = CHROMA_ROWS[template.format.name], rgb.shape[:2]
+    blocks = cv2.resize(rgb.astype(np.float32), (width // 2, height // rows), interpolation=cv2.INTER_AREA)
+    blocks += 0.5 * (from_chroma != 0).sum(1)  # what each rounded term loses on average
+    chroma = np.rint(blocks @ np.linalg.inv(np.c_[np.ones(3), from_chroma])[1:].T)
+    chroma_terms = np.floor(chroma[..., None, :] * from_chroma).sum((2, 3)).repeat(rows, 0).repeat(2, 1)
+    luma_term = (rgb.sum(2) - chroma_terms) / 3 + (0 if colour.full_range else 0.5)
+    frame = av.VideoFrame(width, height, template.format.name)
+    frame.colorspace, frame.color_range = template.colorspace, template.color_range
+    planes = np.rint(luma_term / luma_gain + black), chroma[..., 0] + 128, chroma[..., 1] + 128
+    for plane, values in zip(frame.planes, planes, strict=True):
+        plane.update(np.pad(values.clip(0, 255).astype(np.uint8), ((0, 0), (0, plane.line_size - plane.width))))
+    return frame
 
 
 def why_not_decord(video: VideoInfo) -> str | None:
@@ -43,6 +78,10 @@ def why_not_decord(video: VideoInfo) -> str | None:
     """
     if find_spec("decord") is None:
         return "it isn't installed"
+    if video.is_animation:
+        return "it is an animated image"
+    if video.depth > 8:
+        return f"it has {video.depth} bits per channel"
     if video.orientation != UPRIGHT:
         return "the picture is turned or mirrored"
     if video.has_alpha:
@@ -61,11 +100,10 @@ def why_not_decord(video: VideoInfo) -> str | None:
         frame = next(container.decode(picture_track(container)))
     if frame.interlaced_frame:
         return "the video is interlaced"
-    # Both convert with FFmpeg, decord with its default settings.
-    expected = shown_like(video, Interpolation.BILINEAR)(frame)
     try:
         first = next(read_decord(video, [0]))
     except InputError as error:
         return str(error.__cause__)
-    same = first.shape == expected.shape and np.abs(first.astype(int) - expected).mean() < SAME_LEVELS
-    return None if same else "its first frame is not the one shown"
+    difference = first.astype(int) - shown_like(video)(frame)
+    is_same = abs(difference.mean()) < MAX_BIAS and np.abs(difference).mean() < MAX_DIFFERENCE
+    return None if is_same else "its first frame is not the one shown"

@@ -1,4 +1,4 @@
-"""Frames to packets of a video: H.264, or where one sees through them ProRes 4444 and VP9."""
+"""Frames to packets of a video: H.264 or HEVC, or where one sees through them ProRes 4444 and VP9."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -15,8 +15,11 @@ from tempcons.video.companions import Part
 
 FINE_TICKS = 90_000  # per second, for frames of unequal length
 H264 = {"preset": "faster"}  # two thirds of the default's time, as large, 0.4 dB less
-H264_DRAFT = {"preset": "ultrafast"}
+DRAFT = {"preset": "ultrafast"}
+HEVC = {"preset": "faster", "x265-params": "log-level=error"}
 VP9 = {"auto-alt-ref": "0", "cpu-used": "4", "row-mt": "1"}  # the first for transparency, the others for speed
+# How numpy frames are laid out, by their channels and bytes per channel.
+RGB_FORMATS = {(3, 1): "rgb24", (4, 1): "rgba", (3, 2): "rgb48le", (4, 2): "rgba64le"}
 COMMENT = "Edited video: the face was changed with tempcons"
 
 
@@ -33,53 +36,71 @@ class VideoSettings:
     colour: Colour | None = None  # matrix, range and tags; None takes BT.709 from 720 lines on, else BT.601
     source: Part | None = None  # whose sound, subtitles, chapters and title come along
     comment: str = COMMENT  # what the file says of how it was made
+    timecode: str | None = None  # of the first frame
+    deep_as_hevc: bool = False  # 10 bits are written as HEVC instead of H.264: phones play them only in that codec
 
 
-def add_video(container: OutputContainer, shape: tuple[int, ...], settings: VideoSettings) -> VideoStream:
-    """A track for frames of this shape, (H, W, 3) or transparent (H, W, 4)."""
-    codec, pixel_format, options = _codec(container.format.name, shape, settings)
+def add_video(container: OutputContainer, first: np.ndarray, settings: VideoSettings) -> VideoStream:
+    """A track for frames like the first: (H, W, 3) or transparent (H, W, 4); uint8, or uint16 for 10 bits.
+
+    H.264 and HEVC in 4:2:0, the only form that phones play, have even sides: an odd last row or column is cropped.
+    """
+    codec, pixel_format, options = _codec(container.format.name, first, settings)
+    shape = first.shape
     rate = Fraction(settings.fps).limit_denominator(1001)
     stream = container.add_stream(codec, rate=rate)
     assert isinstance(stream, VideoStream)
-    stream.height, stream.width = shape[:2]
+    is_subsampled = pixel_format.startswith("yuv420p")
+    stream.height, stream.width = (max(2, side - side % 2) if is_subsampled else side for side in shape[:2])
+    if settings.timecode:
+        stream.metadata["timecode"] = settings.timecode
     stream.pix_fmt, stream.options = pixel_format, {**options}
     context = stream.codec_context
     context.thread_type = "AUTO"  # whole frames side by side; the slices of one wait for each other
     is_even = settings.timestamps_s is None and not settings.delay_s
     context.time_base = 1 / rate if is_even else Fraction(1, FINE_TICKS)
-    if pixel_format not in ("rgb24", "rgba"):
+    if codec == "libx265":
+        context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
+    if pixel_format.startswith("yuv"):
         colour = settings.colour or (HD if min(shape[:2]) >= HD_HEIGHT else SD)
         context.colorspace, context.color_primaries = colour.space, colour.primaries
         context.color_trc = colour.transfer
-        context.color_range = ColorRange.JPEG if colour.full_range else ColorRange.MPEG
+        # ProRes has no flag for the range, and is always read as video range.
+        context.color_range = ColorRange.JPEG if colour.full_range and codec != "prores_ks" else ColorRange.MPEG
     return stream
 
 
-def _codec(container: str, shape: tuple[int, ...], settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
+def _codec(container: str, first: np.ndarray, settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
     """Encoder, pixel format and options."""
     # With 0, H.264 is lossless, in a profile that phones refuse.
     quality = {"crf": str(max(1, settings.crf))}
-    if shape[2] == 4:
-        if settings.lossless:
-            return "png", "rgba", {}
-        return ("libvpx-vp9", "yuva420p", quality | VP9) if container == "webm" else ("prores_ks", "yuva444p10le", {})
+    is_deep, has_alpha = first.dtype == np.uint16, first.shape[2] == 4
+    if settings.lossless and is_deep:
+        return "png", "rgba64be" if has_alpha else "rgb48be", {}
     if settings.lossless:
-        return "libx264rgb", "rgb24", {"crf": "0"}
-    is_odd = shape[0] % 2 or shape[1] % 2  # which 4:2:0 can't hold
-    return "libx264", "yuv444p" if is_odd else "yuv420p", quality | (H264_DRAFT if settings.is_draft else H264)
+        return ("png", "rgba", {}) if has_alpha else ("libx264rgb", "rgb24", {"crf": "0"})
+    if has_alpha:
+        return ("libvpx-vp9", "yuva420p", quality | VP9) if container == "webm" else ("prores_ks", "yuva444p10le", {})
+    speed = DRAFT if settings.is_draft else {}
+    if is_deep and settings.deep_as_hevc:
+        return "libx265", "yuv420p10le", quality | HEVC | speed
+    return "libx264", "yuv420p10le" if is_deep else "yuv420p", quality | H264 | speed
 
 
 def video_packets(stream: VideoStream, frames: Iterable[np.ndarray], settings: VideoSettings) -> Iterator[av.Packet]:
-    """Packets of uint8 frames, with their times."""
+    """Packets of frames that are all like the first, with their times."""
     context = stream.codec_context
     times = None if settings.timestamps_s is None else settings.timestamps_s - settings.timestamps_s[0]
-    channels = 4 if "a" in str(stream.codec_context.pix_fmt) else 3
-    shape, given = (stream.height, stream.width, channels), "rgba" if channels == 4 else "rgb24"
+    layout = None
     for count, pixels in enumerate(frames):
-        if pixels.shape != shape or pixels.dtype != np.uint8:
-            raise ValueError(f"frames must be uint8 {shape}, got {pixels.dtype} {pixels.shape}")
-        frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels), format=given)
-        if stream.pix_fmt != given:
+        layout = layout or (pixels.dtype, pixels.shape)
+        if (pixels.dtype, pixels.shape) != layout or pixels.dtype not in (np.uint8, np.uint16):
+            raise ValueError(
+                f"frames must be uint8 or uint16 {layout[1]}, all alike; got {pixels.dtype} {pixels.shape}"
+            )
+        given = RGB_FORMATS[pixels.shape[2], pixels.itemsize]
+        frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=given)
+        if str(stream.pix_fmt).startswith("yuv"):
             frame = frame.reformat(
                 format=stream.pix_fmt,
                 dst_colorspace=context.colorspace,

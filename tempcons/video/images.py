@@ -1,23 +1,53 @@
-"""Folders of numbered images: their order and size, and their pixels one after another."""
+"""Photos, and folders of numbered images: which files they are, their order, and their pixels one after another."""
 
+import os
 import re
+import shlex
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
-from itertools import pairwise
+from itertools import islice, pairwise
 from pathlib import Path
 
 import numpy as np
-from PIL import Image, ImageOps
 
 from tempcons.errors import InputError
+from tempcons.frames import spread
+from tempcons.video.animation import is_animation
+from tempcons.video.cuts import LIKELY, THUMBNAIL, new_share, thumbnail
+from tempcons.video.image_file import DECODER_ERRORS, image_size, open_header, open_image, read_image
+from tempcons.video.limits import MAX_FOLDER_FILES, check_frame_size
 
-IMAGE_SUFFIXES = {".png", ".jpg", ".jpeg", ".bmp", ".webp", ".tif", ".tiff"}
+IMAGE_SUFFIXES = {".png", ".jpg", ".jpeg", ".jpe", ".jfif", ".bmp", ".webp", ".tif", ".tiff"}
+IMAGE_SUFFIXES |= {".heic", ".heif", ".hif", ".avif"}
+VIDEO_SUFFIXES = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".mts", ".m2ts", ".ts", ".mpg", ".mpeg", ".vob"}
+VIDEO_SUFFIXES |= {".wmv", ".flv", ".3gp", ".mxf", ".ogv", ".gif", ".mjpg", ".mjpeg"}
+RAW_SUFFIXES = {".dng", ".cr2", ".cr3", ".nef", ".arw", ".raf", ".orf", ".rw2"}
+UNSUPPORTED_SUFFIXES = RAW_SUFFIXES | {".jxl", ".psd", ".exr", ".svg"}
+# Recognised under any name. Not TIFF: camera raw files pass for one, and would give their preview.
+RECOGNISED_FORMATS = ("JPEG", "PNG", "WEBP", "AVIF", "HEIF", "GIF", "JPEG2000", "PPM")
+COMPARED_PAIRS = 5  # of neighbours in a folder
+CONTRAST = 48  # standard deviation of the intensities (0 to 255) at which they are compared
 
 
 def is_photo(path: Path) -> bool:
-    """Whether a file is one image."""
-    return path.suffix.lower() in IMAGE_SUFFIXES and path.is_file()
+    """Whether a file is one still image."""
+    suffix = path.suffix.lower()
+    if not path.is_file() or suffix in (".mjpg", ".mjpeg"):  # such a video begins like a JPEG
+        return False
+    if suffix in IMAGE_SUFFIXES:
+        return not is_animation(path)
+    try:
+        with open_header(path, RECOGNISED_FORMATS) as image:
+            return not getattr(image, "is_animated", False)
+    except DECODER_ERRORS:
+        return False
+
+
+def check_format(path: Path) -> None:
+    """Raise InputError for a file in an image format that isn't read."""
+    if path.suffix.lower() in UNSUPPORTED_SUFFIXES and path.is_file():
+        kind = "camera raw" if path.suffix.lower() in RAW_SUFFIXES else path.suffix[1:].upper()
+        raise InputError("clip", f"{path}: {kind} files aren't read", "export it as JPEG, PNG or TIFF")
 
 
 def natural_key(name: str) -> list[int | str]:
@@ -25,28 +55,51 @@ def natural_key(name: str) -> list[int | str]:
     return [int(part) if part.isdecimal() else part for part in re.split(r"(\d+)", name.lower())]
 
 
-def list_images(folder: Path) -> list[Path]:
-    """The images of a folder in natural order, all of one size.
+def image_paths(folder: Path) -> list[Path]:
+    """The files of a folder that are named like images, in natural order; none is opened.
 
     Raises:
-        InputError: no images, an unreadable one, or images of different sizes.
+        InputError: the folder has too many files.
     """
-    names = sorted((path.name for path in folder.iterdir() if path.name[0] != "."), key=natural_key)
-    images = [folder / name for name in names if Path(name).suffix.lower() in IMAGE_SUFFIXES]
+    return [path for path in _visible_files(folder) if path.suffix.lower() in IMAGE_SUFFIXES]
+
+
+def list_images(folder: Path) -> list[Path]:
+    """The frames of a folder in natural order; their headers are checked.
+
+    Raises:
+        InputError: too many files, videos in place of frames, no images, an unreadable or too large one, or images of
+            different sizes.
+    """
+    files = _visible_files(folder)
+    images = [path for path in files if path.suffix.lower() in IMAGE_SUFFIXES]
+    videos = [path for path in files if path.suffix.lower() in VIDEO_SUFFIXES]
+    if videos and len(images) <= len(videos):
+        finding = f"{folder} holds videos ({_first_names(videos)}), not the frames of one clip"
+        raise InputError("clip", finding, _edit_each(folder))
     if not images:
-        found = ", ".join(names[:5]) or "nothing"
         remedy = f"frames must end in {', '.join(sorted(IMAGE_SUFFIXES))}"
-        raise InputError("clip", f"no images in {folder} (found: {found})", remedy)
-    height, width = image_size(images[0])
+        raise InputError("clip", f"no images in {folder} (found: {_first_names(files) or 'nothing'})", remedy)
+    sides = _sides(images[0])
     for path in images[1:]:
-        if (size := image_size(path)) != (height, width):
-            raise InputError(
-                "clip",
-                f"images of different sizes in {folder}: {images[0].name} is {width}x{height}, "
-                f"{path.name} is {size[1]}x{size[0]}",
-                "bring all frames to one size",
-            )
+        if _sides(path) != sides:
+            raise _different_sizes(images[0], path)
+    if is_animation(images[0]):
+        finding = f"{folder} holds animations ({images[0].name}), not the frames of one clip"
+        raise InputError("clip", finding, _edit_each(folder))
+    check_frame_size(images[0], *image_size(images[0]))
     return images
+
+
+def check_sequence(images: Sequence[Path]) -> None:
+    """Raise InputError if most neighbours among a folder's images show different scenes, as separate photos do."""
+    starts = spread(len(images) - 1, COMPARED_PAIRS) if len(images) > 1 else []
+    majority = len(starts) // 2 + 1
+    cuts = (start for start in starts if new_share(*map(_pattern, images[start : start + 2])) > LIKELY)
+    if len(list(islice(cuts, majority))) == majority:
+        folder = images[0].parent
+        finding = f"{folder} holds separate photos ({_first_names(images)}), not the frames of one clip"
+        raise InputError("clip", finding, f"if they are frames, set clip.fps; else {_edit_each(folder)}")
 
 
 def missing_numbers(images: Sequence[Path]) -> list[range]:
@@ -58,36 +111,60 @@ def missing_numbers(images: Sequence[Path]) -> list[range]:
     return [range(before + 1, after) for before, after in pairwise(numbers) if after > before + 1]
 
 
-def image_size(path: Path) -> tuple[int, int]:
-    """(H, W) as shown, from the header."""
-    with _open_image(path) as image:
-        turned = image.getexif().get(0x0112, 1) >= 5
-        return (image.width, image.height) if turned else (image.height, image.width)
-
-
-def read_images(paths: Sequence[Path]) -> Iterator[np.ndarray]:
-    """Read images as (H, W, 3) uint8 RGB, transparent ones as (H, W, 4), turned as their EXIF says.
+def read_images(paths: Sequence[Path], deep: bool = False) -> Iterator[np.ndarray]:
+    """Read images of one size as :func:`~tempcons.video.image_file.read_image` does.
 
     Raises:
-        InputError: a damaged image.
+        InputError: a damaged image, or one of another size.
     """
+    size = None
     for path in paths:
-        with _open_image(path) as image:
-            upright = ImageOps.exif_transpose(image)
-            if upright.mode.startswith("I"):  # 16 bits, which Pillow would clip at 255
-                upright = Image.fromarray((np.asarray(upright, np.int64) >> 8).astype(np.uint8))
-            pixels = np.asarray(upright.convert("RGBA" if upright.has_transparency_data else "RGB"))
+        pixels = read_image(path, deep)
+        if size not in (None, pixels.shape[:2]):
+            raise _different_sizes(paths[0], path)
+        size = pixels.shape[:2]
         yield pixels
 
 
-@contextmanager
-def _open_image(path: Path) -> Iterator[Image.Image]:
-    """An image file; whatever is found wrong with it inside becomes an InputError."""
-    if not path.is_file():
-        raise InputError("clip", f"{path} is a folder, a pipe or a broken link", "remove it")
-    try:
-        with Image.open(path) as image:
-            yield image
-    except (OSError, SyntaxError, ValueError, Image.DecompressionBombError) as error:
-        remedy = "copy it again or remove it"
-        raise InputError("clip", f"{path} is damaged or not an image", remedy) from error
+def _visible_files(folder: Path) -> list[Path]:
+    with os.scandir(folder) as entries:
+        names = list(islice((entry.name for entry in entries if entry.name[0] != "."), MAX_FOLDER_FILES + 1))
+    if len(names) > MAX_FOLDER_FILES:
+        finding = f"{folder} has too many files: the limit for a folder is {MAX_FOLDER_FILES}"
+        raise InputError("clip", finding, "move the frames to edit into a folder of their own, or make a video of them")
+    return [folder / name for name in sorted(names, key=natural_key)]
+
+
+def _sides(path: Path) -> list[int]:
+    """The shorter and the longer side. Which is the height isn't asked: a PNG may say so after all its pixels."""
+    with open_image(path) as image:
+        return sorted(image.size)
+
+
+def _pattern(path: Path) -> np.ndarray:
+    """(36, 64, 3) uint8 grey thumbnail with a fixed brightness and contrast, so that flicker counts for nothing."""
+    with open_image(path) as image:
+        image.draft("L", THUMBNAIL)
+        grey = thumbnail(np.asarray(image if image.mode.startswith("I") else image.convert("L"), np.float32))
+    # A nearly blank frame isn't amplified: only its noise would be compared.
+    scaled = 128 + (grey - grey.mean()) * CONTRAST / max(float(grey.std()), CONTRAST / 2)
+    return np.dstack([scaled.clip(0, 255).astype(np.uint8)] * 3)
+
+
+def _different_sizes(first: Path, other: Path) -> InputError:
+    sizes = ", ".join("{0} is {2}x{1}".format(path.name, *image_size(path)) for path in (first, other))
+    remedy = f"if they are frames, bring them to one size; else {_edit_each(first.parent)}"
+    return InputError("clip", f"images of different sizes in {first.parent}: {sizes}", remedy)
+
+
+def _first_names(paths: Sequence[Path]) -> str:
+    return ", ".join([path.name for path in paths[:3]] + ["..."] * (len(paths) > 3))
+
+
+def _edit_each(folder: Path) -> str:
+    """The remedy for a folder of separate photos or videos: a loop in the system's shell."""
+    if os.name == "nt":
+        loop = f'for %f in ("{folder}\\*") do tempcons "clip.path=%f" edit=smile'
+    else:
+        loop = f'for f in {shlex.quote(str(folder))}/*; do tempcons clip.path="$f" edit=smile; done'
+    return f"edit each file by itself, with your settings: {loop}"

@@ -17,16 +17,18 @@ from av.filter import Graph
 from av.video.stream import VideoStream
 
 from tempcons.errors import InputError
+from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import colour_of
-from tempcons.video.scan import Ticks, mean_rate, scan, times_of
+from tempcons.video.limits import check_frame_size
+from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, times_of
 from tempcons.video.shown import VideoInfo, orientation_of, shown_like
+from tempcons.video.timecode import start_timecode
 from tempcons.video.tracks import clean_aperture, decoded, hides_alpha, picture_track
 
 log = logging.getLogger(__name__)
 
 SEEK_BEYOND = 300  # frames; decoding from the start is exact and cheap below
 SEEK_BACKOFF = 4  # times as far back goes each further attempt to seek
-UNEVEN = 0.1  # of a frame: recorders round times by less
 
 
 def check_source(path: Path) -> None:
@@ -45,7 +47,7 @@ def open_video(path: Path) -> InputContainer:
     """Open a video file.
 
     Raises:
-        InputError: missing, a folder, empty, or not a video.
+        InputError: missing, a folder, empty, not a video, or its frames are too large.
     """
     check_source(path)
     if path.is_dir():
@@ -62,9 +64,17 @@ def open_video(path: Path) -> InputContainer:
             f"{path} ({path.stat().st_size} bytes) is not a video FFmpeg can open, or is cut short",
             "play it in a player; make it again with: ffmpeg -i SOURCE -c:v libx264 new.mp4",
         ) from error
-    if not container.streams.video:
+    try:
+        if not container.streams.video:
+            raise InputError("clip", f"{path} has no video track, or is cut short", "check that it plays")
+        track = picture_track(container)
+        if track.codec_context is None:
+            remedy = "export it as H.264, HEVC or ProRes"
+            raise InputError("clip", f"{path} is in a video codec that FFmpeg can't decode", remedy)
+        check_frame_size(path, track.height, track.width)
+    except InputError:
         container.close()
-        raise InputError("clip", f"{path} has no video track, or is cut short", "check that it plays")
+        raise
     return container
 
 
@@ -75,8 +85,10 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
         last: id of the last frame needed; None needs all that the file announces.
 
     Raises:
-        InputError: not a video, damaged, or cut short before the frames needed.
+        InputError: not a video, too large, damaged, or cut short before the frames needed.
     """
+    if is_animation(path):
+        return probe_animation(path)
     with open_video(path) as container:
         stream = picture_track(container)
         ticks, frame, sizes = scan(container, path, last)
@@ -99,7 +111,6 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
         largest = max(sizes, key=lambda size: (math.prod(size), sizes[size]))
         height, width = largest if crop is None else (crop.height, crop.width)
         width = width if pixel == 1 else 2 * round(width * pixel / 2)
-        uneven = np.abs(times - times[0] - np.arange(len(times)) / float(fps)).max() * float(fps)
         return VideoInfo(
             path=path,
             size=orientation.size(height, width),
@@ -110,9 +121,12 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
             fps=fps,
             pts=np.array(sorted(known), np.int64) if tells_apart else None,
             timestamps_s=times,
-            constant_rate=bool(uneven < UNEVEN),
+            constant_rate=is_constant_rate(times, fps),
             has_audio=bool(container.streams.audio),
             colour=colour_of(frame),
+            depth=max(8, *(part.bits for part in frame.format.components)),
+            codec=stream.codec.canonical_name,
+            timecode=start_timecode(container),
         )
 
 
@@ -160,16 +174,21 @@ def deinterlaced(frames: Iterable[av.VideoFrame], stream: VideoStream) -> Iterat
             yield whole
 
 
-def read_pyav(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
+def read_pyav(video: VideoInfo, frame_ids: Sequence[int], deep: bool = False) -> Iterator[np.ndarray]:
     """Decode frames of a video as (H, W, 3) uint8 RGB, in the order of the ascending ``frame_ids``.
 
     They are upright and deinterlaced; HDR, gray, 10-bit and any other pixel format become 8-bit RGB; with alpha
     (H, W, 4).
 
+    Args:
+        deep: give uint16 instead; not for animations, which have 8 bits.
+
     Raises:
         InputError: some of the frames can't be decoded.
     """
-    return map(shown_like(video), decode_frames(video, frame_ids))
+    if video.is_animation:
+        return read_animation(video.path, frame_ids)
+    return map(shown_like(video, deep), decode_frames(video, frame_ids))
 
 
 def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.VideoFrame]:

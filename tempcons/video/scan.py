@@ -12,6 +12,7 @@ import numpy as np
 from av.container import InputContainer
 
 from tempcons.errors import InputError
+from tempcons.video.limits import check_frame_size
 from tempcons.video.tracks import picture_track
 
 log = logging.getLogger(__name__)
@@ -19,6 +20,7 @@ log = logging.getLogger(__name__)
 TRANSPORT_PACKETS = (188, 192, 204)  # bytes, of the kinds of transport streams
 MISSING_S = 0.1  # more than the length of a last packet, which some files leave out
 JOINED_S = 0.5  # back in time
+UNEVEN = 0.1  # of a frame: recorders round times by less
 Ticks = list[int | None]
 Sizes = Counter[tuple[int, int]]
 
@@ -34,7 +36,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
         last: id of the last frame needed; None needs all that the file announces.
 
     Raises:
-        InputError: it is damaged, or cut short before the frames needed.
+        InputError: its frames are too large, it is damaged, or cut short before the frames needed.
     """
     stream = picture_track(container)
     shown: Ticks = []
@@ -56,6 +58,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
             elif not stream.codec.intra_only and (packet.is_keyframe or not packet.size):
                 with suppress(av.FFmpegError):
                     sizes.update((frame.height, frame.width) for frame in stream.decode(packet))
+            check_frame_size(path, stream.height, stream.width)  # the decoder's, which follows the stream
     except av.FFmpegError as error:
         found = f"{path} is damaged or cut short after {len(shown)} frames"
         raise InputError("clip", found, "copy or download it again") from error
@@ -100,6 +103,11 @@ def times_of(ticks: Sequence[int], tick_s: float, rate: Fraction) -> np.ndarray:
     new = np.flatnonzero(np.diff(times, prepend=-np.inf))
     end = times[-1] + (len(times) - new[-1]) / float(rate)
     return np.interp(np.arange(len(times)), [*new, len(times)], [*times[new], end])
+
+
+def is_constant_rate(times: np.ndarray, fps: Fraction) -> bool:
+    """Whether frame n is shown n / fps after the first, of frames at times (T,) in seconds."""
+    return bool(np.abs(times - times[0] - np.arange(len(times)) / float(fps)).max() * float(fps) < UNEVEN)
 
 
 def mean_rate(times: np.ndarray, nominal: Fraction) -> Fraction:

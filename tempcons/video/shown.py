@@ -11,15 +11,13 @@ import av
 import numpy as np
 from av.filter import Graph
 from av.sidedata.sidedata import SideDataContainer, Type
-from av.video.reformatter import ColorTrc, Interpolation
 
 from tempcons.video.colour import ACCURATE, Colour
+from tempcons.video.tone_map import tone_map
 from tempcons.video.tracks import Crop
 
-# Bright parts are compressed, not cut off. Data of the screen that a film was made on would darken it; see shown_like.
-TONE_MAPPED = "intent=perceptual:out_transfer=bt709:out_primaries=bt709:out_color_matrix=bt709"
-# PQ has room for 10,000 cd/m2, which would darken all below. HLG ends at 1000, as most screens for HDR do.
-AS_HLG = "intent=relative_colorimetric:out_transfer=arib-std-b67"
+# Colours outside BT.709 are compressed, not cut off.
+GAMUT_MAPPED = "intent=perceptual:out_transfer=bt709:out_primaries=bt709:out_color_matrix=bt709"
 FINE = ("format", "gbrap16le")
 
 
@@ -74,38 +72,45 @@ class VideoInfo:
     constant_rate: bool  # whether frame n is shown n / fps after the first
     has_audio: bool
     colour: Colour  # of the file; frames are read as BT.709 where it isn't :attr:`~Colour.is_standard`
+    depth: int = 8  # bits per channel
+    codec: str = ""  # FFmpeg's name
+    timecode: str | None = None  # of the first frame, such as "10:00:00;00"
+    is_animation: bool = False  # a WebP, PNG or AVIF, which Pillow reads
 
     def __len__(self) -> int:
         return len(self.timestamps_s)
 
 
-def shown_like(video: VideoInfo, interpolation: Interpolation = ACCURATE) -> Callable[[av.VideoFrame], np.ndarray]:
+def shown_like(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoFrame], np.ndarray]:
     """A function from decoded frames of a video to (H, W, 3) uint8 RGB as shown, (H, W, 4) where it has alpha.
 
-    Smaller frames are enlarged, with black bars where a phone was turned. HDR and wide gamuts become BT.709,
-    tone-mapped by FFmpeg.
+    Smaller frames are enlarged, with black bars where a phone was turned. HDR and wide gamuts become BT.709.
+
+    Args:
+        deep: give uint16, with all the bits that the video has.
     """
+    colour = video.colour
     height, width = video.orientation.size(*video.size)
-    scale = f"w={width}:h={height}:flags={int(interpolation)}:in_color_matrix={video.colour.space}"
+    scale = f"w={width}:h={height}:flags={int(ACCURATE)}:in_color_matrix={video.colour.space}"
     if video.changes_size:
         scale += ":force_original_aspect_ratio=decrease"
     # By way of planes, the same pixels take half the time.
     pixels = [("format", name) for name in (["rgba"] if video.has_alpha else ["gbrp", "rgb24"])]
-    decoded = f"flags={int(interpolation)}:in_color_matrix={video.colour.space}"
+    if deep or colour.is_hdr:
+        pixels = [("format", name) for name in (["rgba64le"] if video.has_alpha else ["gbrp16le", "rgb48le"])]
+    decoded = f"flags={int(ACCURATE)}:in_color_matrix={video.colour.space}"
     steps = [("scale", scale), *pixels]
-    if not video.colour.is_standard:
-        steps = [("scale", f"{scale}:{TONE_MAPPED}"), *pixels]
-    if video.colour.transfer == ColorTrc.SMPTE2084:
-        steps = [("scale", f"{decoded}:{AS_HLG}"), FINE, *steps]
+    if not colour.is_standard and not colour.is_hdr:
+        steps = [("scale", f"{scale}:{GAMUT_MAPPED}"), *pixels]
     if video.crop is not None:  # in RGB, for neighbours share their chroma
         crop = "{width}:{height}:{left}:{top}".format(**asdict(video.crop))
         steps = [("scale", decoded), FINE, ("crop", crop), *steps]
-    if not video.colour.is_standard:
+    if not colour.is_standard:  # data of the screen that a film was made on would darken it
         steps = [("sidedata", "mode=delete"), *steps]
     if video.changes_size:
         steps += [("pad", f"{width}:{height}:-1:-1")]
 
-    @cache  # the table for HDR takes seconds to make
+    @cache  # the table for a wide gamut takes seconds to make
     def graph_for(width: int, height: int, pixel_format: str) -> Graph:
         graph = Graph()
         source = graph.add_buffer(
@@ -117,6 +122,9 @@ def shown_like(video: VideoInfo, interpolation: Interpolation = ACCURATE) -> Cal
     def show(frame: av.VideoFrame) -> np.ndarray:
         graph = graph_for(frame.width, frame.height, frame.format.name)
         graph.vpush(frame)
-        return video.orientation.apply(graph.vpull().to_ndarray())
+        picture = graph.vpull().to_ndarray()
+        if colour.is_hdr:
+            picture = tone_map(picture, colour.transfer, colour.primaries, deep)
+        return video.orientation.apply(picture)
 
     return show

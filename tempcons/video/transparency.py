@@ -8,14 +8,19 @@ import numpy as np
 GREY = 128.0
 SLIGHT = 8  # levels; a smaller change is half transparent
 REACH = 9  # px over which a layer fades out
+ROWS = 256  # that are floats at once; all of a large photo would take gigabytes
 
 
 def on_grey(picture: np.ndarray) -> np.ndarray:
-    """(H, W, 3) uint8 RGB of a picture with or without transparency (H, W, 3 or 4)."""
+    """(H, W, 3) RGB of a uint8 or uint16 picture with or without transparency (H, W, 3 or 4)."""
     if picture.shape[2] == 3:
         return picture
-    opaque = picture[..., 3:] / np.float32(255)
-    return np.rint(opaque * picture[..., :3] + (1 - opaque) * GREY).astype(np.uint8)
+    result, white = picture[..., :3].copy(), np.iinfo(picture.dtype).max
+    for top in range(0, len(picture), ROWS):
+        rows = picture[top : top + ROWS]
+        opacity = rows[..., 3:] / np.float32(white)
+        result[top : top + ROWS] = np.rint(opacity * rows[..., :3] + (1 - opacity) * (GREY * white / 255))
+    return result
 
 
 def is_transparent(picture: np.ndarray) -> bool:
@@ -23,12 +28,11 @@ def is_transparent(picture: np.ndarray) -> bool:
     return picture.shape[2] == 4 and bool((picture[..., 3] < 255).any())
 
 
-def off_grey(frames: Iterable[np.ndarray], alphas: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
-    """Frames (H, W, 3) uint8 that were on grey with their transparency (H, W) uint8 again: (H, W, 4)."""
-    for frame, alpha in zip(frames, alphas, strict=True):
-        opaque = np.maximum(alpha, 1)[..., None] / np.float32(255)
-        colours = (frame - (1 - opaque) * GREY) / opaque
-        yield np.dstack([np.rint(colours.clip(0, 255)).astype(np.uint8), alpha])
+def changed_box(before: np.ndarray, after: np.ndarray, margin: int = 0) -> tuple[slice, slice]:
+    """Rows and columns around all that differs between two (H, W, 3) uint8 frames; without any, the first pixel."""
+    left, top, width, height = cv2.boundingRect(cv2.absdiff(before, after).reshape(len(before), -1))
+    first, last = left // 3, (left + max(width, 1) - 1) // 3
+    return slice(max(top - margin, 0), top + max(height, 1) + margin), slice(max(first - margin, 0), last + 1 + margin)
 
 
 def change_layers(before: Iterable[np.ndarray], after: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
@@ -36,7 +40,9 @@ def change_layers(before: Iterable[np.ndarray], after: Iterable[np.ndarray]) -> 
 
     They fade out around what has changed, and are black and clear where nothing has.
     """
-    for old, new in zip(before, after, strict=True):
+    for whole_old, whole_new in zip(before, after, strict=True):
+        box = changed_box(whole_old, whole_new, margin=2 * REACH)
+        old, new = whole_old[box], whole_new[box]
         change = new.astype(np.float32) - old
         needed = np.abs(change).max(2) / SLIGHT
         # Holes where the change happens to be small are closed.
@@ -45,4 +51,6 @@ def change_layers(before: Iterable[np.ndarray], after: Iterable[np.ndarray]) -> 
         least = (np.abs(change) / np.maximum(room, 1)).max(2)
         alpha = np.ceil(255 * np.maximum.reduce([needed, covered, least]).clip(0, 1))
         colours = old + change * 255 / np.maximum(alpha, 1)[..., None]
-        yield np.dstack([np.rint(colours.clip(0, 255)) * (alpha > 0)[..., None], alpha]).astype(np.uint8)
+        layer = np.zeros((*whole_old.shape[:2], 4), np.uint8)
+        layer[box] = np.dstack([np.rint(colours.clip(0, 255)) * (alpha > 0)[..., None], alpha])
+        yield layer

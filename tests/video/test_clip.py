@@ -5,6 +5,7 @@ from collections.abc import Callable
 from pathlib import Path
 from types import SimpleNamespace
 
+import cv2
 import numpy as np
 import pytest
 from PIL import Image
@@ -60,9 +61,13 @@ def test_start_stride_and_number_keep_the_ids_of_the_source(video, read) -> None
     assert len(read(video, start=2, num_frames=500).frames) == 18
 
 
-def test_readers_agree(video, read) -> None:
+@pytest.mark.parametrize("pixel_format", ["yuv420p", "yuvj420p", "yuv422p", "yuv444p"])
+def test_readers_agree(tmp_path, read, pixel_format: str) -> None:
+    texture = np.random.default_rng(0).integers(30, 226, (4, 6, 8, 3), dtype=np.uint8)
+    frames = np.stack([cv2.resize(frame, (64, 48)) for frame in texture])
+    video = encode(tmp_path / "a.mp4", frames, pixel_format=pixel_format)
     decord, pyav = read(video, reader="decord"), read(video, reader="pyav")
-    assert np.abs(decord.frames.array.astype(int) - pyav.frames.array).mean() < 3
+    assert np.abs(decord.frames.array.astype(int) - pyav.frames.array).mean() < 0.1
 
 
 def test_a_folder_in_natural_order(folder, read) -> None:
@@ -139,6 +144,13 @@ def test_a_part_by_its_times(video, folder, read, start, end) -> None:
     for source in (video, folder):
         assert read(source, start=start, end=end).frame_ids.tolist() == [5, 6, 7, 8, 9]
     assert compose(f"clip.start={start}", f"clip.end={end}").clip == ClipConfig("demo", start, end=end)
+
+
+def test_a_time_with_hours() -> None:
+    config = compose("clip.start=1:02:03", "clip.end=1:02:05.5").clip
+    assert config.frame_ids(np.arange(4000.0)) == range(3723, 3726)
+    with pytest.raises(ConfigError, match="a time such as"):
+        ClipConfig("demo", start="1:02:03:04")
 
 
 def test_times_beyond_the_clip_or_that_are_none(video, read) -> None:

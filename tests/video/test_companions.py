@@ -106,6 +106,11 @@ def test_what_a_phone_notes_stays(tmp_path) -> None:
     path = write_video(tmp_path / "out.mp4", FRAMES, VideoSettings(25, source=Part(tmp_path / "a.mov")))
     with av.open(str(path)) as container:
         assert noted.items() <= container.metadata.items()
+    for keep_location in (False, True):
+        settings = settings_like(tmp_path / "a.mov", 25, np.zeros(1), keep_location)
+        with av.open(str(write_video(tmp_path / "out.mp4", FRAMES, settings))) as container:
+            assert container.metadata["com.apple.quicktime.make"] == "Apple"
+        assert (b"+48.1+011.5" in path.read_bytes()) == keep_location
 
 
 def test_those_of_a_part_start_with_it(tmp_path) -> None:

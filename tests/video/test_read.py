@@ -118,7 +118,7 @@ def test_interlaced_videos_are_deinterlaced(tmp_path) -> None:
 
 @pytest.mark.parametrize(
     ("transfer", "signals", "levels"),
-    [(18, (0.38, 0.75, 1.0), (92, 173, 255)), (16, (0.38, 0.58, 0.70), (92, 173, 229))],
+    [(18, (0.38, 0.75, 1.0), (108, 233, 255)), (16, (0.38, 0.58, 0.70), (108, 232, 251))],
     ids=["HLG", "PQ"],
 )
 def test_hdr_becomes_what_ordinary_screens_show(tmp_path, transfer: int, signals: tuple, levels: tuple) -> None:

@@ -52,11 +52,14 @@ def test_the_best_quality_is_one_that_phones_play(tmp_path) -> None:
 
 
 @pytest.mark.parametrize(("height", "width"), [(47, 64), (48, 63), (47, 63)])
-def test_odd_sizes_are_kept(tmp_path, height: int, width: int) -> None:
+def test_odd_sizes_are_cropped_to_420_which_phones_play(tmp_path, height: int, width: int) -> None:
     frames = FRAMES[:, :height, :width]
     path = write_video(tmp_path / "a.mp4", frames, VideoSettings(fps=25))
-    assert probe(path).size == (height, width)
-    assert np.abs(read_all(path).astype(int) - frames).mean() < 3
+    with av.open(str(path)) as container:
+        assert container.streams.video[0].pix_fmt == "yuv420p"
+    cropped = frames[:, : height // 2 * 2, : width // 2 * 2]
+    assert probe(path).size == cropped.shape[1:3]
+    assert np.abs(read_all(path).astype(int) - cropped).mean() < 3
 
 
 def test_the_edited_clip_has_even_sides_which_every_player_shows(tmp_path) -> None:

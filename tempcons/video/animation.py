@@ -1,0 +1,82 @@
+"""Animated WebP, PNG and AVIF as videos. Pillow reads them; FFmpeg reads GIF."""
+
+from collections.abc import Iterator, Sequence
+from fractions import Fraction
+from pathlib import Path
+
+import numpy as np
+from PIL import Image
+
+from tempcons.video.colour import HD, HD_HEIGHT, SD
+from tempcons.video.image_file import DECODER_ERRORS, open_header, open_image
+from tempcons.video.limits import check_frame_size
+from tempcons.video.profiles import to_rgb
+from tempcons.video.scan import is_constant_rate, mean_rate
+from tempcons.video.shown import UPRIGHT, VideoInfo
+
+FORMATS = ("WEBP", "PNG", "AVIF")
+UNTIMED_MS = 100  # for which browsers show a frame that has no duration
+
+
+def is_animation(path: Path) -> bool:
+    """Whether a file is a WebP, PNG or AVIF with several frames, whatever its name."""
+    if not path.is_file():
+        return False
+    try:
+        with open_header(path, FORMATS) as image:
+            return bool(getattr(image, "is_animated", False))
+    except DECODER_ERRORS:  # whichever reader takes the file says what is wrong with it
+        return False
+
+
+def probe_animation(path: Path) -> VideoInfo:
+    """Size and frame times of an animation; it is decoded whole, as each frame brings its own duration.
+
+    Raises:
+        InputError: it is too large or damaged.
+    """
+    durations_ms = []
+    with open_image(path) as image:
+        size = image.height, image.width
+        check_frame_size(path, *size)
+        for _ in _frames(image):
+            durations_ms.append(image.info.get("duration") or UNTIMED_MS)
+        has_alpha = image.has_transparency_data
+    times = np.cumsum([0, *durations_ms[:-1]]) / 1000
+    fps = mean_rate(times, Fraction(max(1, round(1000 / np.mean(durations_ms)))))
+    return VideoInfo(
+        path=path,
+        size=size,
+        changes_size=False,
+        crop=None,
+        has_alpha=has_alpha,
+        orientation=UPRIGHT,
+        fps=fps,
+        pts=None,
+        timestamps_s=times,
+        constant_rate=is_constant_rate(times, fps),
+        has_audio=False,
+        colour=HD if min(size) >= HD_HEIGHT else SD,
+        is_animation=True,
+    )
+
+
+def read_animation(path: Path, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
+    """The frames with these ascending ids as (H, W, 3) uint8 RGB, or (H, W, 4) with alpha.
+
+    Raises:
+        InputError: it is damaged.
+    """
+    wanted = set(frame_ids)
+    with open_image(path) as image:
+        for frame_id, frame in zip(range(max(wanted) + 1), _frames(image), strict=False):
+            if frame_id in wanted:
+                yield np.asarray(to_rgb(frame))
+
+
+def _frames(image: Image.Image) -> Iterator[Image.Image]:
+    first = 1 if image.info.get("default_image") else 0  # a PNG's poster for viewers that can't animate
+    for index in range(first, getattr(image, "n_frames", 1)):
+        image.seek(index)
+        image.load()
+        yield image

@@ -1,0 +1,65 @@
+"""Put an edit, which is made on opaque 8-bit frames, onto the source's own pixels with their bit depth and alpha."""
+
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+import numpy as np
+
+from tempcons.results import Clip
+from tempcons.video.image_file import image_depth
+from tempcons.video.images import image_paths, is_photo, read_images
+from tempcons.video.read import probe, read_pyav
+from tempcons.video.transparency import changed_box, on_grey
+
+
+def source_depth(source: Path) -> int:
+    """Bits per channel of a video, a photo, or the first image of a folder."""
+    if source.is_dir():
+        return max(map(image_depth, image_paths(source)[:1]), default=8)
+    return image_depth(source) if is_photo(source) else probe(source, last=0).depth
+
+
+def onto_source(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: bool) -> Iterator[np.ndarray]:
+    """The edited frames of a clip with what its source has beyond 8-bit RGB.
+
+    Args:
+        frames: (H, W, 3) uint8, one for each of the clip's.
+        clip: as it was read, without the edit.
+        deep: give uint16 instead of uint8.
+        alpha: give (H, W, 4) instead of (H, W, 3); without it, transparent parts stay on grey.
+    """
+    if not deep and not alpha:
+        return iter(frames)
+    ids = clip.frame_ids.tolist()
+    if clip.source.is_dir():
+        images = image_paths(clip.source)
+        sources = read_images([images[frame_id] for frame_id in ids], deep)
+    else:
+        sources = read_pyav(probe(clip.source, ids[-1]), ids, deep)
+    triples = zip(sources, clip.frames.stream(), frames, strict=True)
+    return (add_change(with_channels(source, alpha), before, after) for source, before, after in triples)
+
+
+def with_channels(pixels: np.ndarray, alpha: bool) -> np.ndarray:
+    """(H, W, 4) if ``alpha`` is asked for, else (H, W, 3) on grey; of uint8 or uint16 pixels with or without it."""
+    if not alpha:
+        return on_grey(pixels)
+    if pixels.shape[2] == 4:
+        return pixels
+    return np.dstack([pixels, np.full(pixels.shape[:2], np.iinfo(pixels.dtype).max, pixels.dtype)])
+
+
+def add_change(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.ndarray:
+    """``source + (after - before)``; pixels that the edit left alone stay exactly as they are.
+
+    Args:
+        source: (H, W, 3) or (H, W, 4), uint8 or uint16; the result is like it.
+        before, after: (H, W, 3) uint8, the source on grey without and with the edit.
+    """
+    result, box, white = source.copy(), changed_box(before, after), np.iinfo(source.dtype).max
+    change = (after[box].astype(np.float32) - before[box]) * (white / 255)
+    if source.shape[2] == 4:  # on grey, a change of the colour shows only in proportion to the opacity
+        opacity = source[box][..., 3:] / np.float32(white)
+        change = np.divide(change, opacity, out=np.zeros_like(change), where=opacity > 0)
+    result[box][..., :3] = np.rint(source[box][..., :3] + change).clip(0, white)
+    return result

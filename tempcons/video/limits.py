@@ -1,0 +1,29 @@
+"""The largest inputs that are accepted; ``docs/inputs.md`` lists them."""
+
+from pathlib import Path
+
+from tempcons.errors import InputError
+
+MAX_PHOTO_PIXELS = 250_000_000  # phones take up to 200 million
+MAX_FRAME_PIXELS = 8192 * 8192  # 8K has half of it
+MAX_SIDE = 32_000  # px; OpenCV's remap indexes with 16 bits
+MAX_FOLDER_FILES = 50_000  # half an hour at 25 frames per second
+
+
+def check_photo_size(path: Path, height: int, width: int) -> None:
+    """Raise InputError if an image is larger than the limit."""
+    _check_size(path, height, width, MAX_PHOTO_PIXELS, "a photo")
+
+
+def check_frame_size(path: Path, height: int, width: int) -> None:
+    """Raise InputError if a frame of a video, an animation or a folder is larger than the limit."""
+    _check_size(path, height, width, MAX_FRAME_PIXELS, "a video frame")
+
+
+def _check_size(path: Path, height: int, width: int, max_pixels: int, kind: str) -> None:
+    if height * width > max_pixels or max(height, width) > MAX_SIDE:
+        finding = (
+            f"{path} is too large: {width}x{height} pixels ({height * width / 1e6:.0f} megapixels); "
+            f"the limit for {kind} is {max_pixels / 1e6:.0f} megapixels and {MAX_SIDE} pixels a side"
+        )
+        raise InputError("clip", finding, "scale it down or crop it")

@@ -1,0 +1,98 @@
+"""Write an edited photo with the bit depth, alpha, colour profile and EXIF of its source."""
+
+import logging
+import struct
+import zlib
+from dataclasses import dataclass
+from pathlib import Path
+
+import cv2
+import numpy as np
+from PIL import ExifTags, Image, PngImagePlugin
+
+from tempcons.video.encode import COMMENT
+from tempcons.video.image_file import open_image
+from tempcons.video.profiles import rgb_profile
+from tempcons.video.write import atomic_file
+
+log = logging.getLogger(__name__)
+
+JPEG_QUALITY = 95
+CAMERA_FORMATS = {"JPEG", "MPO", "HEIF", "AVIF"}  # lossy already; a PNG of them would be ten times as large
+MAX_JPEG_EXIF = 65_533  # bytes
+PNG_HEADER = 33  # bytes of the signature and the IHDR chunk
+# The tags of the main directory that describe the photo. The others describe how the source stores it (a TIFF has its
+# layout, profile and XMP there), or its orientation, which has been applied.
+DESCRIPTIVE = ("ImageDescription", "Make", "Model", "Software", "DateTime", "Artist", "Copyright", "HostComputer")
+DESCRIPTIVE += ("XResolution", "YResolution", "ResolutionUnit", "Rating", "RatingPercent")
+DESCRIPTIVE += ("XPTitle", "XPComment", "XPAuthor", "XPKeywords", "XPSubject")
+
+
+@dataclass(frozen=True)
+class PhotoMetadata:
+    """What an edited photo takes over from its source."""
+
+    icc_profile: bytes | None = None  # fits the RGB pixels
+    exif: bytes = b""
+    is_lossy: bool = False  # whether the source is in a camera's format
+
+
+def read_metadata(source: Path, keep_location: bool) -> PhotoMetadata:
+    """The profile and EXIF of a photo; its GPS position only with ``keep_location``."""
+    with open_image(source) as image:
+        try:
+            exif = _exif(image.getexif(), source, keep_location)
+        except (TypeError, ValueError, AttributeError, struct.error) as error:  # Pillow's, for a tag of a wrong type
+            log.warning("render: the EXIF data of %s is malformed (%s), and is left out", source.name, error)
+            exif = b""
+        return PhotoMetadata(rgb_profile(image), exif, image.format in CAMERA_FORMATS)
+
+
+def _exif(original: Image.Exif, source: Path, keep_location: bool) -> bytes:
+    exif = Image.Exif()
+    exif.update({tag: original[tag] for name in DESCRIPTIVE if (tag := ExifTags.Base[name].value) in original})
+    if camera := dict(original.get_ifd(ExifTags.IFD.Exif)):
+        camera.pop(ExifTags.IFD.Interop, None)  # an offset into the source
+        exif[ExifTags.IFD.Exif] = camera
+    if position := original.get_ifd(ExifTags.IFD.GPSInfo):
+        if keep_location:
+            exif[ExifTags.IFD.GPSInfo] = position
+        else:
+            log.info("render: the GPS position of %s is left out; render.keep_location=true keeps it", source.name)
+    return exif.tobytes() if exif else b""
+
+
+def write_photo(stem: Path, pixels: np.ndarray, metadata: PhotoMetadata, lossless: bool = False) -> Path:
+    """Write a JPEG where the source is lossy and JPEG can hold everything, else a PNG; returns its path.
+
+    Args:
+        stem: the path without its suffix.
+        pixels: (H, W, 3) RGB or (H, W, 4) RGBA, uint8 or uint16.
+
+    Raises:
+        InputError: it can't be written; nothing is left under the final name.
+    """
+    fits_jpeg = pixels.dtype == np.uint8 and pixels.shape[2] == 3 and len(metadata.exif) <= MAX_JPEG_EXIF
+    is_jpeg = metadata.is_lossy and fits_jpeg and not lossless
+    path = stem.with_suffix(".jpg" if is_jpeg else ".png")
+    with atomic_file(path) as partial:
+        if is_jpeg:
+            tags = {"icc_profile": metadata.icc_profile, "exif": metadata.exif, "comment": COMMENT}
+            Image.fromarray(pixels).save(partial, "JPEG", quality=JPEG_QUALITY, subsampling=0, **tags)
+        else:
+            _write_png(partial, pixels, metadata)
+    return path
+
+
+def _write_png(path: Path, pixels: np.ndarray, metadata: PhotoMetadata) -> None:
+    """OpenCV encodes the pixels, as Pillow has no 16-bit RGB; the metadata chunks go in after the header."""
+    bgr = cv2.cvtColor(pixels, cv2.COLOR_RGB2BGR if pixels.shape[2] == 3 else cv2.COLOR_RGBA2BGRA)
+    _, encoded = cv2.imencode(".png", bgr, [cv2.IMWRITE_PNG_COMPRESSION, 4])
+    with path.open("wb") as file:
+        file.write(encoded[:PNG_HEADER].data)
+        if metadata.icc_profile:
+            PngImagePlugin.putchunk(file, b"iCCP", b"ICC Profile\0\0" + zlib.compress(metadata.icc_profile))
+        if metadata.exif:
+            PngImagePlugin.putchunk(file, b"eXIf", metadata.exif.removeprefix(b"Exif\0\0"))
+        PngImagePlugin.putchunk(file, b"tEXt", b"Comment\0" + COMMENT.encode("latin-1"))
+        file.write(encoded[PNG_HEADER:].data)

@@ -1,0 +1,44 @@
+"""SMPTE timecode, by which editing programs line a result up with its source."""
+
+import re
+from fractions import Fraction
+
+from av.container import InputContainer
+
+from tempcons.video.tracks import picture_track
+
+TIMECODE = re.compile(r"(\d+):(\d\d):(\d\d)([:;.])(\d+)")  # a last separator other than ":" marks drop-frame
+
+
+def start_timecode(container: InputContainer) -> str | None:
+    """Timecode of a video's first frame, such as "10:00:00;00"; None if it has none."""
+    for owner in (picture_track(container), container, *container.streams):
+        for name, value in owner.metadata.items():
+            if name.lower() == "timecode" and TIMECODE.fullmatch(value):
+                return value
+    return None
+
+
+def advance(timecode: str, seconds: float, source_fps: Fraction, fps: float) -> str:
+    """The timecode of the frame that comes ``seconds`` later.
+
+    Args:
+        timecode: counted at ``source_fps``.
+        fps: at which the result is counted; it is lower where frames are left out.
+    """
+    match = TIMECODE.fullmatch(timecode)
+    if match is None:
+        raise ValueError(f"{timecode!r} is no timecode")
+    hour, minute, second, frame = (int(match[group]) for group in (1, 2, 3, 5))
+    rate, new_rate = max(1, round(source_fps)), max(1, round(fps))
+    # Drop-frame counting skips this many numbers at the start of each minute, except every tenth.
+    dropped = rate // 15 if match[4] != ":" and rate % 30 == 0 else 0
+    minutes = 60 * hour + minute
+    count = (60 * minutes + second) * rate + frame - dropped * (minutes - minutes // 10) + round(seconds * source_fps)
+    tens, rest = divmod(count, 600 * rate - 9 * dropped)
+    count += dropped * (9 * tens + max(0, rest - dropped) // (60 * rate - dropped))
+    total_s, frame = divmod(count, rate)
+    separator = ";" if dropped and new_rate % 30 == 0 else ":"
+    return (
+        f"{total_s // 3600 % 24:02}:{total_s // 60 % 60:02}:{total_s % 60:02}{separator}{frame * new_rate // rate:02}"
+    )

@@ -1,0 +1,66 @@
+"""HDR (PQ and HLG, ITU-R BT.2100) to SDR (BT.709), with the reference levels of ITU-R BT.2408."""
+
+from functools import cache
+
+import cv2
+import numpy as np
+from av.video.reformatter import ColorTrc
+
+from tempcons.video.colour import BT709
+
+REFERENCE_WHITE, PEAK = 203.0, 1000.0  # cd/m2; the peak is HLG's, and that of most PQ masters
+KNEE = 0.6  # of reference white; skin lies below, and keeps its contrast
+DISPLAY_GAMMA = 2.4  # ITU-R BT.1886
+HLG_SYSTEM_GAMMA = 1.2  # at 1000 cd/m2
+BT2020_LUMINANCE = np.array([[0.2627, 0.6780, 0.0593]], np.float32)
+# Linear RGB to BT.709's, by the H.273 number of the primaries.
+BT2020_TO_BT709 = np.array([[1.6605, -0.5876, -0.0728], [-0.1246, 1.1329, -0.0083], [-0.0182, -0.1006, 1.1187]])
+P3_TO_BT709 = np.array([[1.2249, -0.2249, 0.0], [-0.0421, 1.0421, 0.0], [-0.0196, -0.0786, 1.0982]])
+TO_BT709 = {BT709: np.eye(3), 11: P3_TO_BT709, 12: P3_TO_BT709}
+ROWS = 64  # at once, so that the floats stay in the CPU's cache
+
+
+def tone_map(signal: np.ndarray, transfer: int, primaries: int, deep: bool = False) -> np.ndarray:
+    """SDR of an HDR picture. Reference white becomes about 232 of 255, and the range up to 1000 cd/m2 fills the rest.
+
+    Args:
+        signal: (H, W, 3) uint16 RGB, or (H, W, 4) with alpha.
+        transfer, primaries: as numbered in ITU-T H.273; unknown primaries are taken for BT.2020.
+        deep: return uint16 instead of uint8.
+    """
+    result = np.empty(signal.shape, np.uint16 if deep else np.uint8)
+    white = np.iinfo(result.dtype).max
+    for top in range(0, len(signal), ROWS):
+        rows = slice(top, top + ROWS)
+        light = _linear_table(transfer).take(signal[rows, :, :3])
+        if transfer == ColorTrc.ARIB_STD_B67:  # scene light to display light
+            light *= (PEAK / REFERENCE_WHITE * cv2.transform(light, BT2020_LUMINANCE) ** (HLG_SYSTEM_GAMMA - 1))[
+                ..., None
+            ]
+        light = cv2.transform(light, TO_BT709.get(primaries, BT2020_TO_BT709))
+        light *= _highlight_gain(np.maximum.reduce(cv2.split(light)))[
+            ..., None
+        ]  # one gain for R, G and B keeps the hue
+        result[rows, :, :3] = np.rint(white * light.clip(0, 1) ** (1 / DISPLAY_GAMMA))
+    result[..., 3:] = signal[..., 3:] if deep else signal[..., 3:] >> 8
+    return result
+
+
+def _highlight_gain(light: np.ndarray) -> np.ndarray:
+    """1 up to the knee; above it, Reinhard's curve with a white point (2002, equation 4), which takes the peak to 1."""
+    light = light.clip(KNEE, None)
+    above, peak = ((value - KNEE) / (1 - KNEE) for value in (light, PEAK / REFERENCE_WHITE))
+    compressed = np.minimum(above * (1 + above / peak**2) / (1 + above), 1)
+    return (KNEE + (1 - KNEE) * compressed) / light
+
+
+@cache
+def _linear_table(transfer: int) -> np.ndarray:
+    """(65536,) float32 for each signal: PQ's display light over reference white, or HLG's scene light in [0, 1]."""
+    signal = np.linspace(0, 1, 2**16)
+    if transfer == ColorTrc.SMPTE2084:
+        root = signal ** (32 / 2523)
+        nits = 10_000 * (np.maximum(root - 107 / 128, 0) / (2413 / 128 - 2392 / 128 * root)) ** (8192 / 1305)
+        return (nits / REFERENCE_WHITE).astype(np.float32)
+    upper = (np.exp((signal - 0.55991073) / 0.17883277) + 0.28466892) / 12
+    return np.where(signal <= 0.5, signal**2 / 3, upper).astype(np.float32)

@@ -1,0 +1,31 @@
+"""A source through the reader and the writer, with a known change in place of an edit."""
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from tempcons.cache import Cache
+from tempcons.frames import Frames
+from tempcons.results import Clip
+from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.render import RenderConfig, save_photo, write_full
+
+PATCH, CHANGE = np.s_[16:32, 16:32], 20  # where the intensity rises, and by how much of 255
+
+
+def read(source: Path, **settings: Any) -> Clip:
+    """The clip, with a cache next to its source."""
+    return read_clip(ClipConfig(str(source), **settings), Cache(source.parent / "cache"))
+
+
+def write_edited(clip: Clip, **render: Any) -> Path:
+    """The photo or video with a brighter patch, in the folder ``out`` next to its source."""
+    frames = clip.frames.take(slice(None))
+    frames[:, *PATCH] = np.minimum(frames[:, *PATCH], 255 - CHANGE) + CHANGE
+    edited, folder = replace(clip, frames=Frames(frames)), clip.source.parent / "out"
+    config = replace(RenderConfig(label=False, lossless=False, crf=1), **render)
+    if len(frames) == 1:
+        return save_photo(folder, edited, config)
+    return write_full(folder, edited, clip, config, "patch")["full"]
