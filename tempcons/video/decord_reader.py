@@ -57,16 +57,20 @@ def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.Vide
     from_chroma = np.array([[0, 1 - red], [-blue * (1 - blue) / green, -red * (1 - red) / green], [1 - blue, 0]])
     from_chroma *= 2 * chroma_gain
     rows, (height, width) = CHROMA_ROWS[template.format.name], rgb.shape[:2]
-    blocks = cv2.resize(rgb.astype(np.float32), (width // 2, height // rows), interpolation=cv2.INTER_AREA)
-    blocks += 0.5 * (from_chroma != 0).sum(1)  # what each rounded term loses on average
-    chroma = np.rint(blocks @ np.linalg.inv(np.c_[np.ones(3), from_chroma])[1:].T)
-    chroma_terms = np.floor(chroma[..., None, :] * from_chroma).sum((2, 3)).repeat(rows, 0).repeat(2, 1)
-    luma_term = (rgb.sum(2) - chroma_terms) / 3 + (0 if colour.full_range else 0.5)
+    pixels = rgb.astype(np.float32)
+    blocks = cv2.resize(pixels, (width // 2, height // rows), interpolation=cv2.INTER_AREA)
+    to_chroma = np.linalg.inv(np.c_[np.ones(3), from_chroma])[1:]
+    lost = 0.5 * (from_chroma != 0).sum(1)  # by the rounded terms of R, G and B, on average
+    chroma = np.rint(cv2.transform(blocks, np.c_[to_chroma, to_chroma @ lost + 128])).clip(0, 255).astype(np.uint8)
+    u, v = cv2.split(chroma)
+    u_terms, v_terms = np.floor(from_chroma[..., None] * np.arange(-128, 128)).mean(0, np.float32)
+    chroma_terms = (u_terms[u] + v_terms[v]).repeat(rows, 0).repeat(2, 1)
+    luma_term = cv2.transform(pixels, np.full((1, 3), 1 / 3)) - chroma_terms + (0 if colour.full_range else 0.5)
+    luma = np.rint(luma_term / luma_gain + black).clip(0, 255).astype(np.uint8)
     frame = av.VideoFrame(width, height, template.format.name)
     frame.colorspace, frame.color_range = template.colorspace, template.color_range
-    planes = np.rint(luma_term / luma_gain + black), chroma[..., 0] + 128, chroma[..., 1] + 128
-    for plane, values in zip(frame.planes, planes, strict=True):
-        plane.update(np.pad(values.clip(0, 255).astype(np.uint8), ((0, 0), (0, plane.line_size - plane.width))))
+    for plane, values in zip(frame.planes, (luma, u, v), strict=True):
+        plane.update(np.pad(values, ((0, 0), (0, plane.line_size - plane.width))).tobytes())
     return frame
 
 
@@ -80,8 +84,6 @@ def why_not_decord(video: VideoInfo) -> str | None:
         return "it isn't installed"
     if video.is_animation:
         return "it is an animated image"
-    if video.depth > 8:
-        return f"it has {video.depth} bits per channel"
     if video.orientation != UPRIGHT:
         return "the picture is turned or mirrored"
     if video.has_alpha:
@@ -90,6 +92,8 @@ def why_not_decord(video: VideoInfo) -> str | None:
         return "its pictures change their size"
     if not video.colour.is_standard:
         return "the colours are HDR or of a wide gamut"
+    if video.depth > 8:
+        return f"it has {video.depth} bits per channel"
     if 3 * len(video) * math.prod(video.size) > DECORD_MOST_MB * 2**20:
         return f"it may need more than {DECORD_MOST_MB} MB"
     with open_video(video.path) as container:

@@ -126,7 +126,7 @@ def _header(path: Path) -> bytes:
 
 
 def _orientation(image: Image.Image) -> Orientation:
-    number = image.getexif().get(ExifTags.Base.Orientation)
+    number = image.getexif().get(ExifTags.Base.Orientation, 1)
     return ORIENTATIONS[number - 1] if number in range(1, 9) else UPRIGHT
 
 
@@ -143,7 +143,7 @@ def _read_opencv(path: Path, depth: int, orientation: Orientation) -> np.ndarray
     if pixels is None or pixels.dtype != np.uint16 or pixels.ndim != 3:
         return None
     if depth < 16:
-        pixels = (pixels << (16 - depth)) | (pixels >> (2 * depth - 16))
+        pixels = np.rint(pixels * np.float32(65535 / (2**depth - 1))).astype(np.uint16)
     return orientation.apply(pixels[..., [2, 1, 0, 3][: pixels.shape[2]]])
 
 

@@ -23,9 +23,9 @@ MAX_JPEG_EXIF = 65_533  # bytes
 PNG_HEADER = 33  # bytes of the signature and the IHDR chunk
 # The tags of the main directory that describe the photo. The others describe how the source stores it (a TIFF has its
 # layout, profile and XMP there), or its orientation, which has been applied.
-DESCRIPTIVE = ("ImageDescription", "Make", "Model", "Software", "DateTime", "Artist", "Copyright", "HostComputer")
-DESCRIPTIVE += ("XResolution", "YResolution", "ResolutionUnit", "Rating", "RatingPercent")
-DESCRIPTIVE += ("XPTitle", "XPComment", "XPAuthor", "XPKeywords", "XPSubject")
+DESCRIPTIVE = ["ImageDescription", "Make", "Model", "Software", "DateTime", "Artist", "Copyright", "HostComputer"]
+DESCRIPTIVE += ["XResolution", "YResolution", "ResolutionUnit", "Rating", "RatingPercent"]
+DESCRIPTIVE += ["XPTitle", "XPComment", "XPAuthor", "XPKeywords", "XPSubject"]
 
 
 @dataclass(frozen=True)

@@ -5,7 +5,7 @@ import math
 import os
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from fractions import Fraction
 from itertools import chain
 from pathlib import Path
@@ -19,7 +19,7 @@ from av.video.stream import VideoStream
 from tempcons.errors import InputError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import colour_of
-from tempcons.video.limits import check_frame_size
+from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
 from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, times_of
 from tempcons.video.shown import VideoInfo, orientation_of, shown_like
 from tempcons.video.timecode import start_timecode
@@ -52,12 +52,8 @@ def open_video(path: Path) -> InputContainer:
     check_source(path)
     if path.is_dir():
         raise InputError("clip", f"{path} is a folder", "give one video file")
-    file = str(path.absolute())  # FFmpeg takes the c of "c:d.mp4" for a protocol
     try:
-        try:
-            container = av.open(file)
-        except UnicodeDecodeError:  # older programs write titles like this
-            container = av.open(file, metadata_encoding="latin-1")
+        container = _open_container(path)
     except av.FFmpegError as error:
         raise InputError(
             "clip",
@@ -76,6 +72,24 @@ def open_video(path: Path) -> InputContainer:
         container.close()
         raise
     return container
+
+
+def _open_container(path: Path) -> InputContainer:
+    """``av.open`` decodes a frame, which takes a gigabyte for one far beyond the limit; most codecs needn't."""
+
+    def open_with(options: dict[str, str]) -> InputContainer:
+        file = str(path.absolute())  # FFmpeg takes the c of "c:d.mp4" for a protocol
+        try:
+            return av.open(file, options=options)
+        except UnicodeDecodeError:  # older programs write titles like this
+            return av.open(file, options=options, metadata_encoding="latin-1")
+
+    with suppress(av.FFmpegError):
+        container = open_with({"max_pixels": str(MAX_FRAME_PIXELS * 9 // 8)})  # decoders pad their frames
+        if all(track.codec_context is None or track.width for track in container.streams.video):
+            return container
+        container.close()
+    return open_with({})  # the other decoders forget the size that they refuse
 
 
 def probe(path: Path, last: int | None = None) -> VideoInfo:

@@ -5,6 +5,7 @@ from dataclasses import asdict, dataclass
 from fractions import Fraction
 from functools import cache
 from pathlib import Path
+from threading import Lock
 from typing import cast
 
 import av
@@ -119,10 +120,13 @@ def shown_like(video: VideoInfo, deep: bool = False) -> Callable[[av.VideoFrame]
         graph.link_nodes(source, *(graph.add(*step) for step in steps), graph.add("buffersink")).configure()
         return graph
 
+    lock = Lock()  # two threads that share a graph would pull each other's frames
+
     def show(frame: av.VideoFrame) -> np.ndarray:
-        graph = graph_for(frame.width, frame.height, frame.format.name)
-        graph.vpush(frame)
-        picture = graph.vpull().to_ndarray()
+        with lock:
+            graph = graph_for(frame.width, frame.height, frame.format.name)
+            graph.vpush(frame)
+            picture = graph.vpull().to_ndarray()
         if colour.is_hdr:
             picture = tone_map(picture, colour.transfer, colour.primaries, deep)
         return video.orientation.apply(picture)

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -170,6 +171,9 @@ def test_a_large_video_is_read_where_it_is(video, read, tmp_path, monkeypatch) -
     for index in (slice(None), 7, 7, 3, -1, [0, 9, 2, 5]):
         np.testing.assert_array_equal(clip.frames.take(index), copied[index])
     assert clip.reader == "pyav"
+    with ThreadPoolExecutor(4) as threads:
+        for frames in threads.map(lambda _: np.stack(list(clip.frames.stream())), range(12)):
+            np.testing.assert_array_equal(frames, copied)
     moved = video.rename(video.with_name("b.mp4"))
     with pytest.raises(InputError, match="changed or moved during the run"):
         clip.frames.take(0)

@@ -16,6 +16,7 @@ from videos import encode, moving_square, read_all
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.timecode import advance
 from tempcons.video.tone_map import tone_map
+from tempcons.video.write import VideoSettings, write_video
 
 LUMA = np.broadcast_to(np.arange(200, 712, dtype=np.uint16), (48, 512))  # 10 bits, a step for each column
 NTSC = Fraction(30000, 1001)
@@ -56,6 +57,31 @@ def test_a_10_bit_video_keeps_its_luma_values(tmp_path, codec: str, options: dic
     assert len(np.unique(first_luma(result))) > 0.9 * len(np.unique(first_luma(source)))
     assert abs(change[:, 48:].mean()) < 0.3 and np.abs(change[:, 48:]).mean() < 0.6
     assert change[PATCH].mean() == pytest.approx(CHANGE * 876 / 255, abs=1)
+
+
+@pytest.mark.parametrize(
+    ("codec", "pixel_format", "rotation"),
+    [
+        ("prores_ks", "yuva444p10le", 0),
+        ("libx264", "yuv420p10le", 90),
+        ("ffv1", "gbrp12le", 0),
+        ("png", "rgb48be", 0),
+        ("png", "gray16be", 0),
+    ],
+)
+def test_other_deep_pixel_formats(tmp_path, codec: str, pixel_format: str, rotation: int) -> None:
+    clip = read(encode(tmp_path / "a.mov", moving_square(3), pixel_format=pixel_format, codec=codec, rotation=rotation))
+    result, expected = write_edited(clip), clip.frames.take(slice(None)).astype(int)
+    expected[:, *PATCH] += CHANGE
+    assert probe(result).depth == 10 and np.abs(read_all(result) - expected).mean() < 1.5
+
+
+def test_a_deep_transparent_video_keeps_depth_and_alpha(tmp_path) -> None:
+    frames = np.stack([np.dstack([LUMA * 61] * 3 + [np.where(LUMA < 600, 65535, 0)])] * 2).astype(np.uint16)
+    source = write_video(tmp_path / "a.mov", frames, VideoSettings(25, lossless=True))
+    written = next(read_pyav(probe(write_edited(read(source))), [0], deep=True))
+    assert np.abs(written.astype(int) - frames[0])[:, 48:].mean() < 64
+    assert len(np.unique(written[40, :, 1])) > 400
 
 
 def test_8_bits_on_request_are_announced(tmp_path, caplog) -> None:
