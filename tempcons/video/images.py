@@ -23,7 +23,7 @@ VIDEO_SUFFIXES = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".mts", ".m2t
 VIDEO_SUFFIXES |= {".wmv", ".flv", ".3gp", ".mxf", ".ogv", ".gif", ".mjpg", ".mjpeg"}
 RAW_SUFFIXES = {".dng", ".cr2", ".cr3", ".nef", ".arw", ".raf", ".orf", ".rw2"}
 UNSUPPORTED_SUFFIXES = RAW_SUFFIXES | {".jxl", ".psd", ".exr", ".svg"}
-# Recognised under any name. Not TIFF: camera raw files pass for one, and would give their preview.
+# Recognised under any name but a video's. Not TIFF: camera raw files pass for one, and would give their preview.
 RECOGNISED_FORMATS = ("JPEG", "PNG", "WEBP", "AVIF", "HEIF", "GIF", "JPEG2000", "PPM")
 COMPARED_PAIRS = 5  # of neighbours in a folder
 CONTRAST = 48  # standard deviation of the intensities (0 to 255) at which they are compared
@@ -32,7 +32,7 @@ CONTRAST = 48  # standard deviation of the intensities (0 to 255) at which they 
 def is_photo(path: Path) -> bool:
     """Whether a file is one still image."""
     suffix = path.suffix.lower()
-    if not path.is_file() or suffix in (".mjpg", ".mjpeg"):  # such a video begins like a JPEG
+    if not path.is_file() or suffix in VIDEO_SUFFIXES - {".gif"}:  # Motion JPEG, for one, begins like a photo
         return False
     if suffix in IMAGE_SUFFIXES:
         return not is_animation(path)

@@ -64,7 +64,7 @@ def test_a_10_bit_video_keeps_its_luma_values(tmp_path, codec: str, options: dic
     [
         ("prores_ks", "yuva444p10le", 0),
         ("libx264", "yuv420p10le", 90),
-        ("ffv1", "gbrp12le", 0),
+        ("r210", "gbrp10le", 0),
         ("png", "rgb48be", 0),
         ("png", "gray16be", 0),
     ],
