@@ -4,6 +4,7 @@ import gc
 import multiprocessing
 import pickle
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import av
 import numpy as np
@@ -33,6 +34,16 @@ def test_large_frames_are_packed_and_read_alike(tmp_path, monkeypatch) -> None:
     np.testing.assert_array_equal(np.stack(together), np.concatenate([FRAMES] * 10))
 
 
+def drop_open_decoder(path: Path) -> None:
+    """Leave a decoder with threads to the garbage collector."""
+    container = av.open(str(path))
+    container.streams.video[0].thread_type = "AUTO"
+    decoder = container.decode(video=0)
+    next(decoder)
+    cycle: list[object] = [decoder]
+    cycle.append(cycle)
+
+
 @pytest.mark.skipif("fork" not in multiprocessing.get_all_start_methods(), reason="this system doesn't fork")
 def test_a_forked_worker_reads_frames_whose_decoder_is_open_in_the_parent(tmp_path) -> None:
     pixels = moving_square(PACKED_LONGER + 10, 128, 128)
@@ -47,10 +58,7 @@ def test_a_forked_worker_reads_frames_whose_decoder_is_open_in_the_parent(tmp_pa
     positions = [7, 8, 300, 2]
     gc.disable()
     try:
-        garbage: list[object] = [av.open(str(tmp_path / "f.nut")).decode(video=0)]
-        next(garbage[0])  # type: ignore[call-overload]
-        garbage.append(garbage)
-        del garbage
+        drop_open_decoder(tmp_path / "f.nut")
         options = {"num_workers": 1, "timeout": 20, "multiprocessing_context": "fork"}
         [in_worker] = DataLoader(positions, len(positions), collate_fn=read, **options)  # type: ignore[arg-type,var-annotated]
     finally:
