@@ -19,6 +19,8 @@ from tempcons.progress import track
 from tempcons.report.page import Video, templates, write_copy
 from tempcons.report.report import environment, table
 from tempcons.runtime import check_folder
+from tempcons.video.depth import onto_source
+from tempcons.video.render import is_deep
 from tempcons.video.write import write_video
 
 COLUMNS = ("e_warp", "e_long", "sharpness")
@@ -36,7 +38,8 @@ def run(edited: str, original: str | None, folder: Path, output: OutputConfig) -
         check_folder(place)
     made = make_steady(edited, original, Cache(Path(output.cache)))
     frames = track(made.stream(), "writing the video", len(made.pair.edited))
-    write_video(folder / "steady.mp4", frames, made.settings)
+    deep = is_deep(made.edit.source, keep_depth=True)
+    write_video(folder / "steady.mp4", onto_source(frames, made.edit, deep, alpha=False), made.settings)
     metrics = write_report(folder, made, {"edited": edited, "original": original})
     point_latest(folder, Path(output.root))
     print_table("whole frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])

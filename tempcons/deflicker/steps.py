@@ -43,6 +43,7 @@ class Steadied:
     parts: Sequence[Frames]  # T frames, in pieces
     scenes: Sequence[range]  # positions of the frames of each scene
     settings: VideoSettings  # how the video is written: with the times, colour and sound of the edit
+    edit: Clip  # as it was read
 
     def stream(self) -> Iterator[np.ndarray]:
         """Frames (H, W, 3), one after another."""
@@ -80,7 +81,7 @@ def make_steady(edited: str, original: str | None, cache: Cache) -> Steadied:
     parts = split_at(len(patterns), range(0, len(patterns), PART))
     folder = cache.get("steady_frames", depends, lambda folder: _write_parts(detail, parts, folder), resumable=True)
     frames = [Frames.open(folder / str(part.start) / "frames.npy") for part in parts]
-    return Steadied(pair, frames, scenes, replace(settings, comment=COMMENT))
+    return Steadied(pair, frames, scenes, replace(settings, comment=COMMENT), edit)
 
 
 def _pair(edit: Clip, source: Clip, alignment: Alignment) -> Pair:

@@ -55,6 +55,23 @@ def test_without_an_original_and_from_a_folder(tmp_path, output):
     assert flicker(read_all(result.video)) < 0.5 * flicker(EDITED)
 
 
+@pytest.mark.parametrize(
+    ("name", "pixel_format"), [("deep.mp4", "yuv420p10le"), ("odd.mp4", "yuv420p"), ("animated.webp", "yuv420p")]
+)
+def test_formats_that_other_tools_write(tmp_path, output, name, pixel_format):
+    if name == "deep.mp4":
+        encode(tmp_path / name, EDITED, pixel_format="yuv420p10le")
+    elif name == "odd.mp4":
+        encode(tmp_path / name, np.pad(EDITED, ((0, 0), (0, 1), (0, 1), (0, 0)), "edge"), pixel_format="yuv444p")
+    else:
+        first, *others = map(Image.fromarray, EDITED)
+        first.save(tmp_path / name, save_all=True, append_images=others, duration=40, lossless=True)
+    video = tempcons.steady(encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / name, *output).video
+    with av.open(str(video)) as container:
+        assert container.streams.video[0].pix_fmt == pixel_format
+    assert read_all(video).shape == EDITED.shape and flicker(read_all(video)) < 0.3 * flicker(EDITED)
+
+
 def folder_of(frames: np.ndarray, folder: Path) -> Path:
     folder.mkdir()
     for t, frame in enumerate(frames):
