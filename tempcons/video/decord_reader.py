@@ -1,19 +1,24 @@
-"""decord, which reads ordinary videos faster than PyAV, and when not to use it."""
+"""The decord reader, which gives the same pixels as PyAV, and when not to use it."""
 
 import math
 from collections.abc import Iterator, Sequence
 from importlib.util import find_spec
 
+import av
+import cv2
 import numpy as np
-from av.video.reformatter import Interpolation
 
 from tempcons.errors import InputError
-from tempcons.video.read import open_video
+from tempcons.video.colour import LUMA_WEIGHTS, Colour
+from tempcons.video.read import decode_frames, open_video
 from tempcons.video.shown import UPRIGHT, VideoInfo, shown_like
 from tempcons.video.tracks import picture_track
 
 DECORD_MOST_MB = 256  # of decoded frames
-SAME_LEVELS = 0.5  # of 255, mean; another YUV matrix differs by more
+# Of 255: the most by which the first frame may differ from PyAV's, in its mean and in its mean absolute difference.
+MAX_BIAS, MAX_DIFFERENCE = 0.1, 0.5
+# Pixel formats that decord converts in fixed point -> rows that share their chroma.
+CHROMA_ROWS = {"yuv420p": 2, "yuvj420p": 2, "yuv422p": 1, "yuvj422p": 1}
 
 
 def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
@@ -24,15 +29,49 @@ def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarr
     """
     import decord
 
+    template, show = next(decode_frames(video, [0])), shown_like(video)
+    is_truncated = template.format.name in CHROMA_ROWS and not (template.height % 2 or template.width % 2)
     decord.logging.set_level(decord.logging.QUIET)
     try:
         reader = decord.VideoReader(str(video.path.absolute()), num_threads=1)
         if len(reader) != len(video):
             raise RuntimeError(f"it counts {len(reader)} frames, {len(video)} are shown")
         for frame_id in frame_ids:
-            yield reader[frame_id].asnumpy()
+            rgb = reader[frame_id].asnumpy()
+            if rgb.shape != (*video.size, 3):
+                raise RuntimeError("its frames don't have the size that is shown")
+            yield show(_to_yuv(rgb, template, video.colour)) if is_truncated else rgb
     except (RuntimeError, decord.DECORDError) as error:
         raise InputError("clip", f"decord can't read {video.path}", "set clip.reader=pyav") from error
+
+
+def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.VideoFrame:
+    """The decoded frame from which decord made (H, W, 3) uint8 RGB; exact but for clipped colours.
+
+    decord hands out RGB alone, from FFmpeg's fast conversion. That repeats the chroma and rounds each term of the
+    matrix down, which darkens by about 1 of 255. It is undone here, so that both readers convert in the same way.
+    """
+    red, blue = LUMA_WEIGHTS[colour.space]
+    green = 1 - red - blue
+    luma_gain, chroma_gain, black = (1.0, 1.0, 0.0) if colour.full_range else (255 / 219, 255 / 224, 16.0)
+    from_chroma = np.array([[0, 1 - red], [-blue * (1 - blue) / green, -red * (1 - red) / green], [1 - blue, 0]])
+    from_chroma *= 2 * chroma_gain
+    rows, (height, width) = CHROMA_ROWS[template.format.name], rgb.shape[:2]
+    pixels = rgb.astype(np.float32)
+    blocks = cv2.resize(pixels, (width // 2, height // rows), interpolation=cv2.INTER_AREA)
+    to_chroma = np.linalg.inv(np.c_[np.ones(3), from_chroma])[1:]
+    lost = 0.5 * (from_chroma != 0).sum(1)  # by the rounded terms of R, G and B, on average
+    chroma = np.rint(cv2.transform(blocks, np.c_[to_chroma, to_chroma @ lost + 128])).clip(0, 255).astype(np.uint8)
+    u, v = cv2.split(chroma)
+    u_terms, v_terms = np.floor(from_chroma[..., None] * np.arange(-128, 128)).mean(0, np.float32)
+    chroma_terms = (u_terms[u] + v_terms[v]).repeat(rows, 0).repeat(2, 1)
+    luma_term = cv2.transform(pixels, np.full((1, 3), 1 / 3)) - chroma_terms + (0 if colour.full_range else 0.5)
+    luma = np.rint(luma_term / luma_gain + black).clip(0, 255).astype(np.uint8)
+    frame = av.VideoFrame(width, height, template.format.name)
+    frame.colorspace, frame.color_range = template.colorspace, template.color_range
+    for plane, values in zip(frame.planes, (luma, u, v), strict=True):
+        plane.update(np.pad(values, ((0, 0), (0, plane.line_size - plane.width))).tobytes())
+    return frame
 
 
 def why_not_decord(video: VideoInfo) -> str | None:
@@ -43,6 +82,8 @@ def why_not_decord(video: VideoInfo) -> str | None:
     """
     if find_spec("decord") is None:
         return "it isn't installed"
+    if video.is_animation:
+        return "it is an animated image"
     if video.orientation != UPRIGHT:
         return "the picture is turned or mirrored"
     if video.has_alpha:
@@ -51,6 +92,8 @@ def why_not_decord(video: VideoInfo) -> str | None:
         return "its pictures change their size"
     if not video.colour.is_standard:
         return "the colours are HDR or of a wide gamut"
+    if video.depth > 8:
+        return f"it has {video.depth} bits per channel"
     if 3 * len(video) * math.prod(video.size) > DECORD_MOST_MB * 2**20:
         return f"it may need more than {DECORD_MOST_MB} MB"
     with open_video(video.path) as container:
@@ -61,11 +104,10 @@ def why_not_decord(video: VideoInfo) -> str | None:
         frame = next(container.decode(picture_track(container)))
     if frame.interlaced_frame:
         return "the video is interlaced"
-    # Both convert with FFmpeg, decord with its default settings.
-    expected = shown_like(video, Interpolation.BILINEAR)(frame)
     try:
         first = next(read_decord(video, [0]))
     except InputError as error:
         return str(error.__cause__)
-    same = first.shape == expected.shape and np.abs(first.astype(int) - expected).mean() < SAME_LEVELS
-    return None if same else "its first frame is not the one shown"
+    difference = first.astype(int) - shown_like(video)(frame)
+    is_same = abs(difference.mean()) < MAX_BIAS and np.abs(difference).mean() < MAX_DIFFERENCE
+    return None if is_same else "its first frame is not the one shown"
