@@ -3,8 +3,8 @@
     python -m experiments.quality CLIPS --out runs/before --commit HEAD~5
     python -m experiments.quality CLIPS --out runs/now --against runs/before
 
-CLIPS is a folder with the clips that the list of pairs names, at any depth. Each pair leaves its run and a contact sheet
-in the output folder, next to scores.csv. A second start runs only the pairs whose video is missing.
+CLIPS is a folder with the clips that the list of pairs names, at any depth. Each pair leaves its run and a contact
+sheet in the output folder, next to scores.csv. A second start runs only the pairs whose video is missing.
 """
 
 import argparse

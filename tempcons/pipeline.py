@@ -141,7 +141,7 @@ def everybody(config: Config, clip: Clip, context: Context) -> list[Config]:
 
 
 def run_person(config: Config, person: Person, background: Clip, context: Context) -> tuple[Clip, list[Rendered]]:
-    """The ``background`` with one more person edited, and the keyframes of each layer; the first are those to measure."""
+    """The ``background`` with one more person edited, and each layer's keyframes; the first are measured."""
     rendered: list[Rendered] = []
     quiet, has_main = replace(context, loggers=lambda phase: [], metrics_every=0), False
 

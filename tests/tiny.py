@@ -97,7 +97,6 @@ def tiny_edited(domain: Domain = "in") -> Edited:
         unedited=Rendering(codes=codes, generator=generator, frames=Frames(frames), folder=Path("tiny")),
         aligned=Frames(np.roll(frames, 3, axis=2)),
         domain=domain,
-        part="face",
         windows=(AnchorWindow(FRAMES // 2, range(FRAMES)),),
         scenes=(range(FRAMES),),
         folder=Path("tiny"),

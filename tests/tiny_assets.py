@@ -12,6 +12,7 @@ from tiny import STYLE_DIM, random_alexnet, tiny_mobile
 from torch import nn
 
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
+from tempcons.networks.head_parser import HeadParser
 from tempcons.weights import assets, registry
 from tempcons.weights.assets import save_asset
 from tempcons.weights.load import LoadedGenerator
@@ -25,7 +26,10 @@ GENERATOR = "mobilestylegan-ffhq"
 def write_assets(folder: Path) -> Path:
     """All files that come with the package and that ``family=mobile`` and its edits name."""
     folder.mkdir(parents=True)
-    (folder / "flow.safetensors").symlink_to(assets.ASSETS / "flow.safetensors")
+    for name in ("flow.safetensors", "template.safetensors"):
+        (folder / name).symlink_to(assets.ASSETS / name)
+    all_face = {name: torch.zeros_like(value) for name, value in HeadParser().state_dict().items()}
+    save_asset(folder / "parser.safetensors", all_face | {"output.bias": torch.tensor([9.0, -9, -9, -9])}, "parser", {})
     generator = tiny_mobile()
     settings = {"levels": (2, 2, 4), "style_dim": STYLE_DIM, "rank": 8}
     with torch.random.fork_rng(devices=[]):
@@ -60,6 +64,7 @@ def load_tiny(path: Path, size: int) -> LoadedGenerator:
 def random_weights(folder: Path) -> Iterator[Path]:
     """A random generator, encoder, edits and LPIPS; yields the folder of downloads, where only names count."""
     known = {name: replace(e, sha256=None, resolution=None) for name, e in registry.entries().items()}
+    face_mesh = registry.entry("face-mesh").path
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(assets, "ASSETS", write_assets(folder / "assets"))
         patch.setenv(registry.CACHE_VARIABLE, str(folder))
@@ -67,6 +72,7 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setattr("tempcons.family.load_mobile_generator", load_tiny)
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
+        registry.entry("face-mesh").path.symlink_to(face_mesh)
         save_file(random_alexnet(), trunk)
         save_generator(registry.entry(GENERATOR).path, tiny_mobile())
         yield trunk.parent

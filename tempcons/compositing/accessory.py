@@ -39,7 +39,7 @@ def glasses_pose(geometry: Geometry, index: int, nose: np.ndarray) -> Pose:
 
 @dataclass(frozen=True)
 class Glasses:
-    """A fitted pair. Colours are (3,), relative to the light on the face (:class:`~tempcons.faces.geometry.Geometry`)."""
+    """A fitted pair. Colours are (3,), relative to the geometry's ``light`` on the face."""
 
     model: GlassesModel
     nose: np.ndarray  # (3,) see :func:`glasses_pose`

@@ -104,7 +104,7 @@ class GlassesModel:
 def _sweep(
     path: np.ndarray, axis: list[int], across: np.ndarray | float, along: np.ndarray | float, closed: bool = False
 ) -> TriangleMesh:
-    """A tube around a path (K, 3). Its section is a rounded box, with half sides ``along`` an axis and ``across`` it."""
+    """A tube around a path (K, 3). Its section, a rounded box, has half sides ``along`` an axis and ``across`` it."""
     tangents = np.roll(path, -1, 0) - np.roll(path, 1, 0) if closed else np.gradient(path, axis=0)
     normals = np.cross(tangents, axis)
     normals /= np.linalg.norm(normals, axis=1, keepdims=True)

@@ -1,6 +1,7 @@
 """Glasses that are taken off: the generator's skin where their front was, and the source's own temples and ears.
 
-The generator's ears and hair are seldom in their place, so the arms are inpainted from the source. Lengths are px of GRID.
+The generator's ears and hair are seldom in their place, so the arms are inpainted from the source.
+Lengths are px of GRID.
 """
 
 import cv2

@@ -66,7 +66,7 @@ def keyframe_patches(
 def pastes(
     patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned, after: Frames, spec: LayerSpec, config: StitchConfig
 ) -> Iterator[Paste]:
-    """How to paste each aligned frame, from the :func:`keyframe_patches` and the keyframes' images ``after`` the edit."""
+    """How to paste each aligned frame, from the :func:`keyframe_patches` and their images ``after`` the edit."""
     if keeps_detail(spec, config):
         for quad, patch in zip(aligned.quads, ahead(propagate(ahead(patches), keyframes, aligned)), strict=False):
             yield partial(paste, quad=quad, patch=patch)

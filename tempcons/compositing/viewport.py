@@ -46,7 +46,7 @@ class Viewport:
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:
-    """An image (H, W, C) float32 with a lens's Gaussian blur, and the motion blur of a velocity (2,) in px per second."""
+    """An image (H, W, C) float32 with Gaussian blur, and the motion blur of a velocity (2,) in px per second."""
     if softness_px > 0:
         image = cv2.GaussianBlur(image, (0, 0), softness_px)
     path = EXPOSURE_S * velocity

@@ -1,6 +1,6 @@
 """A steady mesh over time: the network says where the face is, optical flow how it moves from frame to frame.
 
-Both are combined by least squares over a whole scene, so the result has neither the network's jitter nor a filter's lag.
+Both are combined by least squares over a whole scene, which has neither the network's jitter nor a filter's lag.
 Where the network is unsure, as in full profile, the head's rigid motion in the flow bridges the gap.
 
 Points are in px of the frame. Flow is measured on head crops, so that its constants hold for faces of any size.
@@ -50,7 +50,7 @@ class Step(NamedTuple):
 
 
 def head_quad(points: np.ndarray) -> np.ndarray:
-    """(4, 2) the square around the head of a mesh (468, 3); unlike a crop by landmarks, it keeps its size in profile."""
+    """(4, 2) the square around a mesh (468, 3); unlike a crop by landmarks, it keeps its size in profile."""
     pose = load_template().pose_of(points)
     down = pose.rotation[:2, 1] / max(float(np.linalg.norm(pose.rotation[:2, 1])), 1e-9)
     return corners(pose.to_image(CROP_CENTRE)[:2], CROP_HALF_SIDE * pose.scale * np.array([down[1], -down[0]]))

@@ -4,13 +4,15 @@ from dataclasses import replace
 
 import numpy as np
 from composed import parsed
-from small_family import one_edit
+from small_family import one_edit, small_context
+from template_face import geometry_of
 from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
 from tempcons.app.editor import FrameEditor
 from tempcons.app.sliders import edit_of
 from tempcons.frames import Frames, to_frames
+from tempcons.person import Person
 from tempcons.results import Aligned, Clip, Latents, Span
 
 TOTAL = 3
@@ -24,7 +26,8 @@ def test_a_frame_is_edited_alone_and_when_the_edit_shows(tmp_path):
     clip = Clip(Frames(frames), ids, ids / 25, 25.0, tmp_path, "pyav", "clip")
     aligned = Aligned(drawn, ids[1:], points[1:], quads[1:], np.ones(TOTAL - 1, bool), (), "aligned")
     latents = Latents(codes[1:], ids[1:], family.generator, "latents")
-    editor = FrameEditor(clip, aligned, latents, family, parsed().stitch)
+    person = Person(clip, aligned, latents, family, lambda: geometry_of(aligned))
+    editor = FrameEditor(person, small_context(tmp_path, family), parsed().stitch)
     edit = one_edit("direction", file=str(direction(tmp_path)))
     changed = [
         (editor.draw(frame_id, edit) != frame).any() for frame_id, frame in zip(ids.tolist(), frames, strict=True)
@@ -32,23 +35,6 @@ def test_a_frame_is_edited_alone_and_when_the_edit_shows(tmp_path):
     assert changed == [False, True, True]  # the first shows no face
     late = replace(edit, span=Span(1.66))
     assert [(editor.draw(at, late) != frames[at - 40]).any() for at in (41, 42)] == [False, True]
-
-
-def test_a_hand_stays_in_front_of_the_edited_face(tmp_path):
-    total, family = 9, tiny_family()
-    (frames, points), ids = face_frames(total), np.arange(total)
-    codes = tiny_codes(family.generator, 1).repeat(total, 1, 1)
-    drawn = to_frames(family.generator.synthesis(codes))
-    seen = drawn.copy()
-    seen[4, 8:24, 8:24] = (255, 0, 0)
-    quads = np.stack([quad_from_landmarks(face) for face in points])
-    clip = Clip(Frames(frames), ids, ids / 25, 25.0, tmp_path, "pyav", "clip")
-    aligned = Aligned(Frames(seen), ids, points, quads, np.ones(total, bool), (), "aligned")
-    latents = Latents(codes, ids, family.generator, "latents")
-    editor = FrameEditor(clip, aligned, latents, family, parsed().stitch)
-    edit = one_edit("direction", file=str(direction(tmp_path)))
-    changes = [np.abs(editor.draw(at, edit).astype(int) - frames[at]).sum() for at in (3, 4)]
-    assert changes[1] < 0.5 * changes[0]
 
 
 def test_an_edit_is_what_the_command_line_makes_of_it():

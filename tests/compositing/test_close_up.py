@@ -4,22 +4,23 @@ from pathlib import Path
 
 import numpy as np
 import torch
+from template_face import geometry_of
 from tiny import tiny_codes, tiny_generator
 
 from tempcons.compositing.close_up import SIZE, close_up
-from tempcons.faces.region import region_of
+from tempcons.compositing.regions import region_of
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.results import Aligned, Rendering
 
 
-def aligned_of(frames: Frames, side: int) -> Aligned:
+def aligned_of(frames: Frames, side: int):
     """Faces in the middle of crops of this side in the source."""
     points = side * np.array([[0.38, 0.45], [0.62, 0.45], [0.5, 0.6], [0.4, 0.72], [0.6, 0.72]])
     quad = np.array([[0, 0], [0, side], [side, side], [side, 0]], float) - 0.5
     ids, every = np.arange(len(frames)), np.ones(len(frames), bool)
-    return Aligned(
-        frames, ids, np.repeat(points[None], len(ids), 0), np.repeat(quad[None], len(ids), 0), every, (), "a"
+    return geometry_of(
+        Aligned(frames, ids, np.repeat(points[None], len(ids), 0), np.repeat(quad[None], len(ids), 0), every, (), "a")
     )
 
 

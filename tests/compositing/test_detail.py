@@ -5,15 +5,15 @@ from functools import partial
 import cv2
 import numpy as np
 import pytest
+from template_face import geometry_of
 
-from tempcons.compositing.detail import detail_layers, leaves_eyes, stubble_that_goes
-from tempcons.compositing.filters import GRID, load, resized
-from tempcons.compositing.glasses import new_rims
+from tempcons.compositing.detail import detail_patches, leaves_eyes, stubble_that_goes
+from tempcons.compositing.filters import GRID, load
 from tempcons.compositing.paste import paste
+from tempcons.compositing.regions import soften
 from tempcons.faces.crop import corners
-from tempcons.faces.region import soften
 from tempcons.frames import Frames
-from tempcons.results import Aligned, Glasses
+from tempcons.results import Aligned
 
 TOTAL, SIDE, SMALL = 4, 400, 64
 QUAD = corners(np.array([SIDE / 2 - 0.5, SIDE / 2 - 0.5]), np.array([SIDE / 2, 0.0]))
@@ -32,18 +32,20 @@ def small(image: np.ndarray) -> np.ndarray:
     return cv2.resize(image, (SMALL, SMALL), interpolation=cv2.INTER_AREA)
 
 
-def aligned_of(frames: np.ndarray) -> Aligned:
+def aligned_of(frames: np.ndarray):
     count = len(frames)
     points, quads = np.repeat(FACE[None], count, 0), np.repeat(QUAD[None], count, 0)
-    return Aligned(Frames(frames), np.arange(count), points, quads, np.ones(count, bool), (), "aligned")
+    return geometry_of(Aligned(Frames(frames), np.arange(count), points, quads, np.ones(count, bool), (), "aligned"))
 
 
-def transfer(source: np.ndarray, before: np.ndarray, after: np.ndarray, glasses: Glasses = None) -> list[np.ndarray]:
+def transfer(
+    source: np.ndarray, before: np.ndarray, after: np.ndarray, removes_glasses: bool = False
+) -> list[np.ndarray]:
     """Results (SIDE, SIDE, 3) of TOTAL equal frames."""
     shown, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
     mask, drawn = soften(np.ones((GRID, GRID), bool), 0.1), [partial(load, Frames(frames)) for frames in (old, new)]
-    own_eyes = not glasses and leaves_eyes(aligned_of(shown), Frames(old), Frames(new))
-    layers = list(detail_layers(aligned_of(shown), drawn, GRID, glasses, own_eyes=own_eyes))
+    own_eyes = not removes_glasses and leaves_eyes(aligned_of(shown), Frames(old), Frames(new))
+    layers = list(detail_patches(aligned_of(shown), drawn, GRID, own_eyes=own_eyes, removes_glasses=removes_glasses))
     assert len(layers) == TOTAL
     return [paste(source, QUAD, layer.faded(mask)) for layer in layers]
 
@@ -96,9 +98,9 @@ def test_what_an_edit_removes_does_not_return(source) -> None:
     """The generator's rims are a little off the source's: neither these nor their shadow stay."""
     flat = np.full_like(source, 150)
     rims, drawn = flat.copy(), flat.copy()
-    cv2.rectangle(rims, (120, 150), (280, 250), (40, 40, 40), 5)
-    cv2.rectangle(drawn, (124, 153), (284, 253), (60, 60, 60), 5)
-    result = transfer(rims, small(drawn), small(flat), glasses="off")[1].astype(int)
+    cv2.rectangle(rims, (180, 160), (340, 250), (40, 40, 40), 5)
+    cv2.rectangle(drawn, (184, 163), (344, 253), (60, 60, 60), 5)
+    result = transfer(rims, small(drawn), small(flat), removes_glasses=True)[1].astype(int)
     assert np.abs(result - 150).max() < 0.15 * np.abs(rims.astype(int) - 150).max()
 
 
@@ -109,32 +111,8 @@ def test_eyes_behind_glasses_that_go_stay_the_persons_own(source) -> None:
     cv2.rectangle(drawn, (120, 150), (280, 250), (40, 40, 40), 5)
     shown = drawn.copy()
     shown[195:201, 195:201] = 220  # a light in the eye, which no generator knows
-    result = transfer(shown, small(drawn), small(flat), glasses="off")[1]
+    result = transfer(shown, small(drawn), small(flat), removes_glasses=True)[1]
     assert result[196:200, 196:200].mean() > 180
-
-
-def test_eyes_behind_glasses_that_come_stay_as_sharp_as_they_are(source) -> None:
-    flat = np.full_like(source, 150)
-    shown, dull = flat.copy(), flat.copy()
-    cv2.circle(shown, (200, 200), 14, (30, 30, 30), -1)
-    cv2.circle(dull, (200, 200), 14, (70, 70, 70), -1)
-    cv2.rectangle(dull, (120, 150), (280, 250), (40, 40, 40), 5)
-    result = transfer(shown, small(shown), small(dull), glasses="on")[1]
-    assert np.median(result[190:210, 190:210]) < 50  # 30, in the light of the edit
-    assert result[150, 150:250].mean() < 90
-
-
-def test_rims_that_come_are_opaque_and_a_short_line_is_none(source) -> None:
-    flat = np.full_like(source, 150)
-    drawn = flat.copy()
-    cv2.rectangle(drawn, (140, 160), (270, 250), (40, 40, 40), 12)
-    cv2.line(drawn, (320, 250), (326, 250), (40, 40, 40), 8)
-    result = transfer(source, small(flat), small(drawn), glasses="on")[1]
-    assert fine(result)[249:252, 160:250].std(1).mean() < 0.3 * fine(source)[249:252, 160:250].std(1).mean()
-    rims = new_rims(
-        aligned_of(small(source)[None]), 0, *(resized(one.astype(np.float32), GRID) for one in (flat, drawn)), SIDE
-    )
-    assert rims[250, 160:250].min() > 0.9 and not rims[240:260, 310:335].any()
 
 
 def test_eyes_look_where_the_source_looks_unless_an_edit_closes_them(source) -> None:
@@ -147,15 +125,6 @@ def test_eyes_look_where_the_source_looks_unless_an_edit_closes_them(source) -> 
     np.testing.assert_allclose(result[190:210, 180:230].astype(int), shown[190:210, 180:230], atol=12)
     closed = transfer(shown, small(looks_ahead), small(skin))[1]
     assert closed[190:210, 190:210].mean() > 120
-
-
-def test_dark_lenses_hide_the_eyes(source) -> None:
-    flat = np.full_like(source, 150)
-    shown, dark = flat.copy(), flat.copy()
-    cv2.circle(shown, (200, 200), 14, (250, 250, 250), -1)
-    cv2.rectangle(dark, (120, 150), (280, 250), (20, 20, 20), -1)
-    result = transfer(shown, small(shown), small(dark), glasses="on")[1]
-    assert result[180:220, 180:220].max() < 60
 
 
 def test_all_of_a_beard_goes_though_the_generator_draws_less_of_it() -> None:
@@ -173,7 +142,7 @@ def test_a_large_generator_in_a_4k_frame() -> None:
     quad = corners(np.array([1900.0, 1100.0]), np.array([700.0, 60.0]))
     before = np.full((size, size, 3), 128, np.uint8)
     drawn = [partial(load, Frames(image[None])) for image in (before, before + 30)]
-    [layer] = detail_layers(aligned_of(before[None]), drawn, size, None)
+    [layer] = detail_patches(aligned_of(before[None]), drawn, size)
     result = paste(frame, quad, layer).astype(int) - frame
     assert np.abs(result[1000:1200, 1800:2000] - 30).max() <= 1  # brighter, with all of its detail
     assert not result[:, :1000].any()

@@ -6,9 +6,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from scipy.ndimage import gaussian_filter
 
-from tempcons.compositing.paste import Layer, paste, paste_feathered, paste_poisson, unalign
+from tempcons.compositing.paste import Patch, paste, paste_feathered, paste_poisson, unalign
+from tempcons.compositing.regions import soften
 from tempcons.faces.crop import corners, crop_face
-from tempcons.faces.region import soften
 
 
 def natural(height: int, width: int) -> np.ndarray:
@@ -45,7 +45,7 @@ def test_outside_the_quad_every_byte_stays(x: float, y: float, half: float, turn
     outside = ~within(quad, (70, 90), 3 + 4 * half / size)
     for result in (
         paste_feathered(frame, quad, image, mask),
-        paste(frame, quad, Layer(np.ones_like(mask), 0 * image).faded(mask)),
+        paste(frame, quad, Patch(np.ones_like(mask), 0 * image).faded(mask)),
         paste_poisson(frame, quad, image, mask),
     ):
         np.testing.assert_array_equal(result[outside], frame[outside])
@@ -92,9 +92,17 @@ def test_blending_hides_the_border(mode: str) -> None:
 @pytest.mark.parametrize("half", [12.0, 100.0])
 def test_a_small_change_is_pasted_as_with_the_whole_crop(half: float) -> None:
     frame, quad, mask = natural(240, 260), square(130, 120, half, 0.4), np.zeros((64, 64), np.float32)
-    layer = Layer(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
+    layer = Patch(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
     np.testing.assert_array_equal(paste(frame, quad, layer.faded(mask)), frame)
     mask[20:30, 8:40] = 1
     shown = unalign(mask, quad, np.s_[0:240, 0:260])[..., None]
     wanted = ((1 - shown.clip(0, 1)) * frame + 250 * shown).clip(0, 255)
     np.testing.assert_allclose(paste(frame, quad, layer.faded(mask)), wanted, atol=1)
+
+
+def test_a_stored_patch_comes_back_within_half_an_intensity() -> None:
+    random = np.random.default_rng(0)
+    patch = Patch(random.random((16, 16), np.float32), random.uniform(-300, 300, (16, 16, 3)).astype(np.float32))
+    stored = Patch.from_bytes(patch.to_bytes())
+    np.testing.assert_allclose(stored.keep, patch.keep, atol=0.51 / 255)
+    np.testing.assert_allclose(stored.add, patch.add, atol=0.51)

@@ -4,7 +4,7 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.smoothing import Drawn, motion_of, rigid, smooth_along_motion, warp_image
+from tempcons.compositing.smoothing import Drawn, motion_of, smooth_along_motion, warp_image
 
 SIDE, TOTAL, STEP = 64, 16, 1
 
@@ -58,10 +58,3 @@ def test_any_number_of_channels_is_moved() -> None:
     image = np.random.default_rng(0).standard_normal((8, 8, 9)).astype(np.float32)
     right = np.dstack([np.ones((8, 8), np.float32), np.zeros((8, 8), np.float32)])
     np.testing.assert_allclose(warp_image(image, right)[:, :-1], image[:, 1:], atol=1e-5)
-
-
-def test_glasses_move_with_the_head_and_not_with_lids_or_cheeks() -> None:
-    flow = np.full((256, 256, 2), (3.0, -1.0), np.float32)
-    flow[135:, :, 1] -= 6
-    flow[112:124, 80:110, 1] += 5
-    np.testing.assert_allclose(rigid(lambda here, there: flow)(0, 1), np.full_like(flow, (3.0, -1.0)), atol=0.01)

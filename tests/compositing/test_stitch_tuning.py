@@ -10,6 +10,7 @@ import pytest
 import torch
 from composed import parsed
 from small_family import small_context
+from template_face import geometry_of
 from tiny import CPU, SIZE, tiny_codes, tiny_edited, tiny_generator
 
 from tempcons.compositing.settings import TuningConfig
@@ -130,11 +131,11 @@ def test_the_step_gives_frames_for_every_face_and_refuses_looks(tmp_path) -> Non
     clip = Clip(edited.aligned, edited.frame_ids, edited.frame_ids / 25, 25.0, Path("a"), "pyav", "clip")
     config = replace(TUNED, tuning=BRIEF)
     rest = (config, small_context(tmp_path))
-    frames, key = tune_borders(clip, aligned, edited.domain, edited, *rest)
+    frames, key = tune_borders(clip, geometry_of(aligned), edited.domain, edited, *rest)
     assert frames.array.shape == edited.frames.array.shape
     assert sorted(p.name for p in (tmp_path / "stitch_tuning" / key).iterdir()) == [
         "frames.npy",
         "manifest.json",
     ]
     with pytest.raises(ConfigError, match=r"out-of-domain.*Section 3\.4"):
-        tune_borders(clip, aligned, "out", edited, *rest)
+        tune_borders(clip, geometry_of(aligned), "out", edited, *rest)

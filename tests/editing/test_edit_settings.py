@@ -6,7 +6,6 @@ import re
 import pytest
 from composed import parsed
 
-from tempcons.editing.edit import changes_of, tell_of_worn
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.results import Span
 
@@ -33,28 +32,6 @@ def test_texts_stand_among_names():
     assert parsed("edit=words", "edit.target=bald").edit.name == "bald"
 
 
-@pytest.mark.parametrize(
-    ("edits", "part"), [("eyeglasses", "eyes"), ("eyeglasses,beard", "face"), ("smile,older", "head")]
-)
-def test_several_edits_change_the_largest_of_their_parts(edits: str, part: str):
-    assert changes_of(parsed(f"edit.stack=[{edits}]", "edit=stack").edit, "mobile")["part"] == part
-
-
-@pytest.mark.parametrize("family", ["mobile", "ffhq"])
-@pytest.mark.parametrize(
-    ("settings", "glasses"),
-    [
-        (["edit=eyeglasses"], "on"),
-        (["edit=eyeglasses", "edit.strength=-1"], "off"),
-        (["edit=glasses_off"], "off"),
-        (["edit=stack", "edit.stack=[glasses_off,sunglasses]"], "on"),
-        (["edit=smile"], None),
-    ],
-)
-def test_glasses_come_or_go(settings: list[str], glasses: str | None, family: str):
-    assert changes_of(parsed(*settings).edit, family)["glasses"] == glasses
-
-
 def test_an_edit_has_a_beginning_and_an_end():
     assert parsed("edit=smile").edit.span == Span()
     given = "edit.from=2s", "edit.to=1:05", "edit.fade=0.25"
@@ -73,28 +50,3 @@ def test_without_the_package_the_extra_is_named(monkeypatch):
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: None if name == "open_clip" else find(name))
     with pytest.raises(WeightsError, match=re.escape("pip install 'tempcons[clip]'")):
         parsed("edit=nada_text").official_weights()
-
-
-def test_who_wears_glasses_gets_other_ones_and_a_hat_stays():
-    on, off = (changes_of(parsed(f"edit={name}").edit, "mobile", ["glasses"]) for name in ("sunglasses", "glasses_off"))
-    assert (on["glasses"], off["glasses"], on["spares_hat"]) == ("other", "off", False)
-    assert changes_of(parsed("edit=older").edit, "mobile", ["hat"])["spares_hat"]
-
-
-def test_lips_are_spared_by_a_beard_unless_another_edit_moves_them():
-    edits = (
-        ["edit=beard"],
-        *(["edit=stack", f"edit.stack=[beard,{other}]"] for other in ("older", "eyeglasses", "smile")),
-    )
-    edits += ["edit=beard", "edit.strength=-1"], ["edit=eyeglasses"]
-    assert [changes_of(parsed(*one).edit, "mobile")["spares_lips"] for one in edits] == [True] * 3 + [False] * 3
-    assert not changes_of(parsed("edit=older").edit, "mobile", ["beard"])["spares_lips"]
-
-
-def test_the_log_says_what_a_hat_and_a_beard_mean_for_an_edit(caplog):
-    caplog.set_level("INFO", "tempcons")
-    tell_of_worn(parsed("edit=older").edit, "mobile", [])
-    tell_of_worn(parsed("edit=smile").edit, "mobile", ["hat", "beard"])
-    assert not caplog.text
-    tell_of_worn(parsed("edit=older").edit, "mobile", ["hat", "beard"])
-    assert "stitch.region=head" in caplog.text and "the generator's" in caplog.text

@@ -1,4 +1,4 @@
-"""Full frames: faces join by frame id, whatever the way they are blended in."""
+"""Replacement layers: faces join by frame id, whatever the way they are blended in."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -7,14 +7,17 @@ import numpy as np
 import pytest
 from composed import parsed
 from small_family import small_context
+from template_face import geometry_of
 from tiny import tiny_edited
 from tiny_family import FACE, quad_from_landmarks
 from videos import moving_square
 
-from tempcons.compositing.full_frames import full_frames, paste_faces
+from tempcons.compositing.composite import composite
+from tempcons.compositing.layers import LayerSource, make_layer
 from tempcons.compositing.mask import blend_mask, colours_long_hair, outlines_of
+from tempcons.compositing.regions import region_of
+from tempcons.compositing.settings import LayerSpec
 from tempcons.errors import ConfigError
-from tempcons.faces.region import region_of
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Clip, Edited, Span
 
@@ -47,10 +50,28 @@ def edit_of(aligned: Aligned, shades: list[int], domain: str = "in") -> Edited:
     return replace(edited, frames=after, frame_ids=aligned.frame_ids, unedited=unedited)
 
 
+WHOLE = Span()
+
+
+def replaced(clip, aligned, edited, config, span=WHOLE, cache=None, **spec) -> Clip:
+    source = LayerSource(clip, geometry_of(aligned), edited, edited, LayerSpec("replacement", edited.domain, **spec))
+    layer = make_layer(source, config, small_context(cache or Path()), memory=None if cache else {})
+    return composite(clip, aligned.frame_ids, [layer], span)
+
+
+def full_frames(*arguments, **options):
+    return replaced(*arguments, **options).frames.stream()
+
+
+def test_glasses_make_room_only_where_some_are_worn(clip, aligned) -> None:
+    frames = full_frames(clip, aligned, edit_of(aligned, [200] * 4), DETAIL, makes_room=True)
+    np.testing.assert_array_equal(list(frames), clip.frames.array)
+
+
 @pytest.mark.parametrize("config", CONFIGS, ids=["detail", "feather", "poisson", "crop"])
 def test_only_faces_change(clip, aligned, config) -> None:
     edited = edit_of(aligned, [200, 210, 220, 230])
-    result = np.stack(list(full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, config)))
+    result = np.stack(list(full_frames(clip, aligned, edited, config)))
     changed = (result != clip.frames.array).any(-1)
     assert np.flatnonzero(changed.any((1, 2))).tolist() == WITH_FACE.tolist()
     low, high = aligned.quads[0].min(0).astype(int) - 3, aligned.quads[0].max(0).astype(int) + 4
@@ -60,7 +81,7 @@ def test_only_faces_change(clip, aligned, config) -> None:
 
 def test_faces_join_by_frame_id(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150])
-    frames = list(full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, FEATHER))
+    frames = list(full_frames(clip, aligned, edited, FEATHER))
     x, y = aligned.quads[0].mean(0).round().astype(int)
     assert [int(frames[at][y, x, 0]) for at in WITH_FACE] == [0, 50, 100, 150]
 
@@ -70,12 +91,7 @@ def test_faces_join_by_frame_id(clip, aligned) -> None:
 def test_the_change_fades_and_the_rest_of_the_clip_keeps_its_bytes(clip, aligned, config, domain) -> None:
     edited = edit_of(aligned, [200, 200, 200, 200], domain)
     spans = Span(), Span(1.62, None, 0.08), Span(1.75, None, 0)  # frames are 0.04 s apart, the first is at 1.6 s
-    whole, faded, late = (
-        np.stack(
-            list(full_frames(clip, aligned, edited.unedited.frames, replace(edited, span=span), edited.frames, config))
-        )
-        for span in spans
-    )
+    whole, faded, late = (np.stack(list(full_frames(clip, aligned, edited, config, span))) for span in spans)
     np.testing.assert_array_equal(faded[0], clip.frames.array[0])
     np.testing.assert_array_equal(late[:4], clip.frames.array[:4])
     np.testing.assert_array_equal(late[4], whole[4])
@@ -85,10 +101,7 @@ def test_the_change_fades_and_the_rest_of_the_clip_keeps_its_bytes(clip, aligned
 
 def test_looks_are_pasted_without_the_source(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150], "out")
-    plain, detail = (
-        np.stack(list(full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, config)))
-        for config in (FEATHER, DETAIL)
-    )
+    plain, detail = (np.stack(list(full_frames(clip, aligned, edited, config))) for config in (FEATHER, DETAIL))
     np.testing.assert_array_equal(plain, detail)
 
 
@@ -98,9 +111,7 @@ def test_a_look_gives_its_colours_to_the_whole_clip(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 0, 0, 0], "out")
     negative = Frames(255 - colours)
     recoloured, plain = (
-        np.stack(
-            list(full_frames(clip, aligned, edited.unedited.frames, edited, negative, replace(DETAIL, recolour=on)))
-        )
+        np.stack(list(full_frames(clip, aligned, replace(edited, frames=negative), replace(DETAIL, recolour=on))))
         for on in (True, False)
     )
     corner = np.s_[:, :2, :2]
@@ -110,38 +121,39 @@ def test_a_look_gives_its_colours_to_the_whole_clip(clip, aligned) -> None:
 
 @pytest.mark.parametrize("lowest", [SIZE // 2, SIZE])
 def test_hair_that_is_longer_than_the_crop_keeps_its_colour(aligned, lowest) -> None:
-    outside = ~region_of(aligned, 0, SIZE, "face") & (np.arange(SIZE)[:, None] < lowest)
+    outside = ~region_of(geometry_of(aligned), 0, SIZE, "face") & (np.arange(SIZE)[:, None] < lowest)
     after = Frames(np.where(outside[..., None], np.uint8(150), aligned.frames.array))
-    assert colours_long_hair(aligned, aligned.frames, after) == (lowest == SIZE)
+    assert colours_long_hair(geometry_of(aligned), aligned.frames, after) == (lowest == SIZE)
 
 
 def test_an_edit_leaves_out_what_is_drawn_next_to_the_face(aligned) -> None:
-    face = region_of(aligned, 0, 128, "face")
+    face = region_of(geometry_of(aligned), 0, 128, "face")
     left = face & np.roll(face, 6, axis=1)  # long hair has come over the rest
     before, after = (Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, left))
     aligned = replace(aligned, frames=before)
-    alone, both = (blend_mask(aligned, [before, drawn], "face", DETAIL, 0, 128) for drawn in (before, after))
+    alone, both = (
+        blend_mask(geometry_of(aligned), [before, drawn], "face", DETAIL, 0, 128) for drawn in (before, after)
+    )
     assert both[face & ~left].mean() < 0.75 * alone[face & ~left].mean()
     np.testing.assert_allclose(both[left].mean(), alone[left].mean(), rtol=0.02)
 
 
 def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -> None:
     before = Frames(np.full((1, 128, 128, 3), 180, np.uint8))
-    aligned, face = replace(aligned.only([0]), frames=before), region_of(aligned, 0, 128, "face")
+    aligned, face = replace(aligned.only([0]), frames=before), region_of(geometry_of(aligned), 0, 128, "face")
     lips, hair, beard = (Frames(before.array.copy()) for _ in range(3))
     lips.array[0, 88:98, 50:78], hair.array[0, ~face, :], beard.array[0, 80:] = 60, 60, 60
     hair.array[0, 100:, 50:78] = 180
-    assert [len(outlines_of(aligned, before, after)) for after in (lips, hair, beard)] == [0, 2, 1]
-    free, fitted = (blend_mask(aligned, outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
+    assert [len(outlines_of(geometry_of(aligned), before, after)) for after in (lips, hair, beard)] == [0, 2, 2]
+    free, fitted = (blend_mask(geometry_of(aligned), outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
     assert (free >= fitted).all() and free[~face].sum() > 1.5 * fitted[~face].sum()
 
 
 def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150])
-    context = small_context(tmp_path)
-    first, second = (paste_faces(clip, aligned, edited, edited, FEATHER, context) for _ in range(2))
+    first, second = (replaced(clip, aligned, edited, FEATHER, cache=tmp_path) for _ in range(2))
     assert first.key == second.key and first.frame_ids.tolist() == clip.frame_ids.tolist()
-    expected = full_frames(clip, aligned, edited.unedited.frames, edited, edited.frames, FEATHER)
+    expected = full_frames(clip, aligned, edited, FEATHER)
     # Layers are stored in whole levels.
     np.testing.assert_allclose(first.frames.take(slice(None)).astype(int), np.stack(list(expected)), atol=1)
 
@@ -150,7 +162,7 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
 def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, drawn) -> None:
     aligned = replace(aligned, cuts=())
     edited = edit_of(aligned.only(drawn), [50 * at for at in drawn])
-    frames = paste_faces(clip, aligned, edited, edited, config, small_context(tmp_path)).frames
+    frames = replaced(clip, aligned, edited, config, cache=tmp_path).frames
     in_order = np.stack(list(frames.stream()))
     assert (in_order != clip.frames.array).any(axis=(1, 2, 3)).nonzero()[0].tolist() == WITH_FACE.tolist()
     for at in reversed(range(TOTAL)):

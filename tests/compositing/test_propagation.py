@@ -1,11 +1,11 @@
-"""An edit that is drawn on some frames and carried to those between."""
+"""A replacement that is propagated from its keyframes."""
 
 import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.between import carry, frames_to_draw
-from tempcons.compositing.paste import Layer
+from tempcons.compositing.paste import Patch
+from tempcons.compositing.propagation import dense_keyframes, propagate
 from tempcons.faces.region import MOUTH, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned
@@ -29,25 +29,25 @@ def texture() -> np.ndarray:
 
 def test_every_third_frame_is_drawn_and_more_where_the_mouth_moves(texture):
     still = np.repeat(texture[None, :SIDE, :SIDE], TOTAL, 0)
-    assert frames_to_draw(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
-    assert frames_to_draw(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
-    assert frames_to_draw(aligned_of(still, cuts=(45,)), 25).tolist() == [0, 3, 4, 5, 8, 11, 12]
+    assert dense_keyframes(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
+    assert dense_keyframes(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
+    assert dense_keyframes(aligned_of(still, cuts=(45,)), 25).tolist() == [0, 3, 4, 5, 8, 11, 12]
     speaking = still.copy()
     speaking[5:8:2, *rectangle(MOUTH, SIDE)] = 255 - speaking[5:8:2, *rectangle(MOUTH, SIDE)]
-    assert set(frames_to_draw(aligned_of(speaking), 25).tolist()) >= {4, 5, 6, 7, 8}
+    assert set(dense_keyframes(aligned_of(speaking), 25).tolist()) >= {4, 5, 6, 7, 8}
 
 
 def test_a_change_moves_with_the_face_between_two_drawn_frames(texture):
     """A face that moves by two px a frame, with a mark on it."""
     moving = np.stack([texture[:SIDE, 2 * t : 2 * t + SIDE] for t in range(4)])
 
-    def mark(t: int) -> Layer:
+    def mark(t: int) -> Patch:
         keep = np.ones((SIDE, SIDE), np.float32)
         keep[100:140, 100 - 2 * t : 140 - 2 * t] = 0
-        return Layer(keep, 80 * (1 - keep[..., None]).repeat(3, 2))
+        return Patch(keep, 80 * (1 - keep[..., None]).repeat(3, 2))
 
     aligned = aligned_of(moving)
-    layers = list(carry([mark(0), mark(3)], aligned.only([0, 3]), aligned))
+    layers = list(propagate([mark(0), mark(3)], aligned.only([0, 3]), aligned))
     assert len(layers) == 4
     for t in (1, 2):
         wanted = mark(t)
@@ -57,5 +57,5 @@ def test_a_change_moves_with_the_face_between_two_drawn_frames(texture):
 
 def test_where_all_frames_are_drawn_nothing_changes(texture):
     aligned = aligned_of(np.repeat(texture[None, :SIDE, :SIDE], 3, 0))
-    layers = [Layer(np.full((SIDE, SIDE), t / 4), np.full((SIDE, SIDE, 3), t)) for t in range(3)]
-    assert all(a is b for a, b in zip(carry(layers, aligned, aligned), layers, strict=True))
+    layers = [Patch(np.full((SIDE, SIDE), t / 4), np.full((SIDE, SIDE, 3), t)) for t in range(3)]
+    assert all(a is b for a, b in zip(propagate(layers, aligned, aligned), layers, strict=True))

@@ -1,0 +1,105 @@
+"""Surface and accessory layers on the template's face."""
+
+from dataclasses import replace
+
+import numpy as np
+import pytest
+from scipy.spatial.transform import Rotation
+from template_face import geometry_of
+
+from tempcons.compositing.accessory import NOSE, Glasses
+from tempcons.compositing.displacement import fit_displacement
+from tempcons.compositing.glasses_fit import X, Y, fit_lens
+from tempcons.compositing.glasses_model import GlassesModel, LensShape
+from tempcons.compositing.keyframes import PER_SCENE, select_keyframes
+from tempcons.compositing.surface import CHART, Surface
+from tempcons.faces import mesh
+from tempcons.faces.pose import Pose
+from tempcons.faces.template import load_template
+from tempcons.frames import Frames
+from tempcons.results import Aligned
+
+GREY, SHAPE = np.full((320, 320, 3), 150, np.uint8), load_template().shape.astype(float)
+
+
+def turned(*degrees, **how):
+    poses = [
+        Pose(Rotation.from_euler("y", one, degrees=True).as_matrix(), 70, np.array([160, 130, 0])) for one in degrees
+    ]
+    count = len(poses)
+    aligned = Aligned(
+        Frames(np.stack([GREY] * count)), np.arange(count), *np.zeros((2, count, 4, 2)), np.ones(count, bool), (), "a"
+    )
+    return geometry_of(aligned, np.stack([pose.to_image(SHAPE) for pose in poses]), **how)
+
+
+def at(image, point):
+    return image[round(point[1]), round(point[0])].mean()
+
+
+@pytest.fixture(scope="module")
+def dark():
+    still = fit_displacement(SHAPE[None], SHAPE[None], SHAPE[None], np.ones(1))
+    surface = Surface(np.full((CHART, CHART, 3), -0.5, np.float32), np.zeros((CHART, CHART, 3), np.float32), still)
+    return Surface.from_bytes(surface.to_bytes())
+
+
+@pytest.fixture(scope="module")
+def glasses():
+    model, colours = GlassesModel(LensShape(), -0.37, (1.16, -0.04, 1.17)), np.outer([0.1, 0.95, 1, 0], np.ones(3))
+    return Glasses.from_bytes(Glasses(model, SHAPE[NOSE].mean(0), *colours, 0.5).to_bytes())
+
+
+def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):
+    geometry = turned(20)
+    points, bright, dim = geometry.points[0], dark.paint(geometry, 0, GREY), dark.paint(geometry, 0, GREY // 5)
+    assert (at(bright, points[205]), at(dim, points[205])) == pytest.approx((75, 15), abs=1)
+    assert at(bright, points[mesh.LEFT_EYE].mean(0)) == 150 and (bright[:20] == 150).all()
+
+
+@pytest.mark.parametrize("masks", [(0, 0, 1, 0), (1, 1, 0, 0)], ids=["occluder", "hair"])
+def test_what_covers_the_face_covers_its_layers(dark, glasses, masks):
+    geometry = turned(0, masks=masks)
+    np.testing.assert_array_equal(dark.paint(geometry, 0, GREY), GREY)
+    assert glasses.paint(geometry, 0, GREY)[:, 110:210].min() > 140 > 60 > glasses.paint(turned(0), 0, GREY).min()
+
+
+def test_lips_that_an_edit_parts_still_close():
+    (upper, lower), closed = mesh.opposite_points(mesh.INNER_LIPS), SHAPE.copy()
+    closed[lower] = closed[upper]
+    smiling = SHAPE.copy()
+    smiling[mesh.INNER_LIPS, 0] *= 1.2
+    smiling[lower, 1] += 0.1
+    moved = closed + fit_displacement(SHAPE[None], SHAPE[None], smiling[None], np.ones(1)).of(closed)
+    np.testing.assert_allclose(moved[lower], moved[upper], atol=1e-6)
+    assert np.ptp(moved[mesh.INNER_LIPS, 0]) > 1.15 * np.ptp(closed[mesh.INNER_LIPS, 0])
+
+
+@pytest.mark.parametrize("degrees", [-45, 45])
+def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
+    geometry = turned(degrees)
+    image, pose = glasses.paint(geometry, 0, GREY), geometry.pose(0)
+    arm = glasses.model.frame.points[abs(glasses.model.frame.points[:, 2] - 0.9) < 0.06]
+    near, far = sorted(
+        (pose.to_image(arm[side * arm[:, 0] > 0].mean(0)) for side in (-1, 1)), key=lambda point: point[2]
+    )
+    assert at(image, near) < 70 and at(image, far) > 130
+
+
+def test_glasses_blur_with_the_motion(glasses):
+    still = turned(0)
+    sharp, blurred = (
+        glasses.paint(one, 0, GREY).astype(int) for one in (still, replace(still, velocity=np.array([[900.0, 0]])))
+    )
+    assert abs(np.diff(blurred, axis=1)).max() < 0.4 * abs(np.diff(sharp, axis=1)).max()
+
+
+def test_the_shape_of_a_rim_is_recovered():
+    true = LensShape(gap=0.16, y=0.05, half_width=0.38, half_height=0.26)
+    lens, rim, tint = fit_lens((abs(true.level(X, Y) - 1) < 0.08).astype(np.float32))
+    assert lens[:4] == pytest.approx(true[:4], abs=0.015) and rim > 0.7 and abs(tint) < 0.1
+
+
+def test_keyframes_are_few_and_cover_the_poses():
+    chosen = select_keyframes(turned(*np.linspace(-40, 40, 81))).tolist()
+    assert len(chosen) == PER_SCENE and {0, 40, 80} <= set(chosen)

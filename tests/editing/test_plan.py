@@ -1,0 +1,54 @@
+"""Which layers edits become."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+import numpy as np
+import pytest
+from composed import parsed
+from small_family import small_clip, small_family
+from template_face import geometry_of
+from tiny_family import FACE
+
+from tempcons.editing.plan import plan_layers
+
+
+def plan(*settings, worn=(False, False, False), on_skin=True):
+    family, config = small_family(), parsed(*settings)
+    aligned = small_clip(family)[1]
+    geometry = geometry_of(replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids))), worn=worn)
+    probe = SimpleNamespace(
+        geometry=geometry, family=family, spares_eyes=lambda _: True, stays_on_skin=lambda _: on_skin
+    )
+    return [(layer.edit.name, layer.spec.kind) for layer in plan_layers(config.edit, config.stitch, probe)]
+
+
+@pytest.mark.parametrize(
+    ("stack", "layers"),
+    [
+        ("eyeglasses,smile", [("smile", "surface"), ("eyeglasses", "accessory")]),
+        ("smile,angry,beard_off", [("beard_off", "replacement"), ("smile+angry", "surface")]),
+        ("eyeglasses,sunglasses", [("sunglasses", "accessory")]),
+        ("eyeglasses:-1", [("eyeglasses", "replacement")]),
+        ("smile,nada_sketch", [("nada_sketch+smile", "replacement")]),
+    ],
+)
+def test_a_stack_composes_the_layers_of_its_edits(stack, layers):
+    assert plan("edit=stack", f"edit.stack=[{stack}]") == layers
+
+
+def test_own_glasses_make_room_for_new_ones():
+    assert plan("edit=sunglasses", worn=(True, False, False)) == [
+        ("glasses_off", "replacement"),
+        ("sunglasses", "accessory"),
+    ]
+
+
+def test_a_text_is_a_surface_only_if_it_stays_on_the_skin():
+    assert [plan("edit=words", on_skin=one)[0][1] for one in (True, False)] == ["surface", "replacement"]
+
+
+def test_files_that_name_no_layer_keep_their_meaning():
+    assert plan("edit=eyeglasses", "edit.layer=null")[0][1] == "accessory"
+    assert plan("edit=beard", "edit.layer=null", "+edit.mobile.own_lips=true")[0][1] == "surface"
+    assert plan("edit=older", "stitch.region=head")[0][1] == "replacement"
