@@ -1,4 +1,4 @@
-# The edit comes into the source at its own resolution, with the detail of the source. Looks are pasted with a soft
+# The edit comes into the source as layers (docs/layers.md), which keep its detail. Looks are pasted with a soft
 # border, and the rest of the frame takes on their colours.
 detail: true
 recolour: true

@@ -4,6 +4,8 @@ The generator's ears and hair are seldom in their place, so the arms are inpaint
 Lengths are px of GRID.
 """
 
+from itertools import product
+
 import cv2
 import numpy as np
 
@@ -17,7 +19,10 @@ VANISHED, AROUND_RIMS = (5.0, 12.0), 31  # intensity by which a place is brighte
 GLINT, BRIGHTER = (3, 13), (6.0, 14.0)  # thicker than a rim's glint, and shorter; intensity
 DARK, LENS = (0.3, 0.6), 13  # log darkening of a tinted lens; wider than a rim
 IS_FRAME, AROUND_FRAME = 0.2, 7  # the parser's probability; diameter
-FRONT_HALF_WIDTH = 0.9  # eye distances: beyond it the temples begin
+DARK_LINE, LIKE_FRAME = 0.3, 0.45  # log contrast; fraction of the way from the frame's brightness to the skin's
+FRONT_HALF_WIDTH = 0.85  # eye distances: beyond it the temples begin
+# Boxes in head coordinates, as ranges of x, y and z.
+OUTER_RIM, ARM = ((0.7, 1.3), (-0.3, 0.5), (-0.5, -0.2)), ((1.0, 1.4), (-0.3, 0.15), (-0.3, 1.6))
 
 
 def remove_glasses(
@@ -29,32 +34,34 @@ def remove_glasses(
         before, after: (GRID, GRID, 3) the generator's images with and without the glasses.
         change, shown: (N, N, 3) their difference, and the second in the source's light.
     """
-    size, source = len(change), load(geometry.aligned.frames, index, GRID)
-    eyes = region_of(geometry, index, GRID, "both eyes").astype(np.float32)
-    frame = geometry.to_crop(index, geometry.masks(index).glasses, GRID) > IS_FRAME
-    frame = cv2.dilate(frame.astype(np.uint8), disc(AROUND_FRAME))
+    size, source, grid = len(change), load(geometry.aligned.frames, index, GRID), (GRID, GRID)
+    points, eyes = geometry.in_crop(index, GRID), region_of(geometry, index, GRID, "both eyes").astype(np.float32)
+    frame = (geometry.to_crop(index, geometry.masks(index).glasses, GRID) > IS_FRAME).astype(np.float32)
     tinted = tinted_lenses(before, after)
-    rims = np.maximum(where_rims_were(before, after), frame) * (1 - eyes)
-    gone = np.max([blur(rims, 1.5), glints_on_lids(source, eyes), tinted], axis=0)
-    is_front = load_template().shape[:, 0] ** 2 < FRONT_HALF_WIDTH**2
-    front = np.maximum(blur(silhouette(geometry.in_crop(index, GRID)[is_front], (GRID, GRID)), FINE), tinted)
-    arms = (1 - front) * blur(frame.astype(np.float32), 1)
-    gone = front * gone + arms
-    inpainted, weight = resized(inpaint_columns(source, frame > 0), size), resized(arms / (gone + 1e-3), size)
-    change = (change - fine_part(change)) * resized(front, size)
-    return resized(1 - gone, size).clip(0, 1), change, shown + weight * (inpainted - shown)
+    face = np.maximum(blur(silhouette(points, grid), 1), tinted)
+    rims = np.maximum(where_rims_were(before, after), cv2.dilate(frame, disc(AROUND_FRAME))) * (1 - eyes)
+    gone = (face * np.max([blur(rims, 1.5), glints_on_lids(source, eyes), tinted], axis=0))[..., None]
+    # Whatever dark line is left beside the eyes and brows belongs to the frame.
+    so_far = (source + gone * (resized(shown, GRID) - source)).clip(0, 255).astype(np.uint8)
+    brightness = np.log(gray(so_far.astype(np.float32)) + BLACK)
+    lines = cv2.morphologyEx(brightness, cv2.MORPH_BLACKHAT, disc(LENS))
+    around_eyes = np.log(gray(source).clip(0) + BLACK)[cv2.dilate(eyes, disc(2 * AROUND_RIMS)) > 0]
+    frame_dark, skin = np.percentile(around_eyes, [2, 60]) if around_eyes.size else (0, 0)
+    lines *= brightness < frame_dark + LIKE_FRAME * (skin - frame_dark)  # sideburns are lines too, but paler
+    front = silhouette(points[np.abs(load_template().shape[:, 0]) < FRONT_HALF_WIDTH], grid)
+    holes = cv2.dilate(((lines > DARK_LINE) * _reach_of_frame(points, face) * (1 - front) > 0.5).astype(np.uint8), disc(AROUND_FRAME))
+    inpainted, arms = cv2.inpaint(so_far, holes, 3, cv2.INPAINT_TELEA).astype(np.float32), blur(holes.astype(np.float32), 0.8)
+    gone = np.maximum(gone, arms[..., None])
+    shown = shown + resized(arms[..., None] / (gone + 1e-3), size) * (resized(inpainted, size) - shown)
+    return resized(1 - gone, size).clip(0, 1), (change - fine_part(change)) * resized(face, size), shown
 
 
-def inpaint_columns(image: np.ndarray, holes: np.ndarray) -> np.ndarray:
-    """An image (H, W, 3) whose holes (H, W) are interpolated from above and below.
-
-    Arms run across and the outline of a head runs down, so this removes the one and continues the other.
-    """
-    result, rows = image.copy(), np.arange(len(image))
-    for column in np.flatnonzero(holes.any(0) & ~holes.all(0)):
-        known = ~holes[:, column]
-        result[:, column] = np.column_stack([np.interp(rows, rows[known], one) for one in image[known, column].T])
-    return np.where(holes[..., None], cv2.blur(result, (3, 1)), image)
+def _reach_of_frame(points: np.ndarray, face: np.ndarray) -> np.ndarray:
+    """(GRID, GRID) in [0, 1]: where any pair's arms may be on a mesh (468, 3), and its rims beyond the ``face``."""
+    pose, sides = load_template().pose_of(points), ([1, 1, 1], [-1, 1, 1])
+    boxes = (np.array(list(product(*box))) * side for box in (OUTER_RIM, ARM) for side in sides)
+    rims, arms = np.reshape([silhouette(pose.to_image(box), face.shape) for box in boxes], (2, 2, GRID, GRID)).max(1)
+    return np.maximum(rims * (1 - cv2.erode(face, disc(AROUND_FRAME))), arms)
 
 
 def where_rims_were(before: np.ndarray, after: np.ndarray) -> np.ndarray:

@@ -17,7 +17,7 @@ Region = Literal["crop", "head", "face", "below hat", "jaw", "eyes", "both eyes"
 FOREHEAD = 0.2  # eye distances above the mesh, which ends below the hairline
 EYE_BAND, BESIDE_HEAD = (
     (-0.55, 0.7),
-    np.array([0.35, 0, 0.55]),
+    np.array([0.55, 0, 0.8]),
 )  # eye distances: rows of "eyes"; out and back to the ears
 BRIM, EARS = -0.65, 0.3  # eye distances below the eyes at which a hat ends, and the jaw begins
 AROUND_JAW, AROUND_LIDS = 0.07, 0.012
@@ -37,7 +37,7 @@ def region_of(geometry: Geometry, index: int, size: int, region: Region) -> np.n
     if region == "eyes":
         band = pose.to_head(points[(EYE_BAND[0] < height) & (height < EYE_BAND[1])])
         ears = band + BESIDE_HEAD * np.column_stack([np.sign(band[:, 0]), np.ones((len(band), 2))])
-        return silhouette(pose.to_image(np.concatenate([band, band * [1.15, 1, 0] - [0, 0, 0.4], ears])), grid) > 0.5
+        return silhouette(pose.to_image(np.concatenate([band, band * [1.35, 1, 0] - [0, 0, 0.4], ears])), grid) > 0.5
     if region == "below hat":
         return silhouette(points[height > BRIM], grid) > 0.5
     if region == "jaw":

@@ -26,6 +26,7 @@ FLOW_WINDOW, FLOW_ERROR_PX = (15, 15), 0.5  # of Lucas-Kanade; forward-backward 
 NETWORK_JITTER_PX = 0.6  # where flow and a confident network differ by more, the flow has missed something
 SKIN_FRAMES, LIP_FRAMES = 6.0, 0.7  # how long a point follows the flow before the network takes over
 LIP_REACH = 0.12  # eye distances around lips and lids, whose motion is finer than the flow's window
+BRIDGE = 0.02  # weight of the flow where the network has no confidence
 LEAST_WEIGHT = 1e-3  # of the network, so that a scene without one good frame has a solution
 ROBUST_FITS = 5
 TURNED, MOST_TURN = (0.4, 0.6), 0.6  # sines of the yaw over which a mesh comes to be suspect; radians that it may lack
@@ -131,25 +132,29 @@ def track_step(
     confidence = min(here.confidence, there.confidence)
     quads = quad, quad + (there.points - here.points)[:, :2].mean(0)
     first, second = (cv2.cvtColor(head_crop(*pair), cv2.COLOR_RGB2GRAY) for pair in zip(frames, quads, strict=True))
-    second = cv2.convertScaleAbs(second, alpha=(first.mean() + 1) / (second.mean() + 1))  # the light may change
+    first, second = (cv2.convertScaleAbs(one, alpha=110 / (one.mean() + 1)) for one in (first, second))  # in any light
     points, measured = (
         map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (here, there), strict=True)
     )
     start = points[:, :2].astype(np.float32)
-    end = _lucas_kanade(first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32))
-    error = np.linalg.norm(_lucas_kanade(second, first, end, start) - start, axis=1)
+    end, is_tracked = _lucas_kanade(first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32))
+    back, is_tracked_back = _lucas_kanade(second, first, end, start)
+    error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face) / CROP_PX).astype(int).clip(0, len(face) - 1).T
-    reliable = face[y, x] / (1 + (error / FLOW_ERROR_PX) ** 2)
+    reliable = face[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
     moved = points + rigid_motion(points, end - start, reliable)
     moved[:, :2] += reliable[:, None] * (end - moved[:, :2])
+    # A gap is bridged, but its errors must not drag the frames around it.
+    trust = (BRIDGE + confidence) * min(1.0, 4 * float(reliable.mean()) + LEAST_WEIGHT)
     missed = confidence * np.linalg.norm((moved - measured)[:, :2], axis=1) / NETWORK_JITTER_PX
     motion = map_mesh(crop_to_source(quads[1], CROP_PX), moved) - here.points
-    return Step(motion.astype(np.float32), (_flow_frames() ** 2 / (1 + missed**2) ** 1.5).astype(np.float32))
+    return Step(motion.astype(np.float32), (trust * _flow_frames() ** 2 / (1 + missed**2) ** 1.5).astype(np.float32))
 
 
-def _lucas_kanade(first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray) -> np.ndarray:
+def _lucas_kanade(first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     options = {"winSize": FLOW_WINDOW, "maxLevel": 2, "flags": cv2.OPTFLOW_USE_INITIAL_FLOW}
-    return cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)[0]  # type: ignore[call-overload]
+    end, status, _ = cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)  # type: ignore[call-overload]
+    return end, status[:, 0]
 
 
 @cache

@@ -79,7 +79,7 @@ def test_lips_that_an_edit_parts_still_close():
 def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
     geometry = turned(degrees)
     image, pose = glasses.paint(geometry, 0, GREY), geometry.pose(0)
-    arm = glasses.model.frame.points[abs(glasses.model.frame.points[:, 2] - 0.9) < 0.06]
+    arm = glasses.model.frame.points[abs(glasses.model.frame.points[:, 2] - 0.65) < 0.06]
     near, far = sorted(
         (pose.to_image(arm[side * arm[:, 0] > 0].mean(0)) for side in (-1, 1)), key=lambda point: point[2]
     )
