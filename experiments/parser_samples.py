@@ -34,7 +34,7 @@ def blur(image: np.ndarray, sigma: float) -> np.ndarray:
     return cv2.GaussianBlur(image, (0, 0), sigma)
 
 
-def smooth_noise(random: Generator, cells: int) -> np.ndarray:
+def smooth_noise(random: Generator, cells: int | np.integer) -> np.ndarray:
     return cv2.resize(random.standard_normal((cells, cells), np.float32), (SIZE, SIZE), interpolation=cv2.INTER_CUBIC)
 
 
@@ -52,11 +52,10 @@ def moved(image: np.ndarray, random: Generator, degrees: float, scales: tuple[fl
 
 def random_map(random: Generator, degrees: float, scales: tuple[float, float], px: float) -> np.ndarray:
     matrix = cv2.getRotationMatrix2D((SIZE / 2, SIZE / 2), random.uniform(-degrees, degrees), random.uniform(*scales))
-    matrix[:, 2] += random.uniform(-px, px, 2)
-    return matrix
+    return matrix + np.outer(random.uniform(-px, px, 2), [0, 0, 1])
 
 
-def direction(angle: float) -> np.ndarray:
+def direction(angle: float | np.ndarray) -> np.ndarray:
     return np.array([np.cos(angle), np.sin(angle)])
 
 
@@ -76,16 +75,14 @@ def hand(random: Generator, place: np.ndarray, skin: np.ndarray) -> tuple[np.nda
             heading += curl * random.uniform(0.3, 1)
         parts.append((np.stack(joints), random.uniform(6.5, 8.5)))
     light, mask, relief = np.zeros_like(X), np.zeros_like(X), random.uniform(0.1, 0.7)
-    for joints, width in parts:
-        part = stroke(joints, width * size)
+    for bones, width in parts:
+        part = stroke(bones, width * size)
         body = blur(part, 2)
         shade = 1 - relief * (1 - body) + relief * (body - np.roll(body, 1, 0))
-        weight = part * (
-            1 - mask * (np.hypot(X - joints[0, 0], Y - joints[0, 1]) < width * size)
-        )  # no seam at its root
+        weight = part * (1 - mask * (np.hypot(X - bones[0, 0], Y - bones[0, 1]) < width * size))  # no seam at its root
         light, mask = light + weight * (shade - light), np.maximum(mask, part)
-    light = light / np.maximum(mask, 1e-3) * np.exp(0.1 * smooth_noise(random, 6) + 0.03 * smooth_noise(random, 40))
-    return light[..., None] * skin * np.exp(random.normal(0, 0.15) + random.normal(0, 0.04, 3)), mask
+    shading = light / np.maximum(mask, 1e-3) * np.exp(0.1 * smooth_noise(random, 6) + 0.03 * smooth_noise(random, 40))
+    return shading[..., None] * skin * np.exp(random.normal(0, 0.15) + random.normal(0, 0.04, 3)), mask
 
 
 def object_mask(random: Generator, place: np.ndarray, points: np.ndarray) -> np.ndarray:
@@ -111,7 +108,7 @@ def object_image(random: Generator, portraits: Portraits, skin: np.ndarray) -> n
     """Plain colour, the colour of skin, or an enlarged corner of another photograph: clothes and background."""
     kind = random.random()
     if kind < 0.5:
-        side, other = random.integers(24, 44), portraits.images[random.integers(len(portraits.images))]
+        side, other = int(random.integers(24, 44)), portraits.images[random.integers(len(portraits.images))]
         corner = other[:: random.choice([-1, 1]), :: random.choice([-1, 1])][:side, :side] / np.float32(255)
         tiled = np.pad(corner, [(0, side), (0, side), (0, 0)], "reflect")
         return cv2.resize(tiled, (SIZE, SIZE)) * np.exp(random.normal(0, 0.25, 3))

@@ -115,7 +115,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     earlier = {"earlier": options.against} if options.against else {}
     if missing := [name for name in pairs for folder in earlier.values() if not (folder / name / VIDEO).is_file()]:
         raise InputError("quality", f"{options.against} lacks {', '.join(missing)}", "finish that run, or use --only")
-    rows = {}
+    rows: dict[tuple[str, str], dict[str, float | None]] = {}
     with TemporaryDirectory() as scratch:
         code = Path(scratch) if options.commit else ROOT
         if options.commit:

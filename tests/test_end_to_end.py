@@ -89,7 +89,7 @@ def test_every_phase_in_both_domains(base, phase, edit):
     metrics = read(folder, "metrics.json")
     assert [name for name in metrics if name.startswith("phase")] == VIDEOS[phase]
     drawn = metrics["conditions"]["frames"]
-    assert drawn < FRAMES if (edit, phase) == ("smile", "full") else drawn == FRAMES  # else there are none between
+    assert drawn == FRAMES  # fewer than a surface has keyframes
     for name in ["direct", *VIDEOS[phase]]:
         assert all(math.isfinite(metrics[name][key]) for key in ("e_warp", "distance", "sharpness"))
         assert (metrics[name]["distance"] > 0) == (name != "direct")

@@ -62,14 +62,15 @@ def _fronts(keyframes: Keyframes, index: int, model: GlassesModel, nose: np.ndar
     geometry, size = keyframes.geometry, keyframes.size
     pose, to_crop = glasses_pose(geometry, index, nose), source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]
+    places = [cv2.split(half.astype(np.float32)) for half in halves]
     nearer = float(expit(-10 * pose.view[0]))  # the generator loses the far half of a turned face's
     images = (picture(index, size) for picture in (keyframes.before, keyframes.after))
     return [
         np.average(
-            [cv2.remap(image, half.astype(np.float32), None, cv2.INTER_LINEAR) for half in halves],
+            [cv2.remap(image, x, y, cv2.INTER_LINEAR) for x, y in places],
             0,
             [nearer, 1 - nearer],
-        )  # type: ignore[call-overload]
+        )
         for image in images
     ]
 

@@ -49,8 +49,13 @@ def remove_glasses(
     frame_dark, skin = np.percentile(around_eyes, [2, 60]) if around_eyes.size else (0, 0)
     lines *= brightness < frame_dark + LIKE_FRAME * (skin - frame_dark)  # sideburns are lines too, but paler
     front = silhouette(points[np.abs(load_template().shape[:, 0]) < FRONT_HALF_WIDTH], grid)
-    holes = cv2.dilate(((lines > DARK_LINE) * _reach_of_frame(points, face) * (1 - front) > 0.5).astype(np.uint8), disc(AROUND_FRAME))
-    inpainted, arms = cv2.inpaint(so_far, holes, 3, cv2.INPAINT_TELEA).astype(np.float32), blur(holes.astype(np.float32), 0.8)
+    holes = cv2.dilate(
+        ((lines > DARK_LINE) * _reach_of_frame(points, face) * (1 - front) > 0.5).astype(np.uint8), disc(AROUND_FRAME)
+    )
+    inpainted, arms = (
+        cv2.inpaint(so_far, holes, 3, cv2.INPAINT_TELEA).astype(np.float32),
+        blur(holes.astype(np.float32), 0.8),
+    )
     gone = np.maximum(gone, arms[..., None])
     shown = shown + resized(arms[..., None] / (gone + 1e-3), size) * (resized(inpainted, size) - shown)
     return resized(1 - gone, size).clip(0, 1), (change - fine_part(change)) * resized(face, size), shown

@@ -103,7 +103,7 @@ def make_layer(
         patches = replacement.keyframe_patches(keyframes, frames, pictures, size, spec, config, are_all)
         return (patch.to_bytes() for patch in track(ahead(patches), "cutting out the edit", len(after)))
 
-    depends = {
+    depends: dict[str, Any] = {
         "stitch": asdict(config),
         "spec": asdict(spec),
         "precision": context.trainer.used_precision,
@@ -162,7 +162,7 @@ def _in_memory(
     make: Callable[[], Iterable[bytes]], depends: dict[str, Any], memory: dict[str, list[bytes]]
 ) -> tuple[Entries, str]:
     key = make_key("stitch", depends)
-    parts = memory[key] = memory.pop(key, None) or list(make())  # the latest comes last
+    parts = memory[key] = memory.pop(key) if key in memory else list(make())  # the latest comes last
     return lambda first: iter(parts[first:]), key
 
 

@@ -92,8 +92,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         if spec.kind == "replacement" and not spec.removes_glasses:
             spec = replace(spec, spares_eyes=probe.spares_eyes(part))
         layers.append(PlannedLayer(part, spec))
-    *outdone, _ = [layer for layer in layers if layer.spec.kind == "accessory"] or [None]
-    if outdone:
+    if outdone := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
         log.warning("edit: a face wears one pair of glasses; the last edit of the stack chooses it")
         layers = [layer for layer in layers if all(layer is not other for other in outdone)]
     wears_glasses = any(geometry.wears(scene[0], "glasses") for scene in geometry.aligned.scenes)

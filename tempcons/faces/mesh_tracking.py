@@ -137,7 +137,9 @@ def track_step(
         map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (here, there), strict=True)
     )
     start = points[:, :2].astype(np.float32)
-    end, is_tracked = _lucas_kanade(first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32))
+    end, is_tracked = _lucas_kanade(
+        first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32)
+    )
     back, is_tracked_back = _lucas_kanade(second, first, end, start)
     error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face) / CROP_PX).astype(int).clip(0, len(face) - 1).T
@@ -151,10 +153,12 @@ def track_step(
     return Step(motion.astype(np.float32), (trust * _flow_frames() ** 2 / (1 + missed**2) ** 1.5).astype(np.float32))
 
 
-def _lucas_kanade(first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+def _lucas_kanade(
+    first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray
+) -> tuple[np.ndarray, np.ndarray]:
     options = {"winSize": FLOW_WINDOW, "maxLevel": 2, "flags": cv2.OPTFLOW_USE_INITIAL_FLOW}
-    end, status, _ = cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)  # type: ignore[call-overload]
-    return end, status[:, 0]
+    flow = cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)  # type: ignore[call-overload]
+    return flow[0], flow[1][:, 0]
 
 
 @cache

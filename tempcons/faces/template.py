@@ -28,7 +28,7 @@ class Template:
     @cached_property
     def is_face(self) -> np.ndarray:
         """(F,) bool: triangles that don't belong to the rings."""
-        return (self.triangles < mesh.POINTS).all(1)
+        return self.triangles.max(axis=1) < mesh.POINTS
 
     def pose_of(self, points: np.ndarray) -> Pose:
         """The head pose of a mesh (468, 3)."""

@@ -28,6 +28,11 @@ def test_each_has_licence_and_card(name):
     assert len((ASSETS / record["card"]).read_text(encoding="utf-8")) > 100
 
 
+@pytest.mark.parametrize("name", list_assets())
+def test_nothing_has_overflowed_half_precision(name):
+    assert all(value.isfinite().all() for value in load_asset(name).tensors.values())
+
+
 def test_tensors_and_settings_come_back(tmp_path):
     tensors = {"a": torch.randn(3), "n": torch.tensor([1, 2])}
     save_asset(tmp_path / "x.safetensors", tensors, "mapper", {"rows": 4})
