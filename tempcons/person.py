@@ -50,7 +50,7 @@ class Person:
     @cached_property
     def probe(self) -> EditProbe:
         """What edits do to this face."""
-        return EditProbe(self.geometry, self.latents, self.family)
+        return EditProbe(self.geometry, self.family)
 
     def only(self, indices: np.ndarray | range) -> "Person":
         """The same with some of the aligned frames."""

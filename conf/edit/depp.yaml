@@ -1,7 +1,7 @@
 # family=ffhq: a StyleCLIP mapper on PTI codes (Sections 4.1 and 4.3, Table 2); the strength is StyleCLIP's.
 name: depp
 description: a likeness of Johnny Depp
-layer: auto
+layer: replacement
 source: a man
 target: Johnny Depp
 mobile: {kind: words, part: head}

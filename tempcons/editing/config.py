@@ -97,7 +97,7 @@ class EditConfig:
     threshold: float = 0.1  # style channels of smaller relevance to a text stay as they are
     training: TextTrainingConfig | None = None
     stack: list[EditConfig] = field(default_factory=list)  # edits applied one after the other, in place of one
-    # how it is composited; "auto": a surface if it changes only the skin of this face, else a replacement; None: an
+    # how it is composited; "auto": a surface unless ``target`` names hair, headwear, eyes or teeth; None: an
     # accessory if it adds glasses, else a replacement
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = (

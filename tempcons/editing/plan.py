@@ -1,34 +1,31 @@
 """Which layers an edit, or a stack of edits, is composited as."""
 
 import logging
-from collections.abc import Callable
+import re
 from dataclasses import astuple, dataclass, field, replace
 from itertools import groupby
 from math import ceil, copysign
 from typing import NamedTuple, get_args
 
-import numpy as np
-import torch
 import yaml
 
-from tempcons.compositing.filters import resized
-from tempcons.compositing.keyframes import rank_frames
-from tempcons.compositing.regions import region_of
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
 from tempcons.editing.config import FILES, EditConfig, EditSource
 from tempcons.editing.eyes import spares_eyes
-from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
-from tempcons.frames import to_frames
-from tempcons.results import Latents, Part
+from tempcons.results import Part
 
 log = logging.getLogger(__name__)
 
 ORDER = "replacement", "surface", "accessory"  # from the bottom to the top
-SIZE = 128  # px at which a text's change is measured
-BEYOND_FACE = 16.0  # mean intensity by which a text changes hair and background, from which it is a replacement
+# What a surface can't show. Measuring doesn't tell: every text moves the generator's hair and background about as much.
+BEYOND_SKIN = re.compile(
+    r"\b(hair\w*|bald\w*|bangs|fringe|curl\w*|braid\w*|afro|\w*locks|locs|ponytail|wig|blonde?|brunette|redhead"
+    r"|hat|cap|beanie|hood|helmet|\w*scarf|\w*glasses|ears?|earrings?|eyes?|wink\w*|teeth|tongue|open mouth|surprised)\b",
+    re.IGNORECASE,
+)
 
 
 class PlannedLayer(NamedTuple):
@@ -40,43 +37,18 @@ class PlannedLayer(NamedTuple):
 
 @dataclass(frozen=True)
 class EditProbe:
-    """Tries single edits on a person and on the average face, at their usual strength; each of them once."""
+    """What planning asks of a person and a family; an edit is tried on the average face once for each whole strength."""
 
     geometry: Geometry
-    latents: Latents
     family: Family
     _known: dict[str, bool] = field(default_factory=dict)
 
     def spares_eyes(self, part: EditConfig) -> bool:
         """See :func:`~tempcons.editing.eyes.spares_eyes`."""
         usual = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
-        return self._once(f"eyes {usual}", lambda: spares_eyes(usual, self.family))
-
-    def stays_on_skin(self, part: EditConfig) -> bool:
-        """Whether an edit leaves eyes, hair and background about as they are."""
-        usual = replace(part, strength=copysign(1, part.strength))
-        return (
-            not part.training
-            and self.spares_eyes(usual)
-            and self._once(f"skin {usual}", lambda: self.change_beyond_face(usual) < BEYOND_FACE)
-        )
-
-    @torch.no_grad()
-    def change_beyond_face(self, part: EditConfig) -> float:
-        """Mean intensity by which an in-domain edit changes the head around the face, in the person's best frame."""
-        [index], plain = rank_frames(self.geometry, 1), (self.latents.codes, self.family.generator.to("cpu"))
-        images = (
-            to_frames(network.synthesis(codes[[index]]))[0]
-            for codes, network in (plain, load_edit(part, self.family).apply(*plain))
-        )
-        before, after = (resized(image.astype(np.float32), SIZE) for image in images)
-        head, face = (region_of(self.geometry, index, SIZE, region) for region in ("head", "face"))
-        return float(np.abs(after - before)[head & ~face].sum() / max(3 * (head & ~face).sum(), 1))
-
-    def _once(self, question: str, answer: Callable[[], bool]) -> bool:
-        if question not in self._known:
-            self._known[question] = answer()
-        return self._known[question]
+        if (key := repr(usual)) not in self._known:
+            self._known[key] = spares_eyes(usual, self.family)
+        return self._known[key]
 
 
 def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> list[PlannedLayer]:
@@ -86,7 +58,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         return [_merged([PlannedLayer(part, _spec(part, "replacement", family)) for part in edit.parts], edit)]
     layers = []
     for part in (part for part in edit.parts if part.strength):
-        kind = _kind_of(part, probe)
+        kind = _kind_of(part, family)
         is_confined = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
         spec = _spec(part, "replacement" if is_confined else kind, family)
         if spec.kind == "replacement" and not spec.removes_glasses:
@@ -119,15 +91,15 @@ def warn_of_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
             log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
 
 
-def _kind_of(part: EditConfig, probe: EditProbe) -> LayerKind:
-    source = part.source_for(probe.family.name)
+def _kind_of(part: EditConfig, family: str) -> LayerKind:
+    source = part.source_for(family)
     named = (part.reversed_layer if part.strength < 0 else None) or part.layer
     if named is None:
         adds_glasses = source.part == "eyes" and part.strength * source.strength > 0
         return "accessory" if adds_glasses else "surface" if source.own_lips else "replacement"
     if named != "auto":
         return named
-    return "surface" if probe.stays_on_skin(part) else "replacement"
+    return "replacement" if BEYOND_SKIN.search(part.target) else "surface"
 
 
 def _spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:

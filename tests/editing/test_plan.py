@@ -13,13 +13,11 @@ from tiny_family import FACE
 from tempcons.editing.plan import plan_layers
 
 
-def plan(*settings, worn=(False, False, False), on_skin=True):
+def plan(*settings, worn=(False, False, False)):
     family, config = small_family(), parsed(*settings)
     aligned = small_clip(family)[1]
     geometry = geometry_of(replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids))), worn=worn)
-    probe = SimpleNamespace(
-        geometry=geometry, family=family, spares_eyes=lambda _: True, stays_on_skin=lambda _: on_skin
-    )
+    probe = SimpleNamespace(geometry=geometry, family=family, spares_eyes=lambda _: True)
     return [(layer.edit.name, layer.spec.kind) for layer in plan_layers(config.edit, config.stitch, probe)]
 
 
@@ -45,7 +43,10 @@ def test_own_glasses_make_room_for_new_ones():
 
 
 def test_a_text_is_a_surface_only_if_it_stays_on_the_skin():
-    assert [plan("edit=words", on_skin=one)[0][1] for one in (True, False)] == ["surface", "replacement"]
+    assert [plan("edit=words", f"edit.target={text}")[0][1] for text in ("red lipstick", "blond hair")] == [
+        "surface",
+        "replacement",
+    ]
 
 
 def test_files_that_name_no_layer_keep_their_meaning():
