@@ -13,10 +13,12 @@ from tempcons.compositing.displacement import fit_displacement
 from tempcons.compositing.filters import blur, gray, ramp
 from tempcons.compositing.keyframes import Keyframes, frame_quality
 from tempcons.compositing.settings import SurfaceConfig
-from tempcons.compositing.surface import CHART, DARK, LIGHT_BLUR, Surface, chart_points, visible_skin
+from tempcons.compositing.surface import CHART, COVERS, DARK, LIGHT_BLUR, Surface, chart_points, visible_skin
 from tempcons.faces import mesh
+from tempcons.faces.crop import source_to_crop
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.mesh_tracking import ABSENT, measure_mesh
+from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh, measure_mesh
+from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import load_template, with_rings
 
@@ -24,6 +26,7 @@ DETAIL = 6.0  # blur: finer structure comes from the best view alone, as a mean 
 STRUCTURE = 10.0  # blur: what is finer are folds and wrinkles
 EDGE, EDGE_REACH = 0.2, 5  # log contrast from which structure of the unedited face is an edge; how far it may be off
 SHADOW = 0.2, 0.6  # log of how much darker than the skin
+SIDES = 0.18, 0.28  # of the chart, from its middle: beyond the outline, a texture there would lie on the background
 RUNNER_UP = 0.6  # weight of the other keyframes' detail against the first's
 MONOCHROME = 1.5  # intensity by which the colours of a grey or toned video differ from a function of its brightness
 
@@ -86,6 +89,7 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     frontal = signed_areas(with_rings(template.shape), template.triangles).clip(1e-4)
     facing = signed_areas(with_rings(meshes[0]), template.triangles) / template.pose_of(meshes[0]).scale ** 2 / frontal
     uncovered = _unwrap(visible_skin(geometry, index), geometry.in_masks(index)).clip(0, 1)
+    uncovered *= 1 - regions.above_beard * _hair_of(images[1], meshes[1])
     seen = uncovered * blur(_chart().per_triangle(facing.clip(0, 1.2)), DETAIL)
     # The face's own edges, such as brows and nostrils, never land twice on the same texel: no change may cancel one.
     change, brightness = np.log(new / old), np.log(gray(old))
@@ -105,6 +109,16 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     lips = _masked_blur(np.log(new / old), cv2.erode(regions.lips, np.ones((3, 3))), 16)
     change += regions.lips[..., None] * (lips - change)
     return View(change, old / blur(old, LIGHT_BLUR), seen[..., None])
+
+
+def _hair_of(image: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """(CHART, CHART) in [0, 1]: the hair of a rendered face, with its fringes; an edit may grow some."""
+    quad = head_quad(points)
+    crop = cv2.resize(
+        head_crop(image.clip(0, 255).astype(np.uint8), quad), (MASK_PX, MASK_PX), interpolation=cv2.INTER_AREA
+    )
+    hair = cv2.dilate(ramp(2 * Masks(*cv2.split(parse(load_parser(), crop))).hair, COVERS), np.ones((5, 5)))
+    return _unwrap(hair, map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
 
 
 def _masked_blur(image: np.ndarray, mask: np.ndarray, sigma: float) -> np.ndarray:
@@ -130,7 +144,8 @@ class Regions(NamedTuple):
     skin: np.ndarray  # all but lips and eyes
     lips: np.ndarray
     upper_face: np.ndarray  # bool: skin above any beard
-    extent: np.ndarray  # where a texture shows: it fades out beyond the outline
+    above_beard: np.ndarray
+    extent: np.ndarray  # where a texture shows: beyond the outline only above the forehead and below the chin
 
 
 @cache
@@ -146,4 +161,7 @@ def _regions() -> Regions:
     skin = (1 - lips) * (1 - left) * (1 - right)
     upper_face = (face * skin == 1) & (np.arange(CHART)[:, None] < points[mesh.NOSE_TIP, 1])
     first_ring = fill_polygon(points[mesh.POINTS : mesh.POINTS + len(mesh.OUTLINE)], size)
-    return Regions(skin, blur(lips * (1 - mouth), 1), upper_face, (2 * blur(first_ring, 12) - 0.5).clip(0, 1))
+    y, x = np.indices(size, np.float32)
+    beyond = (2 * blur(first_ring, 12) - 0.5).clip(0, 1) * (1 - ramp(np.abs(x / CHART - 0.5), SIDES))
+    above_beard = 1 - ramp(y, (float(points[mesh.NOSE_BRIDGE, 1]), float(points[mesh.NOSE_TIP, 1])))
+    return Regions(skin, blur(lips * (1 - mouth), 1), upper_face, above_beard, np.maximum(blur(face, 3), beyond))

@@ -13,7 +13,7 @@ from tempcons.family import Family
 from tempcons.frames import to_frames
 
 BOTH_EYES = (0.445, 0.5), (0.32, 0.68)  # rows and columns of the average face, as shares of the side
-MOST_CHANGE = 0.345  # of their structure: old age changes 0.26, the words "closed eyes" 0.36
+MOST_CHANGE = 0.345  # of their structure: the words "closed eyes" change 0.36
 STRONGEST = 2.0  # beyond it, what an edit does at strength 1 says little
 
 

@@ -23,7 +23,8 @@ ORDER = "replacement", "surface", "accessory"  # from the bottom to the top
 # What a surface can't show. Measuring doesn't tell: every text moves the generator's hair and background about as much.
 BEYOND_SKIN = re.compile(
     r"\b(hair\w*|bald\w*|bangs|fringe|curl\w*|braid\w*|afro|\w*locks|locs|ponytail|wig|blonde?|brunette|redhead"
-    r"|hat|cap|beanie|hood|helmet|\w*scarf|\w*glasses|ears?|earrings?|eyes?|wink\w*|teeth|tongue|open mouth|surprised)\b",
+    r"|hat|cap|beanie|hood|helmet|\w*scarf|\w*glasses|ears?|earrings?|eyes?|wink\w*"
+    r"|teeth|tongue|open mouth|surprised)\b",
     re.IGNORECASE,
 )
 
@@ -37,7 +38,7 @@ class PlannedLayer(NamedTuple):
 
 @dataclass(frozen=True)
 class EditProbe:
-    """What planning asks of a person and a family; an edit is tried on the average face once for each whole strength."""
+    """What planning asks of a person and a family; each edit is tried once for each whole strength."""
 
     geometry: Geometry
     family: Family

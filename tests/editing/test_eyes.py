@@ -9,6 +9,6 @@ from tempcons.family import load_family
 
 def test_only_edits_about_the_eyes_replace_them():
     family = load_family(compose().family, torch.device("cpu"))
-    edits = ["beard", "smile", "older", "angry", "surprised", "sunglasses", "nada_sketch"]
+    edits = ["beard", "smile", "younger", "angry", "surprised", "sunglasses", "nada_sketch"]
     assert [name for name in edits if spares_eyes(compose(f"edit={name}").edit, family)] == edits[:4]
     assert not spares_eyes(compose("edit=smile", "edit.strength=5").edit, family)
