@@ -53,7 +53,10 @@ def test_every_option_is_accepted(option):
 def test_the_default_needs_no_account_and_only_what_make_setup_fetches():
     config = parsed()
     assert (config.family.name, config.recipe.recipe, config.phase) == ("mobile", "tempcons", "full")
-    assert config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh"] and config.logger.wandb == "offline"
+    assert (
+        config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh"]
+        and config.logger.wandb == "offline"
+    )
 
 
 def test_the_papers_values_by_domain_and_edit():

@@ -98,8 +98,8 @@ def test_what_an_edit_removes_does_not_return(source) -> None:
     """The generator's rims are a little off the source's: neither these nor their shadow stay."""
     flat = np.full_like(source, 150)
     rims, drawn = flat.copy(), flat.copy()
-    cv2.rectangle(rims, (180, 160), (340, 250), (40, 40, 40), 5)
-    cv2.rectangle(drawn, (184, 163), (344, 253), (60, 60, 60), 5)
+    cv2.rectangle(rims, (160, 160), (360, 250), (40, 40, 40), 5)
+    cv2.rectangle(drawn, (164, 163), (364, 253), (60, 60, 60), 5)
     result = transfer(rims, small(drawn), small(flat), removes_glasses=True)[1].astype(int)
     assert np.abs(result - 150).max() < 0.15 * np.abs(rims.astype(int) - 150).max()
 

@@ -79,9 +79,11 @@ def test_lips_that_an_edit_parts_still_close():
 def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
     geometry = turned(degrees)
     image, pose = glasses.paint(geometry, 0, GREY), geometry.pose(0)
-    arm = glasses.model.frame.points[abs(glasses.model.frame.points[:, 2] - 0.65) < 0.06]
-    near, far = sorted(
-        (pose.to_image(arm[side * arm[:, 0] > 0].mean(0)) for side in (-1, 1)), key=lambda point: point[2]
+    x, _, z = (points := glasses.model.frame.points).T
+    near_side = x * pose.view[0] < 0  # the far place is seen through the middle of a lens
+    near, far = (
+        pose.to_image(points[arm].mean(0))
+        for arm in (near_side & (abs(z - 0.9) < 0.07), ~near_side & (abs(z - 0.3) < 0.07))
     )
     assert at(image, near) < 70 and at(image, far) > 130
 

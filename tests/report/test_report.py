@@ -13,12 +13,15 @@ import pytest
 from pages import FRAMES, HEIGHT, WIDTH, make_run, pair_masks, tinted
 from PIL import Image
 from small_family import small_context, small_family
+from template_face import geometry_of
+from tiny_family import FACE
 
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 from tempcons.report.full_frames import compare_full_frames
 from tempcons.report.page import Video
 from tempcons.report.report import Run, draw_masks, write_report
+from tempcons.results import Aligned
 from tempcons.video.read import probe
 from tempcons.video.write import VideoSettings, write_video
 
@@ -101,11 +104,13 @@ def test_whole_frames_are_measured_once_and_made_smaller(tmp_path, monkeypatch):
     quad = np.array([[10, 4], [10, 34], [40, 34], [40, 4]], float)
     clip = SimpleNamespace(frames=source, frame_ids=np.arange(FRAMES), fps=8.0, key="clip")
     # The last two frames show no face.
-    aligned = SimpleNamespace(frame_ids=np.arange(FRAMES - 2), quads=quad[None].repeat(FRAMES - 2, 0), cuts=(), key="a")
+    ids = np.arange(FRAMES - 2)
+    points, quads = (one[None].repeat(len(ids), 0) for one in (FACE - 5, quad))
+    geometry = geometry_of(Aligned(source.only(ids), ids, points, quads, np.ones(len(ids), bool), (), "a"))
     context = small_context(tmp_path, replace(small_family(), flow=DISFlow()))
 
     def compare(videos):
-        return compare_full_frames(videos, {"seed": 0}, clip, aligned, context)
+        return compare_full_frames(videos, {"seed": 0}, clip, geometry, context)
 
     full = compare({name: source.stream() for name in ("source", "result")})
     small, result = full
