@@ -79,11 +79,12 @@ def test_everybody_gets_the_edit(folder) -> None:
     assert changed[:WIDTH].any() and changed[WIDTH:].any()
 
 
-def test_people_in_a_photo_get_their_own_edits(folder) -> None:
+@pytest.mark.parametrize("who", [["people=[smile,older]"], ["edit=smile", "align.face=all"]], ids=["each", "all"])
+def test_all_people_in_a_photo_are_edited(folder, who) -> None:
     [frame], _ = face_frames(1)
     source = np.concatenate([frame, frame], axis=1)
     Image.fromarray(source).save(folder / "group.png")
-    picture = run(folder, f"clip.path={folder}/group.png", "people=[smile,older]") / "full.png"
+    picture = run(folder, f"clip.path={folder}/group.png", *who) / "full.png"
     changed = (np.asarray(Image.open(picture)) != source).any((0, 2))
     assert changed[:WIDTH].any() and changed[WIDTH:].any()
 

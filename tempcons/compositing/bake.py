@@ -24,6 +24,7 @@ from tempcons.faces.template import load_template, with_rings
 
 DETAIL = 6.0  # blur: finer structure comes from the best view alone, as a mean of several would blur it
 STRUCTURE = 10.0  # blur: what is finer are folds and wrinkles
+HIGHLIGHT = 0.15  # log brightening of these at most: the generator's highlights don't follow the source's light
 EDGE, EDGE_REACH = 0.2, 5  # log contrast from which structure of the unedited face is an edge; how far it may be off
 SHADOW = 0.2, 0.6  # log of how much darker than the skin
 SIDES = 0.18, 0.28  # of the chart, from its middle: beyond the outline, a texture there would lie on the background
@@ -48,7 +49,9 @@ def bake_surface(keyframes: Keyframes, config: SurfaceConfig) -> Surface:
         meshes.append(_meshes_of(images, geometry.in_crop(index, keyframes.size)))
         views.append(_unwrap_change(images, meshes[-1], geometry, index))
     change, shading = _blend(views, quality / quality.max())
-    change += (config.contrast - 1) * gray(change - blur(change, STRUCTURE))[..., None]
+    structure = gray(change - blur(change, STRUCTURE))
+    stronger = config.contrast * structure
+    change += (np.minimum(stronger, HIGHLIGHT * np.tanh(stronger.clip(0) / HIGHLIGHT)) - structure)[..., None]
     if config.keep_tone:
         change -= np.median(change[_regions().upper_face], axis=0)
     if is_monochrome(geometry.aligned.frames.take(0)):

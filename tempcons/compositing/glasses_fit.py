@@ -32,12 +32,12 @@ PRIOR = 0.06  # its weight against the error of all samples, which have the norm
 CLEARANCE = 0.1  # from the nose's bridge to the front
 ABOVE_EAR, BEHIND_OUTLINE = [162, 389], np.array([0.05, 0.06, 0.45])  # mesh points; from there to the top of the ear
 VISIBLE, TINTED = 0.1, 0.45  # log darkening from which a rim shows, and from which a lens is dark
-CLEAR, DARKEST = 0.95, 0.1  # transmission of lenses
+CLEAR, TINT = 0.95, (0.1, 0.3)  # transmission of clear lenses, and its range for dark ones
 BRIGHTEST_RIM = 0.25  # of the face's brightness: thin rims come out of the generator paler than they are
 
 
-def fit_glasses(keyframes: Keyframes, softness_px: float) -> Glasses:
-    """The pair of a scene, whose video has a blur of ``softness_px``."""
+def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) -> Glasses:
+    """The pair of a scene, whose video has a blur of ``softness_px``; ``tinted`` lenses are dark in any case."""
     geometry, quality = keyframes.geometry, frame_quality(keyframes.geometry)
     shape = np.average([geometry.pose(i).to_head(points) for i, points in enumerate(geometry.points)], 0, quality)
     ear = np.abs(shape[ABOVE_EAR, :1]).mean(), *shape[ABOVE_EAR, 1:].mean(0)
@@ -53,7 +53,7 @@ def fit_glasses(keyframes: Keyframes, softness_px: float) -> Glasses:
         log.warning("stitch: the generator shows no clear glasses around frame %d; an ordinary pair is used", first)
         lens = LensShape()
     return _with_materials(
-        replace(model, lens=lens), nose, before, after, lens_darkening > TINTED, geometry, softness_px
+        replace(model, lens=lens), nose, before, after, tinted or lens_darkening > TINTED, geometry, softness_px
     )
 
 
@@ -119,9 +119,11 @@ def _with_materials(
     crop, light = geometry.aligned.frames.take(0), geometry.light[0]
     black, white = np.percentile(crop.reshape(-1, 3), [0.5, 99], axis=0)
     colour = np.percentile(after[rim], 20, axis=0)
-    transmission = np.median((after[lens] + 1) / (before[lens] + 1), axis=0) if is_tinted else np.full(3, CLEAR)
+    transmission = (
+        np.median((after[lens] + 1) / (before[lens] + 1), axis=0).clip(*TINT) if is_tinted else np.full(3, CLEAR)
+    )
     if is_monochrome(crop):
         colour, transmission = light * colour.mean() / light.mean(), np.full(3, transmission.mean())
     colour = colour * min(1.0, BRIGHTEST_RIM * light.mean() / max(colour.mean(), 1e-6))
-    materials = colour / light, transmission.clip(DARKEST, CLEAR), (white + white.mean()) / 2 / light, black / light
+    materials = colour / light, transmission, (white + white.mean()) / 2 / light, black / light
     return Glasses(model, nose, *materials, softness_px)

@@ -137,7 +137,7 @@ def _bake(source: LayerSource, keyframes: Geometry, scene: range, pictures: list
     if source.spec.kind == "surface":
         return bake_surface(best, source.spec.surface).to_bytes()
     frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))
-    return fit_glasses(best, estimate_softness(frame, best.geometry, 0)).to_bytes()
+    return fit_glasses(best, estimate_softness(frame, best.geometry, 0), source.spec.tinted).to_bytes()
 
 
 def _reordered(picture: Picture, order: list[int], index: int, size: int) -> np.ndarray:

@@ -79,6 +79,7 @@ class LayerSpec:
     kind: LayerKind
     domain: Literal["in", "out"] = "in"
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
+    tinted: bool = False  # an accessory has dark lenses
     # Of a replacement:
     part: Literal["eyes", "face", "head"] = "face"  # that it changes
     spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face

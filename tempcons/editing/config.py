@@ -103,6 +103,7 @@ class EditConfig:
     reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = (
         None  # another, for a negative strength
     )
+    tinted: bool = False  # an accessory's lenses are dark, even where the generator's can't be told from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     span: Span = field(default_factory=Span)  # when the change shows in whole frames; of a stack, that of all
 

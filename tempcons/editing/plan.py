@@ -105,7 +105,7 @@ def _kind_of(part: EditConfig, family: str) -> LayerKind:
 
 def _spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
     if kind != "replacement":
-        return LayerSpec(kind, surface=part.surface)
+        return LayerSpec(kind, surface=part.surface, tinted=part.tinted)
     source = part.source_for(family)
     removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # nothing else is that small
     return LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
