@@ -15,6 +15,7 @@ SETTINGS = {
     "compare=false": "~compare",
     r"edit\.embedded\.strength": "edit.strength",
     r"edit\.embedded\.": "edit.mobile.",
+    r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no edit's file has it now
     r"family\.flow\.asset": "family.flow.weights",
     "hardware": "trainer",
     r"inversion\.pivotal\.lambda_perceptual": "inversion.pivotal.lambda_lpips",

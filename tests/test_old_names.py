@@ -16,6 +16,7 @@ from tempcons.cache import write_json
 from tempcons.cli import CONF, compose
 from tempcons.config import parse
 from tempcons.editing.config import KINDS
+from tempcons.old_names import renew
 from tempcons.sweep import results
 from tempcons.sweep.__main__ import main
 
@@ -142,3 +143,7 @@ def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
     assert "| job0" in markdown(finished) and "job2" not in markdown(finished)
     assert [point.settings for point in draw(finished, tmp_path / "pareto.svg")] == ["alpha=0.04", "alpha=0.12"]
     assert "<svg" in (tmp_path / "pareto.svg").read_text(encoding="utf-8")
+
+
+def test_own_lips_is_still_accepted():
+    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.source_for("mobile").own_lips

@@ -28,7 +28,7 @@ ARM_FADE, BELOW_EAR = 0.15, np.array([0.05, 0.45, -0.05])  # over which an arm v
 LIGHT = np.array([-0.3, -0.75, -0.6]) / np.linalg.norm([-0.3, -0.75, -0.6])  # towards the key light: above the camera
 SHININESS, GLOSS, GRAZING = 40.0, 0.4, 0.25  # of the frame's highlights; their weight at grazing angles
 SHADOW, SHADOW_DROP, SHADOW_BLUR = 0.4, 0.07, 0.045  # darkness of the frame's shadow on the face; offset; blur
-MINIFY, CURVATURE, REFLECTANCE = 0.035, 0.55, 0.16  # of the lenses
+MINIFY, CURVATURE, REFLECTANCE = 0.02, 0.55, 0.16  # of the lenses
 
 
 def glasses_pose(geometry: Geometry, index: int, nose: np.ndarray) -> Pose:

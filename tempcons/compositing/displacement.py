@@ -13,7 +13,8 @@ from tempcons.faces import mesh
 from tempcons.faces.template import load_template
 
 STIFFNESS = 12.0  # of the mesh against staying in place: how far a correction at the lips spreads
-GAINS = -0.25, 0.1  # relative change of a gap; the teeth or the eye in it are stretched by as much
+# Least and most relative change of the gaps of lips and lids: speech isn't weakened, teeth and eyes hardly stretched.
+GAINS = np.array([0, -0.25, -0.25]), np.array([0.2, 0.1, 0.1])
 LEAST_GAP = 0.03  # eye distances; smaller gaps say little about a relative change
 
 

@@ -26,14 +26,14 @@ log = logging.getLogger(__name__)
 STEP = 0.02  # eye distances between the samples of the front
 X, Y = np.meshgrid(np.arange(0, 1.2, STEP), np.arange(-0.55, 0.85, STEP))
 SPREAD = LensShape(0.025, 0.08, 0.04, 0.07, 0.8, 0.6, 0.04, 0.02)  # standard deviations of the prior
-LOWER, UPPER = LensShape(0.12, 0.0, 0.36, 0.24, 2, 2, 0.04, 0.035), LensShape(0.18, 0.13, 0.44, 0.32, 5, 4, 0.16, 0.055)
+LOWER, UPPER = LensShape(0.12, 0.0, 0.36, 0.24, 2, 2, 0.04, 0.03), LensShape(0.18, 0.13, 0.44, 0.32, 5, 4, 0.16, 0.044)
 HEIGHTS, ABOVE_EYES = (0.25, 0.28, 0.31), 0.2  # half heights that the fit starts from; their upper rim
 PRIOR = 0.06  # its weight against the error of all samples, which have the norm 1
-CLEARANCE = 0.1  # from the nose's bridge to the front
+CLEARANCE = 0.07  # from the nose's bridge to the front
 ABOVE_EAR, BEHIND_OUTLINE = [162, 389], np.array([0.05, 0.06, 0.45])  # mesh points; from there to the top of the ear
 VISIBLE, TINTED = 0.1, 0.45  # log darkening from which a rim shows, and from which a lens is dark
 CLEAR, TINT = 0.95, (0.1, 0.3)  # transmission of clear lenses, and its range for dark ones
-BRIGHTEST_RIM = 0.25  # of the face's brightness: thin rims come out of the generator paler than they are
+BRIGHTEST_RIM = 0.33  # of the face's brightness: thin rims come out of the generator paler than they are
 
 
 def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) -> Glasses:

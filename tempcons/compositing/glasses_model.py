@@ -10,7 +10,7 @@ import numpy as np
 
 WRAP, TILT = 0.13, 0.05  # how the front recedes to the sides (by x squared) and towards the cheeks (by y)
 RIM_POINTS, SECTION_POINTS = 48, 16
-LEAST_DEPTH = 0.05  # of a rim, front to back
+LEAST_DEPTH = 0.04  # of a rim, front to back
 MIRROR = np.array([-1.0, 1.0, 1.0])
 
 
@@ -24,7 +24,7 @@ class LensShape(NamedTuple):
     top_power: float = 3.6  # 2 is round, more is angular
     bottom_power: float = 2.8
     taper: float = 0.1  # how far its inner side slants away from the nose
-    thickness: float = 0.05  # of the rim
+    thickness: float = 0.04  # of the rim
 
     @property
     def centre(self) -> np.ndarray:

@@ -14,14 +14,14 @@ from tempcons.faces import mesh
 from tempcons.faces.crop import corners, source_to_crop
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.mesh_tracking import CROP_PX, head_crop, map_mesh
-from tempcons.faces.raster import fill_polygon
+from tempcons.faces.raster import silhouette
 from tempcons.networks.flow import DISFlow
 
 COLUMNS = ("flicker_1", "flicker_8", "change", "weakest", "lip_sync", "lip_motion", "shape")
 GAPS = {"flicker_1": 1, "flicker_8": 8}  # frames between the two of a pair
 REACH = 0.85  # half side of a crop, over the extent of the mesh
 CODEC_BLUR, CONSISTENT_PX = 1.0, 0.7  # px of blur against a codec's noise; forward-backward error of usable flow
-SPEAKS = 0.004  # standard deviation of the mouth's opening, in heights of the face, from which lips are compared
+SPEAKS = 0.002  # standard deviation of the mouth's opening, in heights of the face, from which lips are compared
 
 
 class Scores(NamedTuple):
@@ -44,7 +44,7 @@ class FaceScorer:
         half_sides = REACH * np.ptp(points, axis=1).max(1, keepdims=True)
         self.quads = corners(points.mean(1), half_sides * [1, 0])
         self.meshes = list(map(map_mesh, source_to_crop(self.quads, CROP_PX), geometry.points))
-        self.faces = [fill_polygon(one[mesh.OUTLINE], (CROP_PX, CROP_PX)) > 0.5 for one in self.meshes]
+        self.faces = [silhouette(one, (CROP_PX, CROP_PX)) > 0.5 for one in self.meshes]
         self.crops: dict[str, list[np.ndarray]] = {}
 
     def watch(self, name: str, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
