@@ -218,3 +218,8 @@ def test_a_search_leaves_failed_trials_out(tmp_path: Path) -> None:
     search = ["hydra/sweeper=pareto", "hydra.sweeper.n_trials=4", "sweep.objectives=[e_warp,distance]"]
     code, output = sweep(tmp_path, *search, "lambda_r=tag(log,interval(0.1,10))", "alpha=interval(-0.13,0.07)")
     assert code == 1 and "2 done, 2 failed" in output, output
+
+
+def test_local_submitit_jobs_need_no_folder_of_their_own() -> None:
+    """submitit creates such a folder after it has started the job; on a busy machine the job is there first."""
+    assert "%" not in OmegaConf.to_container(compose("hydra/launcher=submitit_local").hydra.launcher)["submitit_folder"]
