@@ -16,7 +16,7 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import DictConfig
 
-from tempcons import api
+from tempcons import api, commands
 from tempcons.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
 from tempcons.hydra_parser import patch_hydra_parser
 from tempcons.sweep.job import Objectives, run, run_job
@@ -89,6 +89,8 @@ def main() -> None:
     with report_errors():
         if sys.argv[1:2] == ["steady"]:
             return steady(sys.argv[2:])
+        if sys.argv[1:] and sys.argv[1] in commands.names():
+            return commands.run(sys.argv[1], sys.argv[2:])
         sys.argv[1:] = expand_arguments(sys.argv[1:])
         if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
             spin_if_idle()

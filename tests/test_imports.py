@@ -35,6 +35,7 @@ LAYERS = """
     deflicker
     sweep
     api old_notebooks
+    commands
     app weights_command __main__
 """
 RANKS = {room: rank for rank, line in enumerate(LAYERS.strip().splitlines()) for room in line.split()}
