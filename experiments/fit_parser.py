@@ -3,7 +3,7 @@
 python -m experiments.fit_parser --portraits DATA/ffhq128 --hair hair_segmentation.tflite --work runs/parser \\
     --out tempcons/assets/parser.safetensors
 
-Labelling needs the package ai-edge-litert. Labels and checkpoints stay in the work folder; a second start resumes.
+Labels and checkpoints stay in the work folder; a second start resumes.
 """
 
 import argparse
@@ -23,7 +23,8 @@ from tempcons.allocator import keep_freed_memory
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
-from tempcons.networks.head_parser import CLASSES, SIZE, HeadParser
+from tempcons.networks.head_parser import CLASSES, HeadParser
+from tempcons.networks.head_parser_lite import SIZE
 from tempcons.weights.assets import save_asset
 
 BATCH, FROZEN = 12, 6  # samples; first layers of the trunk that stay

@@ -1,6 +1,8 @@
-"""The face template: the mean mesh of generated faces, its mirror symmetry, UV chart and triangles.
+"""The face template: the mean mesh of the people in some clips, its mirror symmetry, UV chart and triangles.
 
-python -m experiments.fit_template --out tempcons/assets/template.safetensors
+python -m experiments.fit_template CLIP... --out tempcons/assets/template.safetensors
+
+It is part of the format of filters, whose textures lie on its chart. Take clips whose licences allow commercial use.
 """
 
 import argparse
@@ -14,15 +16,18 @@ from scipy.optimize import linear_sum_assignment
 from scipy.spatial import Delaunay
 from scipy.spatial.distance import cdist
 
-from experiments.generated_faces import LICENCE, load_base
 from tempcons.faces import mesh
+from tempcons.faces.detection import detect
+from tempcons.faces.head_tracking import find_mesh
 from tempcons.faces.pose import fit_pose
 from tempcons.faces.raster import signed_areas
 from tempcons.faces.template import with_rings
-from tempcons.frames import to_frames
+from tempcons.frames import spread
+from tempcons.video.buffer import RgbBuffer
+from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.weights.assets import save_asset
 
-SIZE, FACES, TRUNCATION = 256, 48, 0.7
+FRAMES = 24  # of each clip
 FLIP = np.array([-1, 1, 1])
 UNROLL = 0.14  # how much wider the chart is for each squared eye distance of depth, so that cheeks get their texels
 RIGID_FALLOFF = 0.55  # eye distances from the nose bridge, up or down, within which points count for the pose
@@ -39,16 +44,17 @@ def to_head_coordinates(points: np.ndarray) -> np.ndarray:
     return (points - (left + right) / 2) @ np.stack([x, y, np.cross(x, y)]).T / distance
 
 
-@torch.no_grad()
-def mean_mesh() -> np.ndarray:
-    """(468, 3) in head coordinates."""
-    (generator, mean), network, meshes = load_base(SIZE), mesh.load_face_mesh(), []
-    whole = np.array([[SIZE / mesh.INPUT_PX, 0, 0], [0, SIZE / mesh.INPUT_PX, 0]])
-    for code in generator.sample_codes(FACES, torch.Generator().manual_seed(0), TRUNCATION, mean):
-        [image] = to_frames(generator.synthesis(code[None]))
-        meshes.append(network(image, mesh.face_window(network(image, whole)[0]))[0])
-    start, equal = to_head_coordinates(meshes[0]), np.ones(mesh.POINTS)
-    return to_head_coordinates(np.mean([fit_pose(start, points, equal).to_head(points) for points in meshes], 0))
+def mean_mesh(clips: list[str]) -> np.ndarray:
+    """(468, 3) in head coordinates; each clip counts the same, and in it the frames with a sure, frontal mesh."""
+    means = []
+    for frames in (open_clip(ClipConfig(path)).frames for path in clips):
+        buffers = map(RgbBuffer, frames.only(spread(len(frames), FRAMES)).stream())
+        fits = [find_mesh(frame, face.points).measurement for frame in buffers for face in detect(frame)[:1]]
+        meshes = np.stack([to_head_coordinates(fit.points) for fit in fits])
+        poses = [fit_pose(own, fit.points, np.ones(mesh.POINTS)) for own, fit in zip(meshes, fits, strict=True)]
+        weights = [fit.confidence * pose.view[2] ** 8 for fit, pose in zip(fits, poses, strict=True)]
+        means.append(np.average(meshes, 0, weights))
+    return to_head_coordinates(np.mean(means, 0))
 
 
 def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int) -> None:
@@ -91,15 +97,15 @@ def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("clips", nargs="+", metavar="CLIP")
     parser.add_argument("--out", type=Path, required=True)
     args = parser.parse_args()
-    tensors = {name: torch.from_numpy(array.copy()) for name, array in make_template(mean_mesh()).items()}
+    tensors = {name: torch.from_numpy(array.copy()) for name, array in make_template(mean_mesh(args.clips)).items()}
     save_asset(
         args.out,
         {k: v.float() if v.is_floating_point() else v for k, v in tensors.items()},
         "template",
         {},
-        LICENCE,
         half=False,
     )
 

@@ -12,7 +12,7 @@ from numpy.random import Generator
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
-from tempcons.networks.head_parser import SIZE
+from tempcons.networks.head_parser_lite import SIZE
 
 Y, X = np.indices((SIZE, SIZE), np.float32)
 SHIFT = 4  # bits of sub-pixel precision in OpenCV's drawing

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -11,6 +12,7 @@ from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:  # "import tempcons" doesn't wait for torch
     from tempcons.config import Config
+    from tempcons.filters.batch import Applied
 
 
 @dataclass(frozen=True)
@@ -82,6 +84,32 @@ def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
     place = Path(folder or new_folder(output.root, "steady"))
     metrics = run(edited, original[0] if original else None, place, output)
     return Result(place, place / "steady.mp4", place / "report.html", metrics)
+
+
+def apply(
+    filters: str | Path | Sequence[str | Path], clips: str | Path | Sequence[str | Path], *settings: str
+) -> list[Applied]:
+    """Put filters on videos and photos, as ``tempcons apply FILTER... CLIP...`` does.
+
+    Args:
+        filters: ready-made ones by name, such as "beard", or files.
+        clips: videos, photos, and folders of them.
+        settings: as on the command line: "strength=1.3", "from=2s", "align.face=all", "output.root=FOLDER".
+
+    Returns:
+        The outcome for each file: its ``result``, or the ``error`` with which it failed while the others went on.
+
+    Raises:
+        TempconsError: a wrong filter or setting.
+    """
+    from tempcons.filters.batch import apply_to_all
+    from tempcons.filters.catalogue import find_filter
+    from tempcons.filters.filter import stack
+    from tempcons.filters.settings import parse_settings
+
+    names, paths = ([given] if isinstance(given, str | Path) else given for given in (filters, clips))
+    stacked = stack([find_filter(str(name)) for name in names])
+    return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
 
 
 def new_folder(root: str, name: str) -> Path:

@@ -23,7 +23,7 @@ from tempcons.people_settings import each_person
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
-from tempcons.video.render import RenderConfig
+from tempcons.video.output import RenderConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
 

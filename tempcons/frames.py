@@ -12,15 +12,16 @@ from contextlib import contextmanager
 from itertools import islice
 from pathlib import Path
 from threading import Lock
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 import av
 import numpy as np
-import torch
-from torch import Tensor
 
 from tempcons.errors import InputError
+
+if TYPE_CHECKING:  # filters read and write frames without torch
+    from torch import Tensor
 
 PACKED = ".nut"
 PACKED_ABOVE = 2e9  # bytes of all frames; decoding them takes longer than reading
@@ -32,6 +33,8 @@ Positions = Sequence[int] | np.ndarray
 
 def to_images(frames: np.ndarray) -> Tensor:
     """(B, H, W, 3) or (H, W, 3) uint8 RGB to (B, 3, H, W) float32 in [-1, 1]."""
+    import torch
+
     batch = frames if frames.ndim == 4 else frames[None]
     planes = torch.from_numpy(np.ascontiguousarray(batch.transpose(0, 3, 1, 2)))
     return planes.float().div_(127.5).sub_(1)
@@ -40,7 +43,7 @@ def to_images(frames: np.ndarray) -> Tensor:
 def to_frames(images: Tensor) -> np.ndarray:
     """(B, 3, H, W) in [-1, 1] (clamped) to (B, H, W, 3) uint8 RGB, rounded to nearest."""
     scaled = images.detach().clamp(-1, 1).add(1).mul(127.5).round_()
-    return scaled.to(torch.uint8).permute(0, 2, 3, 1).cpu().contiguous().numpy()
+    return scaled.byte().permute(0, 2, 3, 1).cpu().contiguous().numpy()
 
 
 class StreamedFrames:
@@ -212,7 +215,7 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
     try:
         with pack(path.with_suffix(PACKED), shape) if is_large else _plain(path, shape) as write:
             for batch in batches:
-                frames = to_frames(batch) if isinstance(batch, Tensor) else batch
+                frames = batch if isinstance(batch, np.ndarray) else to_frames(batch)
                 if frames.dtype != np.uint8 or frames.shape[1:] != (*shape[1:], 3):
                     raise ValueError(f"{path.name}: {shape[1:]} uint8 expected, got {frames.shape} {frames.dtype}")
                 write(frames)

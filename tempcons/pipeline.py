@@ -35,7 +35,7 @@ from tempcons.results import Clip, Edited, Latents, Rendering
 from tempcons.runtime import explain_memory, prepare_run, time_left
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
-from tempcons.video.render import save_photo, write_full
+from tempcons.video.output import Targets, save_photo, write_full
 
 log = logging.getLogger(__name__)
 
@@ -81,7 +81,7 @@ def run(config: Config, folder: Path) -> dict[str, float]:
                     replace(other, anchor=None), invert_person(other, clip, quiet), stitched, quiet
                 )
             if not config.dry_run:
-                written = write_full(folder, stitched, clip, config.render, config.title)
+                written = write_full(Targets(folder), stitched, clip, config.render, config.title)
                 log.info("%s is finished; now it is measured", written["full"])
         edited, phases = measured_part(rendered[0], config)
         videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
@@ -119,9 +119,9 @@ def edit_directly(people: Sequence[Config], clip: Clip, context: Context, folder
         print("all steps are in the cache")
         return {}
     if is_photo:
-        print(f"picture: {save_photo(folder, edited, first.render)}")
+        print(f"picture: {save_photo(Targets(folder), edited, first.render)['full']}")
     else:
-        files = write_full(folder, edited, clip, first.render, f"{first.edit.name}, draft", is_draft=True)
+        files = write_full(Targets(folder), edited, clip, first.render, f"{first.edit.name}, draft", is_draft=True)
         print(f"draft: {files['full']}\nWithout draft=true, the same command makes the steady video from these codes")
     write_json(folder / "manifest.json", {**made_of(first, clip, context), "settings": first.composed})
     point_latest(folder, Path(first.output.root))

@@ -9,15 +9,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from pathlib import Path
-from typing import Any, Literal, Self
+from typing import TYPE_CHECKING, Any, Literal, Self
 
 import numpy as np
-from torch import Tensor
 
 from tempcons.cache import hash_array
 from tempcons.errors import ConfigError, check_number
 from tempcons.frames import Frames, Positions
-from tempcons.networks.generator import FaceGenerator
+
+if TYPE_CHECKING:  # filters use clips and spans without torch
+    from torch import Tensor
+
+    from tempcons.networks.generator import FaceGenerator
 
 Domain = Literal["in", "out"]
 Part = Literal["eyes", "face", "head"]  # each lies within the next

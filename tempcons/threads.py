@@ -7,12 +7,10 @@ takes whole frames.
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager
 from functools import cache
-from threading import Barrier, Lock
+from threading import Barrier
 from typing import TypeVar
 
-import cv2
 import torch
 from torch import Tensor
 
@@ -22,8 +20,6 @@ AT_ONCE = 4  # frames at most; more would fill a small GPU
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
-
-_lock, _opencv_threads = Lock(), list[int]()  # as each open context found them
 
 
 def limit_threads(requested: int | None = None) -> None:
@@ -110,19 +106,3 @@ def _use_threads(count: int) -> None:
     """In a new thread, PyTorch's operations take so many."""
     torch.get_num_threads()  # else the first operation sets the number again
     torch.set_num_threads(count)
-
-
-@contextmanager
-def opencv_in_one_thread() -> Iterator[None]:
-    """OpenCV works in the calling thread alone, until the last of these contexts ends, in whichever thread."""
-    with _lock:
-        _opencv_threads.append(cv2.getNumThreads())
-        if len(_opencv_threads) == 1:
-            cv2.setNumThreads(1)
-    try:
-        yield
-    finally:
-        with _lock:
-            before = _opencv_threads.pop()
-            if not _opencv_threads:
-                cv2.setNumThreads(before)

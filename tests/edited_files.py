@@ -10,7 +10,7 @@ from tempcons.cache import Cache
 from tempcons.frames import Frames
 from tempcons.results import Clip
 from tempcons.video.clip import ClipConfig, read_clip
-from tempcons.video.render import RenderConfig, save_photo, write_full
+from tempcons.video.output import RenderConfig, Targets, save_photo, write_full
 
 PATCH, CHANGE = np.s_[16:32, 16:32], 20  # where the intensity rises, and by how much of 255
 
@@ -27,5 +27,5 @@ def write_edited(clip: Clip, **render: Any) -> Path:
     edited, folder = replace(clip, frames=Frames(frames)), clip.source.parent / "out"
     config = replace(RenderConfig(label=False, lossless=False, crf=1), **render)
     if len(frames) == 1:
-        return save_photo(folder, edited, config)
-    return write_full(folder, edited, clip, config, "patch")["full"]
+        return save_photo(Targets(folder), edited, config)["full"]
+    return write_full(Targets(folder), edited, clip, config, "patch")["full"]

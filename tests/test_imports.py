@@ -9,7 +9,7 @@ from tiny import ROOT
 
 LAYERS = """
     errors old_names progress step_code allocator cpu_quota hydra_parser
-    threads edit_names prompts
+    streams threads edit_names prompts
     quoting settings_files people_settings
     cli cache warp
     frames time_left
@@ -22,6 +22,7 @@ LAYERS = """
     video
     faces
     compositing
+    filters
     metrics
     consistency
     inversion

@@ -5,7 +5,8 @@ import cv2
 import pytest
 import torch
 
-from tempcons.threads import AT_ONCE, ahead, in_threads, opencv_in_one_thread, sum_in_threads
+from tempcons.streams import opencv_in_one_thread
+from tempcons.threads import AT_ONCE, ahead, in_threads, sum_in_threads
 
 
 @pytest.fixture(params=[1, 2], autouse=True)

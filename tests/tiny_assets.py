@@ -13,7 +13,7 @@ from torch import nn
 
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
-from tempcons.weights import assets, registry
+from tempcons.weights import arrays, assets, registry
 from tempcons.weights.assets import save_asset
 from tempcons.weights.load import LoadedGenerator
 from tempcons.weights.stored import save_generator, saved_generator
@@ -67,6 +67,7 @@ def random_weights(folder: Path) -> Iterator[Path]:
     face_mesh = registry.entry("face-mesh").path
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(assets, "ASSETS", write_assets(folder / "assets"))
+        patch.setattr(arrays, "ASSETS", assets.ASSETS)
         patch.setenv(registry.CACHE_VARIABLE, str(folder))
         patch.setattr(registry, "entries", lambda: known)
         patch.setattr("tempcons.family.load_mobile_generator", load_tiny)

@@ -3,6 +3,7 @@
 Each image is unwrapped onto the UV chart by its own mesh, so that colour and shape come apart. Lengths are texels.
 """
 
+import logging
 from functools import cache
 from typing import NamedTuple
 
@@ -10,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.displacement import fit_displacement
-from tempcons.compositing.filters import blur, gray, ramp
+from tempcons.compositing.filters import blur, gray, is_monochrome, ramp
 from tempcons.compositing.keyframes import Keyframes, frame_quality
 from tempcons.compositing.settings import SurfaceConfig
 from tempcons.compositing.surface import CHART, COVERS, DARK, LIGHT_BLUR, Surface, chart_points, visible_skin
@@ -22,6 +23,8 @@ from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import load_template, with_rings
 
+log = logging.getLogger(__name__)
+
 DETAIL = 6.0  # blur: finer structure comes from the best view alone, as a mean of several would blur it
 STRUCTURE = 10.0  # blur: what is finer are folds and wrinkles
 HIGHLIGHT = 0.15  # log brightening of these at most: the generator's highlights don't follow the source's light
@@ -29,7 +32,6 @@ EDGE, EDGE_REACH = 0.2, 5  # log contrast from which structure of the unedited f
 SHADOW = 0.2, 0.6  # log of how much darker than the skin
 SIDES = 0.18, 0.28  # of the chart, from its middle: beyond the outline, a texture there would lie on the background
 RUNNER_UP = 0.6  # weight of the other keyframes' detail against the first's
-MONOCHROME = 1.5  # intensity by which the colours of a grey or toned video differ from a function of its brightness
 
 
 class View(NamedTuple):
@@ -59,24 +61,16 @@ def bake_surface(keyframes: Keyframes, config: SurfaceConfig) -> Surface:
     ratio = np.exp(change * _regions().extent[..., None])
     before, after = np.stack(meshes, axis=1)
     displacement = fit_displacement(geometry.points, before, after, quality)
-    scaled = displacement._replace(
-        offsets=config.displacement * displacement.offsets, gains=config.displacement * displacement.gains
-    )
+    scaled = displacement.scaled(config.displacement)
     return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0) * shading, scaled)
-
-
-def is_monochrome(crop: np.ndarray) -> bool:
-    """Whether an image (S, S, 3) uint8 has one hue at most; a generator would add colours to it."""
-    colours = crop[::4, ::4].reshape(-1, 3).astype(np.float32)
-    powers = np.vander(colours.mean(1) / 255, 3)
-    return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME)
 
 
 def _meshes_of(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
     """(2, 468, 3) meshes of both images, from the same window so that the network's errors cancel."""
     network = mesh.load_face_mesh()
     fits = [measure_mesh(network, image.clip(0, 255).astype(np.uint8), source) for image in images]
-    if min(presence for _, presence in fits) < ABSENT:  # such a keyframe tells nothing of the shape
+    if min(presence for _, presence in fits) < ABSENT:
+        log.warning("stitch: no mesh fits a rendered keyframe; it adds nothing to the edit's change of shape")
         return np.stack([source, source])
     return np.stack([fit.points for fit, _ in fits])
 
@@ -91,7 +85,7 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
     frontal = signed_areas(with_rings(template.shape), template.triangles).clip(1e-4)
     facing = signed_areas(with_rings(meshes[0]), template.triangles) / template.pose_of(meshes[0]).scale ** 2 / frontal
-    uncovered = _unwrap(visible_skin(geometry, index), geometry.in_masks(index)).clip(0, 1)
+    uncovered = _unwrap(visible_skin(geometry.masks(index)), geometry.in_masks(index)).clip(0, 1)
     uncovered *= 1 - regions.above_beard * _hair_of(images[1], meshes[1])
     seen = uncovered * blur(_chart().per_triangle(facing.clip(0, 1.2)), DETAIL)
     # The face's own edges, such as brows and nostrils, never land twice on the same texel: no change may cancel one.

@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 import numpy as np
 
-from tempcons.compositing.keyframes import expression
 from tempcons.faces import mesh
 from tempcons.faces.template import load_template
 
@@ -22,14 +21,25 @@ class Displacement(NamedTuple):
     """What K keyframes show of an edit's change of shape."""
 
     offsets: np.ndarray  # (K, 468, 3) eye distances, with which no gap changes
-    expressions: np.ndarray  # (K, 2) of the source (:func:`expression`)
+    expressions: np.ndarray  # (K, 2) of the source (:func:`mesh.expression`)
     weights: np.ndarray  # (K,)
     gains: np.ndarray  # (3,) relative change of the gap of each of ``mesh.OPENINGS``
 
+    @classmethod
+    def none(cls) -> "Displacement":
+        """No change of shape."""
+        return cls(np.zeros((1, mesh.POINTS, 3)), np.zeros((1, 2)), np.ones(1), np.zeros(len(mesh.OPENINGS)))
+
+    def scaled(self, factor: float) -> "Displacement":
+        """So many times the change."""
+        return self._replace(offsets=factor * self.offsets, gains=factor * self.gains)
+
     def of(self, points: np.ndarray) -> np.ndarray:
         """(468, 3) px by which a mesh (468, 3) moves; keyframes with a similar expression count most."""
+        if not self.offsets.any() and not self.gains.any():
+            return np.zeros_like(points)
         pose = load_template().pose_of(points)
-        weights = self.weights / (1 + ((self.expressions - expression(points)) ** 2).sum(1)) ** 2
+        weights = self.weights / (1 + ((self.expressions - mesh.expression(points)) ** 2).sum(1)) ** 2
         offsets = np.average(self.offsets, axis=0, weights=weights)
         offsets += _spread() @ (self.gains[_pairs()[2], None] * _gaps(pose.to_head(points)))
         return pose.scale * offsets @ pose.rotation.T
@@ -44,7 +54,7 @@ def fit_displacement(sources: np.ndarray, before: np.ndarray, after: np.ndarray,
         gaps.append([np.bincount(_pairs()[2], _gaps(one)[:, 1]) / np.bincount(_pairs()[2]) for one in (old, new)])
     old_gaps, new_gaps = np.average(gaps, axis=0, weights=weights)
     gains = ((new_gaps - old_gaps) / np.maximum(old_gaps, LEAST_GAP)).clip(*GAINS)
-    return Displacement(np.stack(offsets), expression(sources), weights, gains)
+    return Displacement(np.stack(offsets), mesh.expression(sources), weights, gains)
 
 
 @cache

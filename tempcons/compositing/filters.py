@@ -8,6 +8,7 @@ from tempcons.frames import Frames
 GRID = 256  # px: side at which structure is measured; lengths are in its pixels
 FINE = 2.5  # blur
 WIDE = 8.0  # blur; smaller things are structure, such as eyes, lips and the rims of glasses
+MONOCHROME = 1.5  # intensity by which the colours of a grey or toned video differ from a function of its brightness
 BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
 
 
@@ -59,3 +60,10 @@ def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
 def disc(width: int) -> np.ndarray:
     """A structuring element, ``width`` px wide."""
     return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
+
+
+def is_monochrome(crop: np.ndarray) -> bool:
+    """Whether an image (H, W, 3) uint8 has one hue at most; a generator would add colours to it."""
+    colours = crop[::4, ::4].reshape(-1, 3).astype(np.float32)
+    powers = np.vander(colours.mean(1) / 255, 3)
+    return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME)

@@ -12,12 +12,10 @@ import numpy as np
 from scipy.optimize import OptimizeResult, least_squares
 from scipy.special import expit
 
-from tempcons.compositing.accessory import NOSE, Glasses, glasses_pose
-from tempcons.compositing.bake import is_monochrome
-from tempcons.compositing.filters import BLACK, blur, gray
+from tempcons.compositing.accessory import Glasses, fit_to_head, glasses_pose, scene_colours
+from tempcons.compositing.filters import BLACK, blur, gray, is_monochrome
 from tempcons.compositing.glasses_model import GlassesModel, LensShape
 from tempcons.compositing.keyframes import FRONTAL, Keyframes, frame_quality
-from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.geometry import Geometry
 
@@ -29,8 +27,6 @@ SPREAD = LensShape(0.025, 0.08, 0.04, 0.07, 0.8, 0.6, 0.04, 0.02)  # standard de
 LOWER, UPPER = LensShape(0.12, 0.0, 0.36, 0.24, 2, 2, 0.04, 0.03), LensShape(0.18, 0.13, 0.44, 0.32, 5, 4, 0.16, 0.044)
 HEIGHTS, ABOVE_EYES = (0.25, 0.28, 0.31), 0.2  # half heights that the fit starts from; their upper rim
 PRIOR = 0.06  # its weight against the error of all samples, which have the norm 1
-CLEARANCE = 0.07  # from the nose's bridge to the front
-ABOVE_EAR, BEHIND_OUTLINE = [162, 389], np.array([0.05, 0.06, 0.45])  # mesh points; from there to the top of the ear
 VISIBLE, TINTED = 0.1, 0.45  # log darkening from which a rim shows, and from which a lens is dark
 CLEAR, TINT = 0.95, (0.1, 0.3)  # transmission of clear lenses, and its range for dark ones
 BRIGHTEST_RIM = 0.33  # of the face's brightness: thin rims come out of the generator paler than they are
@@ -40,9 +36,7 @@ def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) 
     """The pair of a scene, whose video has a blur of ``softness_px``; ``tinted`` lenses are dark in any case."""
     geometry, quality = keyframes.geometry, frame_quality(keyframes.geometry)
     shape = np.average([geometry.pose(i).to_head(points) for i, points in enumerate(geometry.points)], 0, quality)
-    ear = np.abs(shape[ABOVE_EAR, :1]).mean(), *shape[ABOVE_EAR, 1:].mean(0)
-    model = GlassesModel(LensShape(), shape[mesh.NOSE_BRIDGE, 2] - CLEARANCE, tuple(ear + BEHIND_OUTLINE))
-    nose = shape[NOSE].mean(0) * [0, 1, 1]
+    model, nose = fit_to_head(LensShape(), shape)
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))])
     weights = quality * np.exp(-((views / FRONTAL) ** 2).sum(1)) + 1e-9
     fronts = [_fronts(keyframes, index, model, nose) for index in range(len(geometry))]
@@ -60,7 +54,7 @@ def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) 
 def _fronts(keyframes: Keyframes, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
     """(H, W, 3) the images without and with the edit at X and Y, as means of the left and the right half."""
     geometry, size = keyframes.geometry, keyframes.size
-    pose, to_crop = glasses_pose(geometry, index, nose), source_to_crop(geometry.aligned.quads[index], size)
+    pose, to_crop = glasses_pose(geometry.head(index), nose), source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]
     places = [cv2.split(half.astype(np.float32)) for half in halves]
     nearer = float(expit(-10 * pose.view[0]))  # the generator loses the far half of a turned face's
@@ -117,7 +111,6 @@ def _with_materials(
     """The pair with the colours of the generator's, in the light of the first keyframe."""
     rim, lens = (mask > 0.7 for mask in _rim_and_lens(model.lens))
     crop, light = geometry.aligned.frames.take(0), geometry.light[0]
-    black, white = np.percentile(crop.reshape(-1, 3), [0.5, 99], axis=0)
     colour = np.percentile(after[rim], 20, axis=0)
     transmission = (
         np.median((after[lens] + 1) / (before[lens] + 1), axis=0).clip(*TINT) if is_tinted else np.full(3, CLEAR)
@@ -125,5 +118,5 @@ def _with_materials(
     if is_monochrome(crop):
         colour, transmission = light * colour.mean() / light.mean(), np.full(3, transmission.mean())
     colour = colour * min(1.0, BRIGHTEST_RIM * light.mean() / max(colour.mean(), 1e-6))
-    materials = colour / light, transmission, (white + white.mean()) / 2 / light, black / light
+    materials = colour / light, transmission, *scene_colours(crop, light)
     return Glasses(model, nose, *materials, softness_px)

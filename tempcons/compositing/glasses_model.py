@@ -9,7 +9,8 @@ from typing import NamedTuple
 import numpy as np
 
 WRAP, TILT = 0.13, 0.05  # how the front recedes to the sides (by x squared) and towards the cheeks (by y)
-RIM_POINTS, SECTION_POINTS = 48, 16
+RIM_POINTS, SECTION_POINTS = 48, 12
+LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)  # of each ring; their sizes
 LEAST_DEPTH = 0.04  # of a rim, front to back
 MIRROR = np.array([-1.0, 1.0, 1.0])
 
@@ -93,12 +94,26 @@ class GlassesModel:
         return _join([bridge, rim, arm, _mirrored(rim), _mirrored(arm)])
 
     @cached_property
+    def facets(self) -> tuple[np.ndarray, np.ndarray]:
+        """(F, 3) the middles and the unit normals of the triangles of ``frame``."""
+        corners = self.frame.points[self.frame.triangles]
+        normals = np.cross(corners[:, 2] - corners[:, 0], corners[:, 1] - corners[:, 0])
+        return corners.mean(1), normals / (np.linalg.norm(normals, axis=1, keepdims=True) + 1e-12)
+
+    @cached_property
     def lenses(self) -> TriangleMesh:
-        """Both lenses, as fans."""
-        rim = np.arange(RIM_POINTS)
-        fan = np.column_stack([np.full(RIM_POINTS, RIM_POINTS), rim, np.roll(rim, -1)])
-        right = TriangleMesh(self.on_front(np.vstack([self.lens.outline(), self.lens.centre])), fan)
+        """Both lenses, as concentric rings."""
+        centre, outline = self.lens.centre, self.lens.outline(LENS_POINTS)
+        points = np.concatenate([centre + size * (outline - centre) for size in LENS_RINGS])
+        rings = np.arange(len(points)).reshape(len(LENS_RINGS), -1)
+        right = TriangleMesh(self.on_front(points), _between(rings[:-1], rings[1:]))
         return _join([right, _mirrored(right)])
+
+
+def _between(a: np.ndarray, b: np.ndarray) -> np.ndarray:
+    """(F, 3) triangles between closed rings of points, as indices (K, P), and the rings that follow them."""
+    c, d = np.roll(b, -1, 1), np.roll(a, -1, 1)
+    return np.stack([a, d, c, a, c, b], axis=-1).reshape(-1, 3)
 
 
 def _sweep(
@@ -114,8 +129,7 @@ def _sweep(
     points = path[:, None] + first[:, None] * sides[0][:, None] + second[:, None] * sides[1][:, None]
     ring = np.arange(len(path) * SECTION_POINTS).reshape(len(path), -1)
     a, b = (ring, np.roll(ring, -1, 0)) if closed else (ring[:-1], ring[1:])
-    c, d = np.roll(b, -1, 1), np.roll(a, -1, 1)
-    return TriangleMesh(points.reshape(-1, 3), np.stack([a, d, c, a, c, b], axis=-1).reshape(-1, 3))
+    return TriangleMesh(points.reshape(-1, 3), _between(a, b))
 
 
 def _mirrored(part: TriangleMesh) -> TriangleMesh:

@@ -27,13 +27,6 @@ class Keyframes:
     size: int  # side in px up to which these have detail
 
 
-def expression(points: np.ndarray) -> np.ndarray:
-    """(..., 2) opening and width of the mouth of meshes (..., 468, 3), scaled so that 1 is a clear difference."""
-    corners, eyes = (points[..., a, :] - points[..., b, :] for a, b in (mesh.OUTER_LIPS[[0, 10]], mesh.EYE_CORNERS))
-    width = np.linalg.norm(corners, axis=-1) / np.linalg.norm(eyes, axis=-1)
-    return np.stack([mesh.opening(points, mesh.INNER_LIPS) / 0.1, width / 0.1], axis=-1)
-
-
 def frame_quality(geometry: Geometry) -> np.ndarray:
     """(T,) above 0: high where the mesh is confident, the face still and uncovered, and the eyes open."""
     poses = [geometry.pose(index) for index in range(len(geometry))]
@@ -56,7 +49,7 @@ def rank_frames(geometry: Geometry, count: int) -> list[int]:
     They are chosen by farthest-point sampling in the space of pose and expression.
     """
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL
-    mouths, quality = expression(geometry.points), frame_quality(geometry)
+    mouths, quality = mesh.expression(geometry.points), frame_quality(geometry)
     features = np.column_stack([2 * views, mouths])
     chosen = [int(np.argmax(quality / (1 + (views**2).sum(1) + mouths[:, 0] ** 2)))]
     distance = np.full(len(geometry), np.inf)

@@ -20,6 +20,7 @@ from tempcons.compositing.close_up import close_up
 from tempcons.compositing.filters import GRID, load
 from tempcons.compositing.glasses_fit import fit_glasses
 from tempcons.compositing.keyframes import Keyframes, Picture, rank_frames
+from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.paste import Patch
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.stitch_tuning import tune_borders
@@ -30,7 +31,9 @@ from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.progress import track
 from tempcons.results import Clip, Edited, Rendering
-from tempcons.threads import ahead, opencv_in_one_thread
+from tempcons.streams import opencv_in_one_thread
+from tempcons.threads import ahead
+from tempcons.video.buffer import RgbBuffer
 
 BAKED = 6  # keyframes of a scene at most that go into a surface or an accessory
 FILE = "layer.zip"
@@ -137,7 +140,9 @@ def _bake(source: LayerSource, keyframes: Geometry, scene: range, pictures: list
     if source.spec.kind == "surface":
         return bake_surface(best, source.spec.surface).to_bytes()
     frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))
-    return fit_glasses(best, estimate_softness(frame, best.geometry, 0), source.spec.tinted).to_bytes()
+    return fit_glasses(
+        best, estimate_softness(RgbBuffer(frame), best.geometry.points[0]), source.spec.tinted
+    ).to_bytes()
 
 
 def _reordered(picture: Picture, order: list[int], index: int, size: int) -> np.ndarray:
@@ -151,7 +156,13 @@ def _mesh_painters(
     start = next(number for number, scene in enumerate(scenes) if first in scene)
     for scene, data in zip(scenes[start:], entries(start), strict=True):
         baked = kind.from_bytes(data)
-        yield from (partial(baked.paint, geometry, index) for index in scene if index >= first)
+        yield from (partial(_paint, baked, geometry, index) for index in scene if index >= first)
+
+
+def _paint(layer: MeshLayer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:
+    buffer = RgbBuffer(frame)
+    layer.paint(geometry.head(index), buffer, amount)
+    return buffer.pixels
 
 
 def _faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:

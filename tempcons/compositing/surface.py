@@ -8,23 +8,27 @@ Both terms scale with the frame's own light. The eyes and the inside of the mout
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import cached_property
 
 import cv2
 import numpy as np
 from safetensors.numpy import load, save
 
 from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.filters import blur, disc, ramp
+from tempcons.compositing.filters import blur, disc, gray, is_monochrome, ramp
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
-from tempcons.faces.geometry import Geometry
-from tempcons.faces.raster import fill_polygon, rasterise
+from tempcons.faces.head import Head
+from tempcons.faces.parsing import Masks
+from tempcons.faces.raster import Raster, fill_polygon, rasterise
 from tempcons.faces.template import load_template, with_rings
+from tempcons.video.buffer import FrameBuffer
 
 CHART = 512  # texels of a side
 DARK = 6.0  # intensity that is added before a ratio, as black is noisy
 LIGHT_BLUR = 14.0  # texels over which the light on the face is measured
 BEYOND_FACE = 11  # px of the masks, in diameter: how far a beard may stand out
+NEGLIGIBLE = 1e-3  # values of a texture that change no intensity
 COVERS = 0.25, 0.7  # probabilities between which hair or an occluder comes to hide the face
 
 
@@ -33,11 +37,31 @@ def chart_points() -> np.ndarray:
     return load_template().uv.astype(np.float64) * (CHART - 1)
 
 
-def visible_skin(geometry: Geometry, index: int) -> np.ndarray:
+def visible_skin(masks: Masks) -> np.ndarray:
     """A mask on the head crop: the face and its margin, without the hair and objects in front."""
-    masks = geometry.masks(index)
     near_face = blur(cv2.dilate(ramp(masks.face, (0.1, 0.5)), disc(BEYOND_FACE)), 2)
     return near_face * (1 - ramp(masks.hair + masks.occluder, COVERS))
+
+
+def texels_per_eye_distance() -> float:
+    """The chart's resolution in the middle of the face."""
+    on_chart, on_face = (np.subtract(*one[mesh.EYE_CORNERS]) for one in (chart_points(), load_template().shape))
+    return float(np.linalg.norm(on_chart) / np.linalg.norm(on_face))
+
+
+def project_chart(head: Head, points: np.ndarray, view: Viewport) -> tuple[Raster, np.ndarray, np.ndarray]:
+    """A mesh with its rings (N, 3) on the grid of a viewport.
+
+    Returns:
+        The raster, (h, w) where skin is visible, and (h, w) the weight of a texture, which spares eyes and mouth.
+    """
+    points = view.local(points)
+    raster, scale = rasterise(points, load_template().triangles, view.grid), head.pose.scale / view.step
+    visible = view.from_crop(visible_skin(head.masks), head.quad)
+    openings = np.max([fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS], axis=0)
+    # Eroded, as coordinates on the chart mean nothing where they are interpolated across its border.
+    on_mesh = cv2.erode((raster.index >= 0).view(np.uint8), np.ones((3, 3), np.uint8))
+    return raster, visible, visible * on_mesh * (1 - 2 * blur(openings, 0.02 * scale)).clip(0)
 
 
 @dataclass(frozen=True)
@@ -47,7 +71,7 @@ class Surface:
     darken: np.ndarray  # (CHART, CHART, 3) in [-1, 0]
     brighten: np.ndarray  # (CHART, CHART, 3), 0 or more
     displacement: Displacement
-    _levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False)
+    _levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False, init=False)
 
     def to_bytes(self) -> bytes:
         """As safetensors."""
@@ -69,38 +93,52 @@ class Surface:
             self._levels[level] = [blur(one, sigma) if level else one for one in (self.darken, self.brighten)]
         return self._levels[level]
 
-    def paint(self, geometry: Geometry, index: int, frame: np.ndarray, amount: float = 1.0) -> np.ndarray:
-        """A frame (H, W, 3) uint8 with the edit on the face of an aligned frame; ``amount`` in [0, 1] fades it."""
-        template, points = load_template(), geometry.points[index].astype(np.float64)
-        view = Viewport.around(with_rings(points), frame.shape)
-        if min(view.size) < 4:
-            return frame
-        start, offsets = view.local(with_rings(points)), amount * self.displacement.of(points)
+    def scaled(self, strength: float) -> Surface:
+        """The edit ``strength`` times, 0 or more."""
+        if strength == 1:
+            return self
+        darken = (1 + self.darken).clip(1e-6) ** np.float32(strength) - 1  # as if it were laid on so many times
+        return Surface(darken, np.float32(strength) * self.brighten, self.displacement.scaled(strength))
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
+        """For a face that it wasn't baked on: without colour where the video has none."""
+        view = Viewport.around(with_rings(head.points), frame.size)
+        if min(view.size) < 8 or not is_monochrome(frame.read(view.slices)):
+            return self
+        darken, brighten = (cv2.merge([gray(texture)] * 3) for texture in (self.darken, self.brighten))
+        return Surface(darken, brighten, self.displacement)
+
+    @cached_property
+    def _textured_points(self) -> np.ndarray:
+        """Indices of the corners of all triangles on which a texture changes anything."""
+        changes = (np.maximum(-self.darken, self.brighten).max(2) > NEGLIGIBLE).view(np.uint8)
+        triangles = load_template().triangles
+        touched = rasterise(chart_points(), triangles, (CHART, CHART)).index[cv2.dilate(changes, disc(9)) > 0]
+        return np.unique(triangles[np.unique(touched[touched >= 0])])
+
+    def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Put the edit on a head in its frame; ``amount`` in [0, 1] fades it."""
+        scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
         offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
-        moved = start + offsets
-        raster = rasterise(moved, template.triangles, view.size)
-        visible = view.from_crop(visible_skin(geometry, index), geometry.quads[index])
-        source, scale = frame[view.slices].astype(np.float32), geometry.pose(index).scale
+        moved, texels = with_rings(head.points) + offsets, texels_per_eye_distance() / scale
+        changed = moved if offsets.any() else moved[self._textured_points]
+        if not len(changed) or min((view := Viewport.around(changed, frame.size, 0.05 * scale)).size) < 4:
+            return
+        grid = view.coarse(scale)
+        raster, visible, weight = project_chart(head, moved, grid)
+        before = source = frame.read(view.slices)
         if offsets.any():
             # What covers the face keeps its place and shape.
-            back = blur(raster.interpolate(-offsets[:, :2]) * blur(visible, 0.05 * scale)[..., None], 0.02 * scale)
-            places = back + np.dstack(np.meshgrid(*(np.arange(side, dtype=np.float32) for side in view.size[::-1])))
-            source = cv2.remap(source, places, None, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
-        texels = (
-            float(
-                np.linalg.norm(np.subtract(*chart_points()[mesh.EYE_CORNERS]))
-                / np.linalg.norm(np.subtract(*template.shape[mesh.EYE_CORNERS]))
-            )
-            / scale
-        )
-        uv = raster.interpolate(chart_points())
-        openings = np.max([fill_polygon(moved[contour], view.size) for contour in mesh.OPENINGS], axis=0)
-        weight = cv2.merge([np.float32(amount) * visible * (1 - 2 * blur(openings, 0.02 * scale)).clip(0)] * 3)
+            back = raster.interpolate(-offsets[:, :2]) * cv2.merge([blur(visible, 0.05 * scale / grid.step)] * 2)
+            source = view.displace(source, grid.upsample(blur(back, 0.02 * scale / grid.step)))
+        uv = grid.upsample(raster.interpolate(chart_points()))
         darken, brighten = (
-            camera_blur(cv2.remap(texture, uv, None, cv2.INTER_LINEAR), 0, geometry.velocity[index])  # type: ignore[call-overload]
+            camera_blur(cv2.remap(texture, uv, None, cv2.INTER_LINEAR), 0, head.velocity)  # type: ignore[call-overload]
             for texture in self.textures(texels)
         )
-        change = darken * source + brighten * (blur(source, LIGHT_BLUR / texels) + DARK)
-        result = frame.copy()
-        result[view.slices] = cv2.add(source, weight * change, dtype=cv2.CV_8U)
-        return result
+        source = source.astype(np.float32)
+        darken *= source
+        brighten *= blur(source, LIGHT_BLUR / texels) + DARK
+        darken += brighten
+        darken *= cv2.merge([grid.upsample(np.float32(amount) * weight)] * 3)
+        frame.write(view.slices, before, cv2.add(source, darken, dtype=cv2.CV_8U))

@@ -20,7 +20,7 @@ from tempcons.report.page import Video, templates, write_copy
 from tempcons.report.report import environment, table
 from tempcons.runtime import check_folder
 from tempcons.video.depth import onto_source
-from tempcons.video.render import is_deep
+from tempcons.video.output import is_deep
 from tempcons.video.write import write_video
 
 COLUMNS = ("e_warp", "e_long", "sharpness")

@@ -1,4 +1,4 @@
-"""MediaPipe's face mesh: 468 points in 3D from one image, run by OpenCV.
+"""MediaPipe's face mesh: 468 points in 3D from one image, run by LiteRT.
 
 Points are (x, y, z) in pixels of the image; z grows away from the camera. "Left" and "right" are the image's.
 
@@ -6,19 +6,16 @@ Source: Kartynnik et al., "Real-time Facial Surface Geometry from Monocular Vide
 Google's, Apache-2.0.
 """
 
-from functools import cache
-from pathlib import Path
-from threading import Lock
-
 import cv2
 import numpy as np
-from scipy.special import expit
 
-from tempcons.weights import registry
+from tempcons.networks.lite import LiteNetwork
+from tempcons.weights.lite import load_lite
 
 WEIGHTS = "face-mesh"
 POINTS = 468
 INPUT_PX = 192
+MAX_SAMPLES = 16  # per input pixel and axis, against aliasing
 MARGIN = 1.5  # side of the network's input over the extent of the face, as in its training
 
 # Closed contours, as indices of points. Those of lips and eyes run along the upper edge first, from corner to corner.
@@ -38,11 +35,8 @@ FOREHEAD, NOSE_BRIDGE, NOSE_TIP, CHIN = 10, 168, 1, 152
 class FaceMesh:
     """The network; several threads may call it."""
 
-    def __init__(self, path: Path) -> None:
-        # OpenCV 5.0's default engine returns only one of the outputs; later versions have no other engine.
-        engine = {"engine": cv2.dnn.ENGINE_CLASSIC} if hasattr(cv2.dnn, "ENGINE_CLASSIC") else {}
-        self.network, self.lock = cv2.dnn.readNetFromTFLite(str(path), **engine), Lock()
-        self.outputs = self.network.getUnconnectedOutLayersNames()
+    def __init__(self, network: LiteNetwork) -> None:
+        self.network = network
 
     def __call__(self, image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
         """Points (468, 3) of the face in a window, and the probability that there is one.
@@ -51,24 +45,28 @@ class FaceMesh:
             image: (H, W, 3) uint8 RGB.
             window: (2, 3) from :func:`face_window`.
         """
-        scale = float(np.linalg.norm(window[:, 0]))
-        samples = int(np.ceil(scale))  # per input pixel and axis, against aliasing
-        matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
-        flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
-        crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)
-        crop = cv2.resize(crop, (INPUT_PX, INPUT_PX), interpolation=cv2.INTER_AREA)
-        with self.lock:
-            self.network.setInput(crop.transpose(2, 0, 1)[None].astype(np.float32) / 255)
-            logit, points = sorted(self.network.forward(self.outputs), key=np.size)
+        return self._infer(_window_pixels(image, window), window)
+
+    def with_mirror(self, image: np.ndarray, window: np.ndarray) -> list[tuple[np.ndarray, float]]:
+        """The same for the window and its mirror image, in which each point lands where its counterpart is."""
+        pixels = _window_pixels(image, window)
+        mirrored = np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
+        return [self._infer(pixels, window), self._infer(cv2.flip(pixels, 1), mirrored)]
+
+    def _infer(self, pixels: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
+        logit, points = sorted(self.network(pixels), key=np.size)
         points = points.reshape(POINTS, 3).astype(np.float64)
-        in_image = points[:, :2] @ window[:, :2].T + window[:, 2]
-        return np.column_stack([in_image, scale * points[:, 2]]), float(expit(logit.item()))
+        in_image, scale = points[:, :2] @ window[:, :2].T + window[:, 2], np.linalg.norm(window[:, 0])
+        return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
 
 
-@cache
-def _load(path: Path) -> FaceMesh:
-    registry.verify(registry.entry(WEIGHTS), path)
-    return FaceMesh(path)
+def _window_pixels(image: np.ndarray, window: np.ndarray) -> np.ndarray:
+    """(INPUT_PX, INPUT_PX, 3) float32 in [0, 1]."""
+    samples = int(np.clip(np.ceil(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
+    matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
+    flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
+    crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)
+    return cv2.resize(crop, (INPUT_PX, INPUT_PX), interpolation=cv2.INTER_AREA) * np.float32(1 / 255)
 
 
 def load_face_mesh() -> FaceMesh:
@@ -77,7 +75,7 @@ def load_face_mesh() -> FaceMesh:
     Raises:
         WeightsError: its file is missing or damaged.
     """
-    return _load(registry.require([WEIGHTS])[WEIGHTS])
+    return FaceMesh(load_lite(WEIGHTS))
 
 
 def face_window(points: np.ndarray) -> np.ndarray:
@@ -91,11 +89,6 @@ def face_window(points: np.ndarray) -> np.ndarray:
     return np.column_stack([side / INPUT_PX * axes.T, ((low + high - side) / 2) @ axes])
 
 
-def mirror_window(window: np.ndarray) -> np.ndarray:
-    """The window (2, 3) through which the network sees the mirror image."""
-    return np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
-
-
 def opposite_points(contour: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Indices along the upper edge of lips or an eye, and of those below them on the lower edge; without corners."""
     half = len(contour) // 2
@@ -107,3 +100,10 @@ def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
     upper, lower = contour[len(contour) // 4], contour[3 * len(contour) // 4]
     gap, height = (points[..., a, :] - points[..., b, :] for a, b in ((upper, lower), (FOREHEAD, CHIN)))
     return np.linalg.norm(gap, axis=-1) / np.linalg.norm(height, axis=-1)
+
+
+def expression(points: np.ndarray) -> np.ndarray:
+    """(..., 2) opening and width of the mouth of meshes (..., 468, 3), scaled so that 1 is a clear difference."""
+    corners, eyes = (points[..., a, :] - points[..., b, :] for a, b in (OUTER_LIPS[[0, 10]], EYE_CORNERS))
+    width = np.linalg.norm(corners, axis=-1) / np.linalg.norm(eyes, axis=-1)
+    return np.stack([opening(points, INNER_LIPS) / 0.1, width / 0.1], axis=-1)

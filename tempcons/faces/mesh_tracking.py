@@ -1,18 +1,17 @@
 """A steady mesh over time: the network says where the face is, optical flow how it moves from frame to frame.
 
-Both are combined by least squares over a whole scene, which has neither the network's jitter nor a filter's lag.
+Both are combined by least squares over earlier and later frames, without the network's jitter and without lag.
 Where the network is unsure, as in full profile, the head's rigid motion in the flow bridges the gap.
 
 Points are in px of the frame. Flow is measured on head crops, so that its constants hold for faces of any size.
 """
 
+from collections import deque
 from functools import cache
 from typing import NamedTuple
 
 import cv2
 import numpy as np
-from scipy.spatial.transform import Rotation
-from scipy.special import softmax
 
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, crop_to_source, side_px, source_to_crop, transform
@@ -72,28 +71,12 @@ def map_mesh(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
 
 def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, float]:
     """The mean mesh of an image (H, W, 3) uint8 and its mirror image near a ``seed`` mesh, and the face's presence."""
-    template, window = load_template(), mesh.face_window(seed)
-    (plain, first), (mirrored, second) = network(image, window), network(image, mesh.mirror_window(window))
+    template = load_template()
+    (plain, first), (mirrored, second) = network.with_mirror(image, mesh.face_window(seed))
     mirrored, presence = mirrored[template.mirror], (first + second) / 2
     points = (plain + mirrored) / 2
     error = np.linalg.norm((plain - mirrored)[:, :2], axis=1).mean() / template.pose_of(points).scale
     return Measurement(points, float(presence**4 / (1 + (error / MIRROR_ERROR) ** 4))), presence
-
-
-def find_mesh(network: mesh.FaceMesh, frame: np.ndarray, landmarks: np.ndarray, seed: np.ndarray | None) -> Measurement:
-    """The mesh of a frame near a ``seed`` mesh; without one, or if the face is lost, around its landmarks (K, 2).
-
-    Where the network sees no face, this is the template on the landmarks, with confidence 0.
-    """
-    template, attempts = load_template(), []
-    guess = template.fit_to_landmarks(landmarks)
-    # A seed that has left the landmarks may have caught another person's face.
-    if seed is not None and np.linalg.norm((seed - guess)[:, :2].mean(0)) < template.pose_of(seed).scale:
-        attempts.append(measure_mesh(network, frame, seed))
-    if not attempts or attempts[0][1] < LOST:
-        attempts.append(measure_mesh(network, frame, network(frame, mesh.face_window(guess))[0]))
-    best, presence = max(attempts, key=lambda attempt: attempt[1])
-    return best if presence > ABSENT else Measurement(guess, 0.0)
 
 
 def turn_into_silhouette(measurement: Measurement, head: np.ndarray) -> Measurement:
@@ -112,27 +95,35 @@ def turn_into_silhouette(measurement: Measurement, head: np.ndarray) -> Measurem
     if not most or not measurement.confidence:
         return measurement
     angles, axis = np.linspace(0, most, 12), -side * pose.rotation[:, 1]
-    turned = np.stack([Rotation.from_rotvec(angle * axis).apply(far) + pivot for angle in angles])
+    turned = np.stack([far @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
     places = transform(source_to_crop(head_quad(points), len(head)), turned[..., :2]).astype(np.float32)
     outside = (1 - 2 * cv2.remap(head, *cv2.split(places), cv2.INTER_LINEAR)).clip(0).mean(1)  # type: ignore[call-overload]
-    weights = softmax(-(outside + TURN_COST * angles) / TURN_SOFTNESS)
-    return measurement._replace(points=Rotation.from_rotvec(weights @ angles * axis).apply(points - pivot) + pivot)
+    costs = outside + TURN_COST * angles
+    angle = np.average(angles, weights=np.exp((costs.min() - costs) / TURN_SOFTNESS))
+    return measurement._replace(points=(points - pivot) @ cv2.Rodrigues(angle * axis)[0].T + pivot)
+
+
+def flow_image(crop: np.ndarray) -> np.ndarray:
+    """(CROP_PX, CROP_PX) uint8 of a head crop, equally bright in any light."""
+    gray = cv2.cvtColor(crop, cv2.COLOR_RGB2GRAY)
+    return cv2.convertScaleAbs(gray, alpha=110 / (cv2.mean(gray)[0] + 1))
 
 
 def track_step(
-    frames: tuple[np.ndarray, np.ndarray], here: Measurement, there: Measurement, face: np.ndarray, quad: np.ndarray
+    images: tuple[np.ndarray, np.ndarray],
+    quads: tuple[np.ndarray, np.ndarray],
+    here: Measurement,
+    there: Measurement,
+    face: np.ndarray,
 ) -> Step:
     """How the mesh moves between two frames: with the flow where that is reliable, else rigidly with the head.
 
     Args:
-        frames: both, (H, W, 3) uint8.
-        face: (S, S) in [0, 1]: where the face is uncovered, on the head crop of the first.
-        quad: (4, 2) of that crop.
+        images: the :func:`flow_image` of both.
+        quads: (4, 2) of these; they differ by a shift alone.
+        face: (S, S) in [0, 1]: where the face is uncovered, on the first.
     """
-    confidence = min(here.confidence, there.confidence)
-    quads = quad, quad + (there.points - here.points)[:, :2].mean(0)
-    first, second = (cv2.cvtColor(head_crop(*pair), cv2.COLOR_RGB2GRAY) for pair in zip(frames, quads, strict=True))
-    first, second = (cv2.convertScaleAbs(one, alpha=110 / (one.mean() + 1)) for one in (first, second))  # in any light
+    confidence, (first, second) = min(here.confidence, there.confidence), images
     points, measured = (
         map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (here, there), strict=True)
     )
@@ -188,20 +179,41 @@ def rigid_motion(points: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> n
     return motion
 
 
-def smooth_meshes(measurements: list[Measurement], steps: list[Step]) -> np.ndarray:
-    """(T, 468, 3) that minimises sum c_t^2 |p_t - m_t|^2 + sum w_t |p_t+1 - p_t - d_t|^2, for T frames and T - 1 steps.
+class MeshSmoother:
+    """Meshes p that minimise sum c_t^2 |p_t - m_t|^2 + sum w_t |p_t+1 - p_t - d_t|^2 over all frames so far.
 
-    The system is tridiagonal for each point, and solved by the Thomas algorithm.
+    The system is tridiagonal for each point. The Thomas algorithm eliminates forwards as frames come, and substitutes
+    backwards through those that haven't been released: a fixed-lag smoother.
     """
-    data = np.array([LEAST_WEIGHT + one.confidence**2 for one in measurements])[:, None, None]
-    diagonal, points = np.repeat(data, mesh.POINTS, axis=1), data * np.stack([one.points for one in measurements])
-    links = [step.weights[:, None] for step in steps]
-    for t, (step, link) in enumerate(zip(steps, links, strict=True)):
-        diagonal[t : t + 2] += link
-        points[t] -= link * step.motion
-        points[t + 1] += link * step.motion + link / diagonal[t] * points[t]
-        diagonal[t + 1] -= link**2 / diagonal[t]
-    points[-1] /= diagonal[-1]
-    for t in reversed(range(len(steps))):
-        points[t] = (points[t] + links[t] * points[t + 1]) / diagonal[t]
-    return points
+
+    def __init__(self) -> None:
+        self._eliminated = deque[tuple[np.ndarray, np.ndarray]]()  # p_t = first + second * p_t+1
+        self._diagonal, self._right = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))  # of the latest frame
+        self._unreleased = 0
+
+    @property
+    def latest(self) -> np.ndarray:
+        """(468, 3) the mesh of the latest frame."""
+        return self._right / self._diagonal
+
+    def add(self, measurement: Measurement, step: Step | None) -> None:
+        """Take a frame, and the step that leads to it; the first has none."""
+        weight = LEAST_WEIGHT + measurement.confidence**2
+        diagonal, right = np.full((mesh.POINTS, 1), weight), weight * measurement.points
+        if step is not None:
+            link = step.weights[:, None]
+            offset, gain = (one / (self._diagonal + link) for one in (self._right - link * step.motion, link))
+            diagonal, right = diagonal + link * (1 - gain), right + link * (step.motion + offset)
+            if self._unreleased:
+                self._eliminated.append((offset, gain))
+        self._diagonal, self._right, self._unreleased = diagonal, right, self._unreleased + 1
+
+    def release(self, count: int) -> list[np.ndarray]:
+        """The meshes (468, 3) of all unreleased frames, in order; the first ``count`` are released."""
+        meshes = [self.latest]
+        for offset, gain in reversed(self._eliminated):
+            meshes.append(offset + gain * meshes[-1])
+        for _ in range(min(count, len(self._eliminated))):
+            self._eliminated.popleft()
+        self._unreleased -= count
+        return meshes[::-1]

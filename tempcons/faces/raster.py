@@ -29,18 +29,22 @@ class Raster:
 
     def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
         """(H, W, C) float32 image of values (N, C), linear within each triangle."""
-        corners = np.concatenate([self.points[self.triangles], np.ones((*self.triangles.shape, 1))], axis=2)
-        is_flat = np.abs(signed_areas(self.points, self.triangles)) < 1e-6
-        corners[is_flat] = np.eye(3)
-        planes = np.linalg.solve(corners, values[self.triangles])  # (F, 3, C): slopes along x and y, and offset
-        planes[is_flat, :2] = 0
-        background = np.zeros((1, *planes.shape[1:]))
-        background[:, 2] = outside
-        table = np.concatenate([planes, background]).astype(np.float32).transpose(2, 1, 0).copy()
-        y, x = (np.arange(side, dtype=np.float32) for side in self.index.shape)
-        return np.dstack(
-            [a.take(self.index) * x + b.take(self.index) * y[:, None] + c.take(self.index) for a, b, c in table]
-        )
+        corners, at_corners = self.points[self.triangles], values[self.triangles]
+        (ax, ay), (bx, by) = (corners[:, 1:, :, None] - corners[:, :1, :, None]).transpose(1, 2, 0, 3)
+        along_a, along_b = (at_corners[:, 1:] - at_corners[:, :1]).transpose(1, 0, 2)
+        determinant = ax * by - ay * bx
+        determinant[np.abs(determinant) < 1e-6] = np.inf  # a flat triangle has its first corner's value
+        planes = np.zeros((3, len(corners) + 1, values.shape[1]), np.float32)  # slopes along x and y, and offset
+        planes[0, :-1], planes[1, :-1] = (along_a * by - along_b * ay, along_b * ax - along_a * bx) / determinant
+        planes[2, :-1] = at_corners[:, 0] - planes[0, :-1] * corners[:, 0, :1] - planes[1, :-1] * corners[:, 0, 1:]
+        planes[2, -1] = outside
+        index, (height, width) = self.index.astype(np.intp), self.index.shape
+        image, down, offset = (table.take(index, axis=0).reshape(height, -1) for table in planes)
+        image *= np.arange(width, dtype=np.float32).repeat(values.shape[1])
+        down *= np.arange(height, dtype=np.float32)[:, None]
+        image += down
+        image += offset
+        return image.reshape(height, width, -1)
 
 
 def rasterise(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) -> Raster:
@@ -56,8 +60,10 @@ def rasterise(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
         order = order[np.argsort(-points[triangles[order], 2].mean(1))]
     index = np.full(size, -1, np.int32)
     corners = np.rint(points[triangles, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
-    for triangle in order.tolist():
-        cv2.fillConvexPoly(index, corners[triangle], triangle, cv2.LINE_8, SUBPIXEL_BITS)
+    x, y = (corners >> SUBPIXEL_BITS).transpose(2, 1, 0)
+    order = order[((x.max(0) >= -1) & (y.max(0) >= -1) & (x.min(0) < size[1]) & (y.min(0) < size[0]))[order]]
+    for triangle, polygon in zip(order.tolist(), corners[order], strict=True):
+        cv2.fillConvexPoly(index, polygon, triangle, cv2.LINE_8, SUBPIXEL_BITS)
     return Raster(points[:, :2], triangles, index)
 
 

@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.pose import Pose, fit_pose
-from tempcons.weights.assets import load_asset
+from tempcons.weights.arrays import asset_path, load_arrays
 
 RINGS = 1.12, 1.4  # sizes relative to the outline: a beard reaches the first, a displacement ends at the second
 RING_DEPTH = 1e4  # px: the rings are behind every part of the face
@@ -48,7 +48,7 @@ class Template:
 @cache
 def load_template() -> Template:
     """The template that comes with the package."""
-    return Template(**{name: value.numpy() for name, value in load_asset("template", "template").tensors.items()})
+    return Template(**load_arrays(asset_path("template")))
 
 
 def with_rings(points: np.ndarray) -> np.ndarray:

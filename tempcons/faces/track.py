@@ -6,7 +6,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 import numpy as np
-import torch
 
 from tempcons.errors import ConfigError
 
@@ -39,6 +38,12 @@ class Detection:
     def distance(self, other: Detection) -> float:
         """Px between the middles of two faces."""
         return float(np.linalg.norm(self.centre - other.centre))
+
+    def overlap(self, box: Sequence[float] | np.ndarray) -> float:
+        """Intersection over union with a box: left, top, right, bottom."""
+        box = np.asarray(box)
+        common = np.prod((np.minimum(self.box[2:], box[2:]) - np.maximum(self.box[:2], box[:2])).clip(0))
+        return float(common / max(self.side**2 + np.prod(box[2:] - box[:2]) - common, 1e-9))
 
     def mapped(self, move: Callable[[np.ndarray], np.ndarray]) -> Detection:
         """The same face in an image whose points (..., 2) ``move`` turns, mirrors or scales."""
@@ -124,10 +129,7 @@ def choose(tracks: Sequence[Track], face: str, box: Sequence[float] | None = Non
     """
     ordered = sorted(tracks, key=prominence, reverse=True)
     if box is not None:
-        from torchvision.ops import box_iou  # takes seconds to load
-
-        boxes = np.stack([track[min(track)].box for track in ordered])
-        overlaps = box_iou(torch.from_numpy(boxes), torch.tensor([box], dtype=torch.float64))[:, 0]
+        overlaps = np.array([track[min(track)].overlap(box) for track in ordered])
         fitting = [track for track, overlap in zip(ordered, overlaps, strict=True) if overlap > overlaps.max() / 2]
         return min(fitting, key=min, default={})  # a later face may be at the same place
     if face == "auto" and len(ordered) > 1 and prominence(ordered[1]) > SIMILAR * prominence(ordered[0]):

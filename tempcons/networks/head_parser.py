@@ -7,16 +7,15 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.networks.face_encoder import STAGES, make_trunk, normalise
+from tempcons.networks.head_parser_lite import TAPS
 
-SIZE = 128  # px of the input and the masks
 # Independent masks: the visible face; scalp hair; a foreign object over or next to the face; the frame of glasses.
 CLASSES = ("face", "hair", "occluder", "glasses")
 
 
 class HeadParser(nn.Module):
-    """(B, 3, SIZE, SIZE) images in [-1, 1] to (B, len(CLASSES), SIZE, SIZE) logits."""
+    """(B, 3, S, S) images in [-1, 1] to (B, len(CLASSES), S, S) logits; for training (:mod:`.head_parser_lite`)."""
 
-    TAPS = (1, 3, 5, 11)  # layers of the trunk that the decoder reads: 64, 32, 16 and 8 px
     TAP_CHANNELS, WIDTHS = (16, 24, 40, 112), (16, 24, 48, 64)
 
     def __init__(self) -> None:
@@ -34,7 +33,7 @@ class HeadParser(nn.Module):
         x, taps = normalise(images), []
         for number, layer in enumerate(self.trunk):
             x = layer(x)
-            if number in self.TAPS:
+            if number in TAPS:
                 taps.append(x)
         x = self.merge[-1](self.lateral[-1](taps[-1]))
         for level in reversed(range(len(taps) - 1)):

@@ -81,20 +81,12 @@ def read_clip(config: ClipConfig, cache: Cache) -> Clip:
         InputError: the source is missing, damaged, cut short, too short, too large, of mixed sizes, or a folder of
             separate photos or videos.
     """
-    source = find_source(config)
-    if config.licence:
-        log.info("clip: %s is from %s", source.name, config.licence)
-    images = _check_images(source, config)
+    source, images = _checked_source(config)
     if images:
         # Only the images that are taken: a folder may hold hours.
         ids = config.frame_ids(_times_s(images, config)) if source.is_dir() else [0]
         content = [(images[index].name if source.is_dir() else "", hash_file(images[index])) for index in ids]
     else:
-        if not is_animation(source):
-            with open_video(source) as video:
-                check_sound(video, source)
-                check_pictures(video, source)
-                check_subtitles(video, source)
         content = [("", hash_file(source))]
     # Neither the place of a clip nor its licence changes its frames.
     depends = {**asdict(config), "path": None, "licence": None, "source": content}
@@ -103,6 +95,51 @@ def read_clip(config: ClipConfig, cache: Cache) -> Clip:
     frames = Frames.open(folder / "frames.npy") if info.pop("is_copied") else _from_source(source, info["frame_ids"])
     info |= {name: np.array(info[name]) for name in ("frame_ids", "timestamps_s")}
     return Clip(frames=frames, source=source, key=folder.name, **info)
+
+
+def open_clip(config: ClipConfig) -> Clip:
+    """The clip without a cache: its frames are decoded whenever they are read. It has no key.
+
+    Raises:
+        InputError: as :func:`read_clip`.
+    """
+    source, images = _checked_source(config)
+    found, ids = _select(source, images, config)
+    if isinstance(found, VideoInfo):
+        size, fps, may_be_transparent = found.size, float(found.fps), found.has_alpha
+        reader = "images" if found.is_animation else "pyav"
+        _warn_of_colours(found)
+    else:
+        size, fps, may_be_transparent, reader = image_size(found[0]), config.fps or FOLDER_FPS, True, "images"
+
+    def decode(first: int) -> Iterator[np.ndarray]:
+        if isinstance(found, VideoInfo):
+            return read_pyav(found, ids[first:])
+        return read_images([found[frame_id] for frame_id in ids[first:]])
+
+    has_alpha = may_be_transparent and any(map(is_transparent, decode(0)))
+    frames = Frames(StreamedFrames((len(ids), *size), decode, on_grey, skipped=SKIPPED))
+    return Clip(frames, np.array(ids), _times_s(found, config)[ids], fps / config.stride, source, reader, "", has_alpha)
+
+
+def _checked_source(config: ClipConfig) -> tuple[Path, list[Path]]:
+    """The file or folder, and its images if it is no video."""
+    source = find_source(config)
+    if config.licence:
+        log.info("clip: %s is from %s", source.name, config.licence)
+    images = _check_images(source, config)
+    if not images and not is_animation(source):
+        with open_video(source) as video:
+            check_sound(video, source)
+            check_pictures(video, source)
+            check_subtitles(video, source)
+    return source, images
+
+
+def _warn_of_colours(video: VideoInfo) -> None:
+    if not video.colour.is_standard:
+        kind = "HDR" if video.colour.is_hdr else "of a wide gamut"
+        log.warning("clip: %s is %s; it is edited and written as ordinary video (SDR, BT.709)", video.path.name, kind)
 
 
 def find_source(config: ClipConfig) -> Path:
@@ -194,9 +231,7 @@ def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConf
         can_seek = found.pts is not None and not found.has_alpha
         is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= COPIED_UP_TO
         reader = _choose_reader(found, config.reader) if is_copied else "pyav"
-        if not found.colour.is_standard:
-            kind = "HDR" if found.colour.is_hdr else "of a wide gamut"
-            log.warning("clip: %s is %s; it is edited and written as ordinary video (SDR, BT.709)", source.name, kind)
+        _warn_of_colours(found)
         reader = "images" if found.is_animation else reader
         frames = read_decord(found, ids) if reader == "decord" else read_pyav(found, ids)
     else:

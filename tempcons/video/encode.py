@@ -10,6 +10,7 @@ from av.container import OutputContainer
 from av.video.reformatter import ColorRange
 from av.video.stream import VideoStream
 
+from tempcons.video.buffer import YuvBuffer
 from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
 from tempcons.video.companions import Part
 
@@ -20,6 +21,7 @@ HEVC = {"preset": "faster", "x265-params": "log-level=error"}
 VP9 = {"auto-alt-ref": "0", "cpu-used": "4", "row-mt": "1"}  # the first for transparency, the others for speed
 # How numpy frames are laid out, by their channels and bytes per channel.
 RGB_FORMATS = {(3, 1): "rgb24", (4, 1): "rgba", (3, 2): "rgb48le", (4, 2): "rgba64le"}
+Pixels = np.ndarray | YuvBuffer
 COMMENT = "Edited video: the face was changed with tempcons"
 
 
@@ -40,7 +42,7 @@ class VideoSettings:
     deep_as_hevc: bool = False  # 10 bits are written as HEVC instead of H.264: phones play them only in that codec
 
 
-def add_video(container: OutputContainer, first: np.ndarray, settings: VideoSettings) -> VideoStream:
+def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings) -> VideoStream:
     """A track for frames like the first: (H, W, 3) or transparent (H, W, 4); uint8, or uint16 for 10 bits.
 
     H.264 and HEVC in 4:2:0, the only form that phones play, have even sides: an odd last row or column is cropped.
@@ -70,7 +72,7 @@ def add_video(container: OutputContainer, first: np.ndarray, settings: VideoSett
     return stream
 
 
-def _codec(container: str, first: np.ndarray, settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
+def _codec(container: str, first: Pixels, settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
     """Encoder, pixel format and options."""
     # With 0, H.264 is lossless, in a profile that phones refuse.
     quality = {"crf": str(max(1, settings.crf))}
@@ -87,7 +89,7 @@ def _codec(container: str, first: np.ndarray, settings: VideoSettings) -> tuple[
     return "libx264", "yuv420p10le" if is_deep else "yuv420p", quality | H264 | speed
 
 
-def video_packets(stream: VideoStream, frames: Iterable[np.ndarray], settings: VideoSettings) -> Iterator[av.Packet]:
+def video_packets(stream: VideoStream, frames: Iterable[Pixels], settings: VideoSettings) -> Iterator[av.Packet]:
     """Packets of frames that are all like the first, with their times."""
     context = stream.codec_context
     times = None if settings.timestamps_s is None else settings.timestamps_s - settings.timestamps_s[0]
@@ -98,15 +100,7 @@ def video_packets(stream: VideoStream, frames: Iterable[np.ndarray], settings: V
             raise ValueError(
                 f"frames must be uint8 or uint16 {layout[1]}, all alike; got {pixels.dtype} {pixels.shape}"
             )
-        given = RGB_FORMATS[pixels.shape[2], pixels.itemsize]
-        frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=given)
-        if str(stream.pix_fmt).startswith("yuv"):
-            frame = frame.reformat(
-                format=stream.pix_fmt,
-                dst_colorspace=context.colorspace,
-                dst_color_range=context.color_range,
-                interpolation=ACCURATE,
-            )
+        frame = pixels.frame if isinstance(pixels, YuvBuffer) else _converted(pixels, stream)
         time_s = count / settings.fps if times is None else float(times[count])
         frame.pts = round((settings.delay_s + time_s) / context.time_base)
         frame.time_base = context.time_base
@@ -116,3 +110,13 @@ def video_packets(stream: VideoStream, frames: Iterable[np.ndarray], settings: V
             # Counts for the last frame only, which is shown as long as the one before.
             packet.duration = round(float(times[-1] - times[-2]) / packet.time_base)
         yield packet
+
+
+def _converted(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
+    """RGB pixels in the size and pixel format of a track."""
+    given, context = RGB_FORMATS[pixels.shape[2], pixels.itemsize], stream.codec_context
+    frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=given)
+    if not str(stream.pix_fmt).startswith("yuv"):
+        return frame
+    colour = {"dst_colorspace": context.colorspace, "dst_color_range": context.color_range}
+    return frame.reformat(format=stream.pix_fmt, interpolation=ACCURATE, **colour)  # type: ignore[arg-type]

@@ -74,7 +74,7 @@ def write_photo(stem: Path, pixels: np.ndarray, metadata: PhotoMetadata, lossles
     """
     fits_jpeg = pixels.dtype == np.uint8 and pixels.shape[2] == 3 and len(metadata.exif) <= MAX_JPEG_EXIF
     is_jpeg = metadata.is_lossy and fits_jpeg and not lossless
-    path = stem.with_suffix(".jpg" if is_jpeg else ".png")
+    path = stem.with_name(stem.name + (".jpg" if is_jpeg else ".png"))
     with atomic_file(path) as partial:
         if is_jpeg:
             tags = {"icc_profile": metadata.icc_profile, "exif": metadata.exif, "comment": COMMENT}

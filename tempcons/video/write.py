@@ -14,7 +14,7 @@ from tempcons.errors import InputError
 from tempcons.frames import Frames
 from tempcons.video.colour import HD
 from tempcons.video.companions import Part, chapters_of, copy_words, subtitle_packets, words_of
-from tempcons.video.encode import VideoSettings, add_video, video_packets
+from tempcons.video.encode import Pixels, VideoSettings, add_video, video_packets
 from tempcons.video.read import open_video, probe
 from tempcons.video.sound import playable_tracks, sound_packets
 from tempcons.video.timecode import advance
@@ -53,7 +53,7 @@ def settings_like(source: Path, fps: float, timestamps_s: np.ndarray, keep_locat
     )
 
 
-def write_video(path: Path, frames: Frames | Iterable[np.ndarray], settings: VideoSettings) -> Path:
+def write_video(path: Path, frames: Frames | Iterable[Pixels], settings: VideoSettings) -> Path:
     """Write (H, W, 3) uint8 RGB frames as they come; memory doesn't grow with their number.
 
     uint16 frames are written with 10 bits, or losslessly with 16 into a .mov.
@@ -99,7 +99,7 @@ def even_size(size: tuple[int, int]) -> tuple[int, int]:
     return height, width
 
 
-def _encode(path: Path, frames: Iterable[np.ndarray], first: np.ndarray, settings: VideoSettings) -> None:
+def _encode(path: Path, frames: Iterable[Pixels], first: Pixels, settings: VideoSettings) -> None:
     with av.open(str(path), "w") as container, ExitStack() as opened:
         stream = add_video(container, first, settings)
         packets = [video_packets(stream, frames, settings)]

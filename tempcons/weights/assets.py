@@ -11,8 +11,7 @@ from torch import Tensor
 
 from tempcons.cache import hash_file
 from tempcons.errors import WeightsError, near_names
-
-ASSETS = Path(__file__).parents[1] / "assets"
+from tempcons.weights.arrays import ASSETS
 
 
 @dataclass(frozen=True)

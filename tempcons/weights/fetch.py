@@ -23,7 +23,6 @@ from rich.console import Console
 from rich.progress import wrap_file
 
 from tempcons.errors import WeightsError
-from tempcons.weights.convert import keep_convolutions, keep_text_half
 from tempcons.weights.registry import (
     CACHE_VARIABLE,
     Entry,
@@ -163,8 +162,12 @@ def _fetch_from(item: Entry, source: str) -> None:
     try:
         verify_first_bytes(item, partial)
         if item.name == "alexnet" and not source.endswith(".safetensors"):
+            from tempcons.weights.convert import keep_convolutions  # torch takes seconds to load
+
             keep_convolutions(partial)
         if item.name == "siglip-text":
+            from tempcons.weights.convert import keep_text_half
+
             keep_text_half(partial)
         verify(item, partial)
     except WeightsError as error:

@@ -47,6 +47,15 @@ face-mesh:
   # The last version whose wheel carries the models.
   sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_landmark/face_landmark.tflite"]
 
+face-detector:
+  what: MediaPipe's full-range face detector, for filters; 0.7 MB out of a wheel of 36 MB
+  file: face_detection_full_range_sparse.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: 2c3728e6da56f21e21a320433396fb06d40d9088f2247c05e5635a688d45dfe1
+  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_detection/face_detection_full_range_sparse.tflite"]
+
 e4e-ffhq:
   what: e4e encoder for faces; 1.2 GB
   file: e4e_ffhq_encode.pt

@@ -11,8 +11,8 @@ from videos import encode, moving_square
 from tempcons.cache import Cache
 from tempcons.frames import Frames
 from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.output import RenderConfig, Targets, write_full
 from tempcons.video.read import probe, read_pyav
-from tempcons.video.render import RenderConfig, write_full
 from tempcons.video.transparency import change_layers
 from tempcons.video.write import VideoSettings, write_video
 
@@ -45,7 +45,7 @@ def test_a_transparent_clip_stays_transparent(tmp_path, name: str, lossless: boo
     clip = read_clip(ClipConfig(str(source)), Cache(tmp_path / "cache"))
     assert clip.has_alpha and np.abs(clip.frames.array.astype(int) - ON_GREY).mean() < 3
     edited = replace(clip, frames=Frames(np.ascontiguousarray(clip.frames.array[..., ::-1])))
-    path = write_full(tmp_path / "out", edited, clip, RenderConfig(False, lossless, 4), "smile")["full"]
+    path = write_full(Targets(tmp_path / "out"), edited, clip, RenderConfig(False, lossless, 4), "smile")["full"]
     assert path.name == result
     got = np.stack(list(read_pyav(probe(path), range(8)))).astype(int)
     assert np.abs(got[..., 3] - ALPHA).mean() < 2
@@ -75,7 +75,7 @@ def test_the_layer_is_prores_with_alpha(tmp_path) -> None:
     edited = clip.frames.array.copy()
     edited[:, 10:20, 10:20] = 250
     config = RenderConfig(label=False, lossless=False, crf=16, layer=True)
-    path = write_full(tmp_path, replace(clip, frames=Frames(edited)), clip, config, "smile")["layer"]
+    path = write_full(Targets(tmp_path), replace(clip, frames=Frames(edited)), clip, config, "smile")["layer"]
     video = probe(path)
     assert (path.name, video.has_alpha, video.has_audio, len(video)) == ("layer.mov", True, False, 8)
     layers = np.stack(list(read_pyav(video, range(8)))).astype(float)

@@ -15,8 +15,8 @@ from tempcons.frames import Frames, write_frames
 from tempcons.results import Clip
 from tempcons.video.colour import Colour
 from tempcons.video.labels import side_by_side, with_label
+from tempcons.video.output import RenderConfig, Targets, write_full
 from tempcons.video.read import probe
-from tempcons.video.render import RenderConfig, write_full
 from tempcons.video.write import VideoSettings, even_size, write_video
 
 FRAMES = moving_square(20)
@@ -68,7 +68,7 @@ def test_the_edited_clip_has_even_sides_which_every_player_shows(tmp_path) -> No
     clip = Clip(frames, ids, ids / 25, 25.0, tmp_path, "images", "clip")
     for lossless, size in ((False, (46, 62)), (True, (47, 63))):
         config = RenderConfig(False, lossless, 16)
-        assert probe(write_full(tmp_path, clip, clip, config, "smile")["full"]).size == size
+        assert probe(write_full(Targets(tmp_path), clip, clip, config, "smile")["full"]).size == size
 
 
 @pytest.mark.parametrize("colour", [Colour(1, 1, 1), Colour(6, 6, 6, full_range=True), Colour(9, 1, 14)])

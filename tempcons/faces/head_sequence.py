@@ -1,0 +1,71 @@
+"""The heads of many frames, in a form that is small enough to keep and to store."""
+
+from collections import defaultdict
+from collections.abc import Iterable
+from dataclasses import dataclass, fields, replace
+from typing import Self
+
+import cv2
+import numpy as np
+
+from tempcons.faces.crop import source_to_crop
+from tempcons.faces.head import Head
+from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.parsing import MASK_PX, Masks
+from tempcons.faces.pose import Pose
+from tempcons.faces.template import load_template
+from tempcons.frames import Positions
+
+
+@dataclass(frozen=True)
+class HeadSequence:
+    """The fields of :class:`Head` for T frames. Methods take the index of a frame."""
+
+    points: np.ndarray  # (T, 468, 3) float32
+    velocity: np.ndarray  # (T, 2)
+    confidence: np.ndarray  # (T,)
+    quads: np.ndarray  # (T, 4, 2)
+    light: np.ndarray  # (T, 3)
+    encoded_masks: np.ndarray  # (T,) objects: the bytes of a PNG, as arrays of all masks would fill the memory
+
+    def __len__(self) -> int:
+        return len(self.points)
+
+    def only(self, indices: Positions) -> Self:
+        """Some of the frames."""
+        return replace(self, **{field.name: getattr(self, field.name)[indices] for field in fields(HeadSequence)})
+
+    def head(self, index: int) -> Head:
+        """All of one frame."""
+        points, confidence = self.points[index].astype(np.float64), float(self.confidence[index])
+        return Head(points, self.velocity[index], confidence, self.quads[index], self.light[index], self.masks(index))
+
+    def pose(self, index: int) -> Pose:
+        """The head pose, in px of the source."""
+        return load_template().pose_of(self.points[index])
+
+    def in_masks(self, index: int) -> np.ndarray:
+        """(468, 3) the mesh in px of the masks."""
+        return map_mesh(source_to_crop(self.quads[index], MASK_PX), self.points[index])
+
+    def masks(self, index: int) -> Masks:
+        """The parser's masks, (MASK_PX, MASK_PX) on the head crop."""
+        stored = np.asarray(cv2.imdecode(self.encoded_masks[index], cv2.IMREAD_UNCHANGED))
+        return Masks(*cv2.split(stored / np.float32(255)))
+
+
+def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
+    """Arrays of one or more heads that safetensors can store; those of several calls may be concatenated."""
+    columns: dict[str, list] = defaultdict(list)
+    for head in heads:
+        png = cv2.imencode(".png", cv2.convertScaleAbs(cv2.merge(head.masks), alpha=255))[1]
+        row = {"points": head.points.astype(np.float32), "velocity": head.velocity, "confidence": head.confidence}
+        for name, value in (row | {"quads": head.quad, "light": head.light, "png": png, "png_bytes": len(png)}).items():
+            columns[name].append(value)
+    return {name: np.concatenate(values) if name == "png" else np.array(values) for name, values in columns.items()}
+
+
+def unpack_heads(arrays: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
+    """The fields of :class:`HeadSequence` from :func:`pack_heads`; other arrays are passed on."""
+    encoded = np.fromiter(np.split(arrays["png"], np.cumsum(arrays["png_bytes"])[:-1]), object)
+    return {name: one for name, one in arrays.items() if not name.startswith("png")} | {"encoded_masks": encoded}

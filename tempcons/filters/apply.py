@@ -1,0 +1,74 @@
+"""Apply a filter to one video or photo: decoding, tracking, painting and encoding overlap, and no frame is stored."""
+
+import logging
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import numpy as np
+
+from tempcons.errors import InputError, id_ranges
+from tempcons.faces import detection, mesh
+from tempcons.faces.following import Follower, TrackedHead
+from tempcons.faces.head_tracking import Parser, trained_parser
+from tempcons.filters.filter import Filter, Frame, paint_frames
+from tempcons.filters.settings import ApplySettings
+from tempcons.results import Clip
+from tempcons.streams import opencv_in_one_thread, prefetch
+from tempcons.video.clip import open_clip
+from tempcons.video.output import Targets, write_edited
+from tempcons.weights.fetch import fetch_packaged
+
+log = logging.getLogger(__name__)
+
+
+def parser_for(filter_: Filter) -> Callable[[], Parser]:
+    """What makes the masks for a filter, with all networks that following a face needs at hand.
+
+    Raises:
+        WeightsError: one can't be fetched.
+    """
+    fetch_packaged([mesh.WEIGHTS, detection.WEIGHTS])
+    return trained_parser
+
+
+def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: ApplySettings) -> dict[str, Path]:
+    """Write a video or a photo with a filter on the chosen faces; frames without one stay as they are.
+
+    Returns:
+        The files by name: "full", and "layer" if it is asked for.
+
+    Raises:
+        TempconsError: the source can't be read, shows no such face, or the result can't be written.
+    """
+    clip = open_clip(replace(settings.clip, path=str(source)))
+    is_photo, parser = len(clip.frames) == 1, parser_for(filter_)
+    if not is_photo:
+        settings.span.check(clip.timestamps_s)
+    amounts = [1.0] if is_photo else settings.span.shares(clip.timestamps_s).tolist()
+    layers, has_face = filter_.scaled(settings.strength).layers, np.zeros(len(amounts), bool)
+
+    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+        def followed() -> Iterator[tuple[Frame, list[TrackedHead]]]:
+            for index, (frame, heads) in enumerate(Follower(settings.person, parser, clip.fps)(prefetch(frames))):
+                has_face[index] = bool(heads)
+                if index == len(has_face) - 1:  # before the last frame is written, so that no file is left
+                    _check_any(has_face, clip, settings)
+                yield frame, heads
+
+        return paint_frames(layers, prefetch(followed()), amounts)
+
+    with opencv_in_one_thread():
+        files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
+    if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
+        log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
+    return files
+
+
+def _check_any(has_face: np.ndarray, clip: Clip, settings: ApplySettings) -> None:
+    if has_face.any():
+        return
+    if settings.person.is_named:
+        named = f"align.face_box={settings.person.box}" if settings.person.box else f"align.face={settings.person.face}"
+        raise InputError("apply", f"{clip.source} shows no face for {named}", "choose another, or align.face=all")
+    raise InputError("apply", f"no face in {clip.source}", "it must be a fortieth of the frame's longer side or more")

@@ -1,0 +1,95 @@
+"""Filter files: safetensors, which hold numbers and text alone. ``docs/filters.md`` describes the format."""
+
+import json
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from safetensors import SafetensorError, safe_open
+from safetensors.numpy import save
+
+from tempcons.errors import InputError
+from tempcons.filters.filter import Filter
+from tempcons.filters.stored_layers import decode_layer, encode_layer
+from tempcons.video.write import atomic_file
+
+SUFFIX = ".safetensors"
+FORMAT, VERSION = "tempcons-filter", 1
+MAX_BYTES, MAX_LAYERS, MAX_TEXT = 16_000_000, 8, 400  # of a file; characters of its name and of each licence
+
+
+def save_filter(path: Path, filter_: Filter) -> Path:
+    """Write a filter; returns its path.
+
+    Raises:
+        InputError: it can't be written; nothing is left under the final name.
+    """
+    encoded = [encode_layer(layer) for layer in filter_.layers]
+    arrays = {f"{index}.{name}": one for index, (_, own) in enumerate(encoded) for name, one in own.items()}
+    description = {
+        "format": FORMAT,
+        "version": VERSION,
+        "name": filter_.name[:MAX_TEXT],
+        "licences": dict(filter_.licences),
+        "commercial_use": filter_.commercial_use,
+        "layers": [kind for kind, _ in encoded],
+    }
+    # One entry, as safetensors writes several in a random order.
+    data = save({name: np.ascontiguousarray(one) for name, one in arrays.items()}, {FORMAT: json.dumps(description)})
+    with atomic_file(path) as partial:
+        partial.write_bytes(data)
+    return path
+
+
+def load_filter(path: Path) -> Filter:
+    """Read a filter.
+
+    Raises:
+        InputError: the file is missing, too large, damaged, no filter, or of a newer format.
+    """
+    if not path.is_file():
+        raise InputError("filter", f"no such file: {path}", f"looked from {Path.cwd()}")
+    if (size := path.stat().st_size) > MAX_BYTES:
+        finding = f"{path} has {size / 1e6:.0f} MB, and a filter {MAX_BYTES / 1e6:.0f} at most"
+        raise InputError("filter", finding, f"give the filter{SUFFIX} of a run")
+    try:
+        with safe_open(path, "np") as file:
+            description = _description(path, file.metadata() or {})
+            arrays = {name: file.get_tensor(name) for name in file.keys()}  # noqa: SIM118
+        return _filter_of(description, arrays)
+    except PermissionError as error:
+        raise InputError("filter", f"{path} may not be read", "check its permissions") from error
+    except (SafetensorError, OSError, ValueError, TypeError, KeyError, RecursionError) as error:
+        reason = _printable(f"no {error}" if isinstance(error, KeyError) else str(error))[:120]
+        raise InputError("filter", f"{path} is damaged, or no filter ({reason})", "copy or make it again") from error
+
+
+def _description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:
+    if FORMAT not in header:
+        raise InputError("filter", f"{path} holds tensors, but no filter", f"give the filter{SUFFIX} of a run")
+    description = json.loads(header[FORMAT])
+    if not isinstance(version := description["version"], int) or version < 1:
+        raise ValueError("its version is no number")
+    if version > VERSION:
+        finding = f"{path} has format {version}, and this tempcons reads up to {VERSION}"
+        raise InputError("filter", finding, "update tempcons")
+    return description
+
+
+def _filter_of(description: Mapping[str, Any], arrays: Mapping[str, np.ndarray]) -> Filter:
+    kinds, licences = description["layers"], dict(description["licences"])
+    if not 1 <= len(kinds) <= MAX_LAYERS:
+        raise ValueError(f"{len(kinds)} layers")
+    layers = [
+        decode_layer(kind, {name.split(".", 1)[1]: one for name, one in arrays.items() if name.startswith(f"{index}.")})
+        for index, kind in enumerate(kinds)
+    ]
+    licences = {_printable(source): _printable(licence) for source, licence in licences.items()}
+    return Filter(_printable(description["name"]), tuple(layers), licences, description["commercial_use"] is True)
+
+
+def _printable(text: str) -> str:
+    """A file's text without what a terminal would take for commands."""
+    return re.sub(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]", " ", text)[:MAX_TEXT]

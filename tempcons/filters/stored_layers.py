@@ -1,0 +1,105 @@
+"""The kinds of layer in a filter file, as arrays. All that is read is checked: files come from other people."""
+
+import struct
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.accessory import Glasses
+from tempcons.compositing.displacement import Displacement
+from tempcons.compositing.glasses_model import LensShape
+from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.surface import CHART, Surface
+from tempcons.faces import mesh
+
+Arrays = Mapping[str, np.ndarray]
+
+BRIGHTEST = 64.0  # of ``Surface.brighten``
+MAX_KEYFRAMES = 64
+PNG_START = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # of 8-bit RGB of this size
+LENS_RANGE = LensShape(0.05, -0.3, 0.1, 0.1, 1.5, 1.5, -0.3, 0.005), LensShape(0.4, 0.4, 0.7, 0.6, 8, 8, 0.3, 0.2)
+
+
+def checked(arrays: Arrays, name: str, shape: tuple[int, ...], low: Any, high: Any) -> np.ndarray:
+    """An array as float64; raises ValueError unless it has this shape and lies within these bounds."""
+    values = arrays[name].astype(np.float64)
+    if values.shape != shape or not ((low <= values) & (values <= high)).all():
+        raise ValueError(f"{name} has a wrong shape, or values out of range")
+    return values
+
+
+def encode_texture(texture: np.ndarray) -> np.ndarray:
+    """(N,) uint8, the bytes of a PNG, of a texture (CHART, CHART, 3) in [0, 1]."""
+    pixels = np.rint(255 * texture.clip(0, 1)).astype(np.uint8)
+    return cv2.imencode(".png", cv2.cvtColor(pixels, cv2.COLOR_RGB2BGR), (cv2.IMWRITE_PNG_COMPRESSION, 9))[1]
+
+
+def decode_texture(png: np.ndarray) -> np.ndarray:
+    """The inverse of :func:`encode_texture`, as float32; raises ValueError for anything else."""
+    is_texture = png.dtype == np.uint8 and png.ndim == 1 and png.tobytes().startswith(PNG_START)
+    if not is_texture or (pixels := cv2.imdecode(png, cv2.IMREAD_COLOR_RGB)) is None:
+        raise ValueError(f"a texture is no PNG of {CHART} px")
+    return pixels / np.float32(255)
+
+
+def _encode_surface(surface: Surface) -> Arrays:
+    # The square root gives small changes, where steps would show, most of the 8 bits.
+    peak = np.float32(surface.brighten.max().clip(1, BRIGHTEST))
+    textures = {"darken": encode_texture(-surface.darken), "brighten": encode_texture(np.sqrt(surface.brighten / peak))}
+    displacement = {name: one.astype(np.float32) for name, one in surface.displacement._asdict().items()}
+    return textures | displacement | {"peak": np.array([peak])}
+
+
+def _decode_surface(arrays: Arrays) -> Surface:
+    if not 1 <= (count := len(arrays["weights"])) <= MAX_KEYFRAMES:
+        raise ValueError(f"{count} keyframes")
+    displacement = Displacement(
+        checked(arrays, "offsets", (count, mesh.POINTS, 3), -3, 3),
+        checked(arrays, "expressions", (count, 2), 0, 100),
+        checked(arrays, "weights", (count,), 1e-30, 1e3),
+        checked(arrays, "gains", (len(mesh.OPENINGS),), -10, 10),
+    )
+    peak = checked(arrays, "peak", (1,), 1, BRIGHTEST).item()
+    return Surface(-decode_texture(arrays["darken"]), peak * decode_texture(arrays["brighten"]) ** 2, displacement)
+
+
+def _encode_glasses(glasses: Glasses) -> Arrays:
+    return {"lens": np.array(glasses.model.lens), "colour": glasses.colour, "transmission": glasses.transmission}
+
+
+def _decode_glasses(arrays: Arrays) -> Glasses:
+    lens = LensShape(*checked(arrays, "lens", (len(LensShape()),), *LENS_RANGE).tolist())
+    return Glasses.of(lens, checked(arrays, "colour", (3,), -1, 10), checked(arrays, "transmission", (3,), 0, 1))
+
+
+class Codec(NamedTuple):
+    """How one class of layer is stored."""
+
+    cls: type
+    encode: Callable[[Any], Arrays]
+    decode: Callable[[Arrays], MeshLayer]
+
+
+KINDS = {
+    "surface": Codec(Surface, _encode_surface, _decode_surface),
+    "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
+}
+
+
+def encode_layer(layer: MeshLayer) -> tuple[str, Arrays]:
+    """Its name in ``KINDS``, and its arrays."""
+    kind = next(kind for kind, codec in KINDS.items() if isinstance(layer, codec.cls))
+    return kind, KINDS[kind].encode(layer)
+
+
+def decode_layer(kind: str, arrays: Arrays) -> MeshLayer:
+    """The inverse of :func:`encode_layer`.
+
+    Raises:
+        ValueError, KeyError: an unknown kind, or arrays that are wrong or missing.
+    """
+    if kind not in KINDS:
+        raise ValueError(f"a layer of the unknown kind {kind!r}")
+    return KINDS[kind].decode(arrays)

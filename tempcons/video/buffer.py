@@ -1,0 +1,138 @@
+"""Frames that are read and changed window by window, so that the rest stays in the video's own pixel format."""
+
+from typing import Protocol
+
+import av
+import cv2
+import numpy as np
+
+from tempcons.video.colour import LUMA_WEIGHTS, Colour
+from tempcons.video.shown import UPRIGHT, Orientation, VideoInfo
+
+Window = tuple[slice, slice]
+"""Rows and columns within a frame, with start and stop."""
+
+# Planar 4:2:0 formats -> the one that is written, and its bits.
+PLANAR = {"yuv420p": ("yuv420p", 8), "yuvj420p": ("yuv420p", 8), "yuv420p10le": ("yuv420p10le", 10)}
+
+
+class FrameBuffer(Protocol):
+    """A frame as it is shown."""
+
+    @property
+    def size(self) -> tuple[int, int]:
+        """(H, W) in px."""
+
+    def read(self, window: Window, step: int = 1) -> np.ndarray:
+        """(h, w, 3) uint8 RGB, not to be written to; each pixel is the mean of ``step`` x ``step`` of the frame's.
+
+        Rows and columns that don't fill a step are left out.
+        """
+
+    def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
+        """Change a window from what :meth:`read` gave to ``after``; pixels that are the same keep their values."""
+
+
+def whole(frame: FrameBuffer) -> Window:
+    """The window of all of a frame."""
+    return slice(0, frame.size[0]), slice(0, frame.size[1])
+
+
+def _reduced(image: np.ndarray, step: int) -> np.ndarray:
+    if step == 1:
+        return image
+    height, width = image.shape[0] // step, image.shape[1] // step
+    return cv2.resize(image[: height * step, : width * step], (width, height), interpolation=cv2.INTER_AREA)
+
+
+class RgbBuffer:
+    """A frame of ``pixels`` (H, W, 3) uint8; the array that is given is never changed."""
+
+    def __init__(self, pixels: np.ndarray) -> None:
+        self.source = self.pixels = pixels
+
+    @property
+    def size(self) -> tuple[int, int]:
+        return self.pixels.shape[0], self.pixels.shape[1]
+
+    def read(self, window: Window, step: int = 1) -> np.ndarray:
+        return _reduced(self.pixels[window], step)
+
+    def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
+        if self.pixels is self.source:
+            self.pixels = self.source.copy()
+        self.pixels[window] = after
+
+
+class YuvBuffer:
+    """An upright copy, with even sides, of a decoded frame in one of the ``PLANAR`` formats.
+
+    Attributes:
+        frame: what an encoder takes.
+        shape, dtype: of the RGB array that would be written in the same format.
+    """
+
+    def __init__(self, decoded: av.VideoFrame, colour: Colour, orientation: Orientation = UPRIGHT) -> None:
+        name, bits = PLANAR[decoded.format.name]
+        height, width = (side - side % 2 for side in orientation.size(decoded.height, decoded.width))
+        self.shape, self.dtype = (height, width, 3), np.dtype(np.uint8 if bits == 8 else np.uint16)
+        self.frame = av.VideoFrame(width, height, name)
+        self.planes = _planes(self.frame, self.dtype)
+        for own, plane in zip(self.planes, _planes(decoded, self.dtype), strict=True):
+            plane = cv2.transpose(plane) if orientation.swaps_axes else plane
+            plane = cv2.flip(plane, 1) if orientation.flips_x else plane
+            own[:] = (plane[::-1] if orientation.flips_y else plane)[: own.shape[0], : own.shape[1]]
+        self._white, self._to_yuv = 2**bits - 1, _rgb_to_yuv(colour, bits)
+        self._to_rgb = cv2.invert(np.vstack([self._to_yuv, [0, 0, 0, 1]]))[1][:3]
+
+    @property
+    def size(self) -> tuple[int, int]:
+        return self.shape[:2]
+
+    def read(self, window: Window, step: int = 1) -> np.ndarray:
+        luma = _reduced(self.planes[0][window], step)
+        top, left = ((part.start + step / 2) / 2 - 0.5 for part in window)
+        to_chroma, flags = np.array([[step / 2, 0, left], [0, step / 2, top]]), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        chroma = [
+            cv2.warpAffine(plane, to_chroma, luma.shape[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
+            for plane in self.planes[1:]
+        ]
+        rgb = cv2.transform(cv2.merge([luma, *chroma]), self._to_rgb)
+        return rgb if rgb.dtype == np.uint8 else cv2.convertScaleAbs(rgb)
+
+    def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
+        rows, columns = window
+        change = cv2.transform(cv2.subtract(after, before, dtype=cv2.CV_32F), self._to_yuv[:, :3])
+        self._add(self.planes[0][window], cv2.extractChannel(change, 0))
+        odd = (end % 2 for end in (rows.start, rows.stop, columns.start, columns.stop))
+        halved = _reduced(cv2.copyMakeBorder(change, *odd, cv2.BORDER_CONSTANT), 2)  # type: ignore[call-overload]
+        for channel in (1, 2):
+            part = self.planes[channel][rows.start // 2 :, columns.start // 2 :][: halved.shape[0], : halved.shape[1]]
+            self._add(part, cv2.extractChannel(halved, channel))
+
+    def _add(self, part: np.ndarray, change: np.ndarray) -> None:
+        depth = cv2.CV_8U if self.dtype == np.uint8 else cv2.CV_16U
+        np.minimum(cv2.add(part, change, dtype=depth), self._white, out=part)
+
+
+def is_planar(video: VideoInfo, first: av.VideoFrame) -> bool:
+    """Whether the decoded frames of a video, like the ``first``, are as shown but for their orientation."""
+    is_whole = video.size == video.orientation.size(first.height, first.width) and not video.changes_size
+    return first.format.name in PLANAR and video.colour.is_standard and is_whole and min(video.size) >= 2
+
+
+def _planes(frame: av.VideoFrame, dtype: np.dtype) -> list[np.ndarray]:
+    """(H, W) views of a frame's planes."""
+    return [
+        np.ndarray((plane.height, plane.width), dtype, memoryview(plane), strides=(plane.line_size, dtype.itemsize))
+        for plane in frame.planes
+    ]
+
+
+def _rgb_to_yuv(colour: Colour, bits: int) -> np.ndarray:
+    """(3, 4) affine map from RGB in 0 to 255 to the coded values. Source: ITU-T H.273."""
+    red, blue = LUMA_WEIGHTS[colour.space]
+    luma, unit = np.array([red, 1 - red - blue, blue]), 2 ** (bits - 8)
+    rows = np.stack([luma, ([0, 0, 1] - luma) / (2 - 2 * blue), ([1, 0, 0] - luma) / (2 - 2 * red)])
+    ranges = np.full(3, 2**bits - 1) if colour.full_range else unit * np.array([219, 224, 224])
+    return np.column_stack([rows * ranges[:, None] / 255, unit * np.array([0 if colour.full_range else 16, 128, 128])])
