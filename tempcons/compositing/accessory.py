@@ -20,7 +20,7 @@ from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.head_tracking import HeadImage
 from tempcons.faces.pose import Pose
-from tempcons.faces.raster import rasterise, silhouette
+from tempcons.faces.raster import fragments, rasterise, silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
@@ -119,7 +119,7 @@ class Glasses:
         image = cv2.multiply(before, cv2.merge([lit] * 3), dtype=cv2.CV_32F)
         black, white = head.light * self.black, head.light * self.white
         tint = np.column_stack([np.diag(self.transmission), black * (1 - self.transmission)])
-        behind = cv2.transform(view.displace(image, shift), tint)
+        behind = cv2.transform(grid.displace(image, shift), tint)
         image += cv2.merge([lens] * 3) * (behind - image) + cv2.merge([reflection * one for one in white.tolist()])
         image = image * cv2.merge([1 - opacity] * 3) + cv2.cvtColor(rims, cv2.COLOR_RGBA2RGB)
         frame.write(view.slices, before, cv2.addWeighted(image, amount, before, 1 - amount, 0, dtype=cv2.CV_8U))
@@ -137,23 +137,19 @@ class Glasses:
         colours = (0.6 + 0.6 * (normals @ LIGHT).clip(0))[:, None] * self.colour + GLOSS * gloss[:, None] * self.white
         opacity = ((self.model.ear[2] - middles[:, 2]) / ARM_FADE).clip(0, 1) / samples**2
         values = np.column_stack([light * np.maximum(colours, self.black), np.ones(len(colours))]) * opacity[:, None]
+        values *= scene.visibility(pose.to_image(middles), middles)[:, None]
         points = (view.local(pose.to_image(head)) + 0.5) * samples - 0.5
-        index = rasterise(points, triangles[front], (height * samples, width * samples)).index.ravel()
-        covered = np.flatnonzero(index >= 0)
-        rows, columns = (place // samples for place in divmod(covered, width * samples))
-        # One row for each triangle of each pixel, however many samples it covers.
-        keys, counts = np.unique((rows * width + columns) * len(front) + index[covered], return_counts=True)
-        pixel, shown = divmod(keys, len(front))
-        places = np.column_stack(
-            [pixel % width + view.left, pixel // width + view.top, pose.to_image(middles)[shown, 2]]
-        )
-        weights = counts * scene.visibility(places, middles[shown])
-        image, starts = np.zeros((height * width, 4), np.float32), np.flatnonzero(np.diff(pixel, prepend=-1))
-        image[pixel[starts]] = np.add.reduceat(values[shown] * weights[:, None], starts)
-        return image.reshape(height, width, 4)
+        covered, shown = fragments(points, triangles[front], (height * samples, width * samples))
+        nearest = np.empty(height * width * samples**2, np.int32)
+        nearest[covered] = shown
+        is_nearest = nearest[covered] == shown
+        rows, columns = divmod(covered[is_nearest].astype(np.int32), np.int32(width * samples))
+        pixels, shown = (rows // samples * width + columns // samples).astype(np.intp), shown[is_nearest]
+        sums = [np.bincount(pixels, channel[shown], height * width).astype(np.float32) for channel in values.T]
+        return cv2.merge([one.reshape(height, width) for one in sums])
 
     def _lenses(self, pose: Pose, scene: Surroundings) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-        """(H, W) where the lenses are and how much light they reflect, and (H, W, 2) px by which they refract.
+        """(H, W) where the lenses are and how much light they reflect, and on the grid (h, w, 2) px of refraction.
 
         All of these are smooth, and their edge lies under the rim: they are computed at the points of a mesh.
         """
@@ -169,8 +165,8 @@ class Glasses:
         reflection = lens * REFLECTANCE * (surroundings + 0.3 * edge * self.transmission.mean())
         values = np.column_stack([lens, reflection, MINIFY * (points - pose.to_image(centres))[:, :2]])
         both_sides = np.concatenate([triangles, triangles[:, ::-1]])
-        images = cv2.split(view.upsample(rasterise(view.local(points), both_sides, view.grid).interpolate(values)))
-        return images[0], images[1], cv2.merge(images[2:])
+        images = rasterise(view.local(points), both_sides, view.grid).interpolate(values)
+        return view.upsample(images[..., 0]), view.upsample(images[..., 1]), images[..., 2:]
 
 
 @dataclass(frozen=True)

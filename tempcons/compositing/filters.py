@@ -37,7 +37,9 @@ def blur(image: np.ndarray, sigma: float) -> np.ndarray:
     """Gaussian blur; a wide one on a smaller grid."""
     if sigma <= 8:
         return cv2.GaussianBlur(image, (0, 0), sigma)
-    small = cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA)
+    small = image
+    for _ in range(2):  # each the mean of 2 x 2 pixels, and much faster than one of 4 x 4
+        small = cv2.resize(small, (-(-small.shape[1] // 2), -(-small.shape[0] // 2)))
     return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
 
 

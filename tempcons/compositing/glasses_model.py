@@ -10,6 +10,7 @@ import numpy as np
 
 WRAP, TILT = 0.13, 0.05  # how the front recedes to the sides (by x squared) and towards the cheeks (by y)
 RIM_POINTS, SECTION_POINTS = 48, 12
+ARM_POINTS = 32  # each triangle is hidden as a whole, so they are short
 LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)  # of each ring; their sizes
 LEAST_DEPTH = 0.04  # of a rim, front to back
 MIRROR = np.array([-1.0, 1.0, 1.0])
@@ -84,7 +85,7 @@ class GlassesModel:
         corner, ear = self.on_front(outer), np.array(self.ear)
         side = max(outline[:, 0].max() + half + 0.05, ear[0] - 0.1)
         hinge = np.array([side, corner[1], corner[2] + 0.12])
-        along = np.linspace(0, 1, 12)[:, None]
+        along = np.linspace(0, 1, ARM_POINTS)[:, None]
         path = [
             corner,
             [side - 0.035, corner[1], corner[2] + 0.025],

@@ -28,6 +28,7 @@ CHART = 512  # texels of a side
 DARK = 6.0  # intensity that is added before a ratio, as black is noisy
 LIGHT_BLUR = 14.0  # texels over which the light on the face is measured
 BEYOND_FACE = 11  # px of the masks, in diameter: how far a beard may stand out
+DISPLACED_MARGIN = 0.25  # eye distances around the inner ring, beyond which nothing is visible skin
 NEGLIGIBLE = 1e-3  # values of a texture that change no intensity
 COVERS = 0.25, 0.7  # probabilities between which hair or an occluder comes to hide the face
 
@@ -85,12 +86,21 @@ class Surface:
         darken, brighten = (arrays.pop(name).astype(np.float32) for name in ("darken", "brighten"))
         return cls(darken, brighten, Displacement(**arrays))
 
+    @cached_property
+    def peak(self) -> float:
+        """The value of ``brighten`` that :meth:`textures` give as 255."""
+        return max(float(self.brighten.max()), NEGLIGIBLE)
+
     def textures(self, texels_per_px: float) -> list[np.ndarray]:
-        """Both textures, low-pass filtered for a face of this size, in steps too small to see."""
+        """``-darken`` and ``brighten / peak``, low-pass filtered for a face of this size, in steps too small to see.
+
+        They are (CHART, CHART, 4) uint8, for which OpenCV is fastest; the last channel is unused.
+        """
         level = max(0, round(4 * np.log2(texels_per_px)))
         if level not in self._levels:
-            sigma = 0.4 * np.sqrt(2 ** (level / 2) - 1)
-            self._levels[level] = [blur(one, sigma) if level else one for one in (self.darken, self.brighten)]
+            sigma, textures = 0.4 * np.sqrt(2 ** (level / 2) - 1), (-self.darken, self.brighten / self.peak)
+            filtered = (cv2.convertScaleAbs(blur(one, sigma) if level else one, alpha=255) for one in textures)
+            self._levels[level] = [cv2.cvtColor(one, cv2.COLOR_RGB2RGBA) for one in filtered]
         return self._levels[level]
 
     def scaled(self, strength: float) -> Surface:
@@ -121,8 +131,13 @@ class Surface:
         scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
         offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
         moved, texels = with_rings(head.points) + offsets, texels_per_eye_distance() / scale
-        changed = moved if offsets.any() else moved[self._textured_points]
-        if not len(changed) or min((view := Viewport.around(changed, frame.size, 0.05 * scale)).size) < 4:
+        if offsets.any():
+            view = Viewport.around(moved[: -len(mesh.OUTLINE)], frame.size, DISPLACED_MARGIN * scale)
+        elif len(self._textured_points):
+            view = Viewport.around(moved[self._textured_points], frame.size, 0.05 * scale)
+        else:
+            return
+        if min(view.size) < 4:
             return
         grid = view.coarse(scale)
         raster, visible, weight = project_chart(head, moved, grid)
@@ -130,15 +145,19 @@ class Surface:
         if offsets.any():
             # What covers the face keeps its place and shape.
             back = raster.interpolate(-offsets[:, :2]) * cv2.merge([blur(visible, 0.05 * scale / grid.step)] * 2)
-            source = view.displace(source, grid.upsample(blur(back, 0.02 * scale / grid.step)))
-        uv = grid.upsample(raster.interpolate(chart_points()))
+            source = grid.displace(source, blur(back, 0.02 * scale / grid.step))
+        u, v = grid.upsample_maps(raster.interpolate(chart_points()))
+        weight = cv2.merge([cv2.convertScaleAbs(grid.upsample(weight), alpha=255 * amount)] * 4)
         darken, brighten = (
-            camera_blur(cv2.remap(texture, uv, None, cv2.INTER_LINEAR), 0, head.velocity)  # type: ignore[call-overload]
+            _times(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity), weight)
             for texture in self.textures(texels)
         )
-        source = source.astype(np.float32)
-        darken *= source
-        brighten *= blur(source, LIGHT_BLUR / texels) + DARK
-        darken += brighten
-        darken *= cv2.merge([grid.upsample(np.float32(amount) * weight)] * 3)
-        frame.write(view.slices, before, cv2.add(source, darken, dtype=cv2.CV_8U))
+        source = cv2.cvtColor(source, cv2.COLOR_RGB2RGBA)
+        light = cv2.convertScaleAbs(blur(source, LIGHT_BLUR / texels), beta=DARK)
+        after = cv2.add(_times(source, ~darken), _times(light, brighten, self.peak))
+        frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))
+
+
+def _times(image: np.ndarray, factors: np.ndarray, unit: float = 1.0) -> np.ndarray:
+    """The product of two uint8 images, of which the second means ``unit`` by 255."""
+    return cv2.multiply(image, factors, scale=unit / 255)

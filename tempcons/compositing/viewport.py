@@ -12,6 +12,7 @@ from tempcons.video.buffer import FrameBuffer
 
 COARSE_PX = 80  # points of a coarse grid across an eye distance, at most
 EXPOSURE_S = 1 / 60  # a common shutter time; videos don't record theirs
+LONGEST_KERNEL_PX = 10  # OpenCV takes twenty times as long for larger ones; there, half the resolution does
 LEAST_MOTION_PX = 0.5  # during an exposure; less blurs by under 0.15 px
 PROBE_PX, STRONGEST = 1.0, 97  # blur that edges are compared under; percentile of the gradients that are edges
 SHARPEST_PX, SOFTEST_PX = 0.4, 2.5
@@ -63,11 +64,15 @@ class Viewport:
             return image
         return cv2.resize(image, None, fx=self.step, fy=self.step)[: self.size[0], : self.size[1]]
 
+    def upsample_maps(self, images: np.ndarray) -> list[np.ndarray]:
+        """(H, W) for each channel of (h, w, C) on the grid."""
+        return [self.upsample(channel) for channel in cv2.split(images)]
+
     def displace(self, image: np.ndarray, offsets: np.ndarray) -> np.ndarray:
-        """An image (H, W, C) whose pixels are taken from ``offsets`` (H, W, 2) float32 px away, which is used up."""
-        offsets[..., 0] += np.arange(self.size[1], dtype=np.float32)
-        offsets[..., 1] += np.arange(self.size[0], dtype=np.float32)[:, None]
-        return cv2.remap(image, offsets, None, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
+        """An image (H, W, C) whose pixels are taken from ``offsets`` (h, w, 2) float32 px away, given on the grid."""
+        x, y = self.upsample_maps(offsets)
+        x, y = x + np.arange(self.size[1], dtype=np.float32), y + np.arange(self.size[0], dtype=np.float32)[:, None]
+        return cv2.remap(image, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:
@@ -77,6 +82,11 @@ def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> 
     path = EXPOSURE_S * velocity
     if (length := float(np.linalg.norm(path))) < LEAST_MOTION_PX:
         return image
+    if length > LONGEST_KERNEL_PX:
+        half = (
+            camera_blur(cv2.resize(image, None, fx=0.5, fy=0.5), 0, velocity / 2) if min(image.shape[:2]) > 2 else image
+        )
+        return cv2.resize(half, image.shape[1::-1])
     radius = int(np.ceil(length / 2))
     along = np.linspace(-0.5, 0.5, 4 * radius + 1)[:, None, None] * path[:, None]
     x, y = (1 - np.abs(along - np.arange(-radius, radius + 1))).clip(0).transpose(1, 0, 2)  # bilinear splats

@@ -214,7 +214,7 @@ def _with_cuts(frames: Iterable[Frame]) -> Iterator[tuple[Frame, bool]]:
     """Each frame, and whether it differs from the one before as at a cut; only earlier frames are compared."""
     changes, before = deque[float](maxlen=NEIGHBOURS + 1), None
     for frame in frames:
-        step = int(np.clip(frame.size[1] // (2 * THUMBNAIL[0]), 1, min(frame.size)))
+        step = int(np.clip(max(frame.size) // (2 * THUMBNAIL[0]), 1, min(frame.size)))
         after = thumbnail(frame.read(whole(frame), step))
         if before is not None:
             changes.append(new_share(before, after))

@@ -38,6 +38,7 @@ from tempcons.video.buffer import FrameBuffer, Window
 
 REACH = 3.2  # eye distances around the head's middle that are copied: a turned head crop, and the motion of a frame
 RADIUS = 3  # frames before and after one that its masks are averaged with
+REUSED, UNCHANGED = 2, 0.02  # frames that may keep masks; fraction of the crop that may differ for that
 SIMILAR = 0.12  # difference of log colours up to which a place shows the same thing in two frames
 
 
@@ -53,7 +54,7 @@ class HeadImage:
     def around(cls, frame: FrameBuffer, points: np.ndarray) -> HeadImage:
         """Of a mesh (468, 3) in a frame; beyond the frame's edge, the nearest part of it."""
         pose, size = load_template().pose_of(points), np.array(frame.size[::-1])
-        step = int(np.clip(round(2 * CROP_HALF_SIDE * pose.scale / CROP_PX - 0.2), 1, size.min()))
+        step = int(np.clip(round(2 * CROP_HALF_SIDE * pose.scale / CROP_PX + 0.1), 1, size.min()))
         centre = pose.to_image(CROP_CENTRE)[:2]
         low = ((centre - REACH * pose.scale) // step * step).clip(0, size - step).astype(int)
         high = np.ceil(centre + REACH * pose.scale).clip(low + step, size).astype(int)
@@ -86,9 +87,18 @@ in the order of :class:`Masks`. It is called for the frames of one head in their
 
 
 def trained_parser() -> Parser:
-    """The head parser that comes with the package."""
+    """The head parser that comes with the package; a crop that looks like the last parsed one keeps its masks."""
     network = parsing.load_parser()
-    return lambda sighting, quad, crop: parsing.parse(network, crop)
+    parsed, masks, age = np.empty(0), np.empty(0), REUSED
+
+    def parse(sighting: Sighting, quad: np.ndarray, crop: np.ndarray) -> np.ndarray:
+        nonlocal parsed, masks, age
+        colours, age = _log_colours(crop), age + 1
+        if age > REUSED or (_difference(colours, parsed) > 1).mean() > UNCHANGED:
+            parsed, masks, age = colours, parsing.parse(network, crop), 0
+        return masks
+
+    return parse
 
 
 def sight(frame: FrameBuffer, seed: np.ndarray, is_rough: bool = False) -> Sighting:
@@ -193,13 +203,17 @@ def _log_colours(crop: np.ndarray) -> np.ndarray:
     return np.log(small + np.float32(0.3 * small.mean() + 1))  # the offset hides the noise of dark places
 
 
+def _difference(first: np.ndarray, second: np.ndarray) -> np.ndarray:
+    """The local squared difference of two images of log colours; 1 where it is ``SIMILAR``."""
+    return cv2.blur(cv2.transform((first - second) ** 2, np.full((1, 3), 1 / (3 * SIMILAR**2))), (3, 3))
+
+
 def _share_masks(first: _Observation, second: _Observation) -> None:
     """Add the masks of two nearby frames to each other's, wherever their crops look the same.
 
     Crops follow the head, so most places stay; a moving hand changes its place's colour, and leaves no trail.
     """
-    error = cv2.blur(cv2.transform((first.colours - second.colours) ** 2, np.full((1, 3), 1 / 3)), (3, 3))
-    weight = cv2.resize(np.exp(-error / SIMILAR**2), (MASK_PX, MASK_PX))
+    weight = cv2.resize(np.exp(-_difference(first.colours, second.colours)), (MASK_PX, MASK_PX))
     weights = cv2.merge([weight] * 4)
     for one, other in ((first, second), (second, first)):
         cv2.accumulateProduct(other.masks, weights, one.mask_sum)

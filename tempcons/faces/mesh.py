@@ -62,7 +62,7 @@ class FaceMesh:
 
 def _window_pixels(image: np.ndarray, window: np.ndarray) -> np.ndarray:
     """(INPUT_PX, INPUT_PX, 3) float32 in [0, 1]."""
-    samples = int(np.clip(np.ceil(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
+    samples = int(np.clip(np.rint(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
     matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
     flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
     crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)

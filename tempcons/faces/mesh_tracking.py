@@ -21,7 +21,8 @@ CROP_PX = 256
 CROP_HALF_SIDE, CROP_CENTRE = 2.0, np.array([0, 0.2, 0.3])  # in head coordinates; about FFHQ's crop of a frontal face
 LOST, ABSENT = 0.9, 0.1  # presence below which the face is looked for again; below which there is no mesh
 MIRROR_ERROR = 0.055  # eye distances between the meshes of an image and of its mirror image that halve the confidence
-FLOW_WINDOW, FLOW_ERROR_PX = (15, 15), 0.5  # of Lucas-Kanade; forward-backward error that halves a point's weight
+FLOW_WINDOW, FLOW_ERROR_PX = (16, 16), 0.5  # of Lucas-Kanade; forward-backward error that halves a point's weight
+FLOW_LEVELS, FLOW_CRITERIA = 2, (cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 8, 0.02)
 NETWORK_JITTER_PX = 0.6  # where flow and a confident network differ by more, the flow has missed something
 SKIN_FRAMES, LIP_FRAMES = 6.0, 0.7  # how long a point follows the flow before the network takes over
 LIP_REACH = 0.12  # eye distances around lips and lids, whose motion is finer than the flow's window
@@ -129,9 +130,9 @@ def track_step(
     )
     start = points[:, :2].astype(np.float32)
     end, is_tracked = _lucas_kanade(
-        first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32)
+        first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32), FLOW_LEVELS
     )
-    back, is_tracked_back = _lucas_kanade(second, first, end, start)
+    back, is_tracked_back = _lucas_kanade(second, first, end, start, 0)
     error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face) / CROP_PX).astype(int).clip(0, len(face) - 1).T
     reliable = face[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
@@ -145,9 +146,14 @@ def track_step(
 
 
 def _lucas_kanade(
-    first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray
+    first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray, levels: int
 ) -> tuple[np.ndarray, np.ndarray]:
-    options = {"winSize": FLOW_WINDOW, "maxLevel": 2, "flags": cv2.OPTFLOW_USE_INITIAL_FLOW}
+    options = {
+        "winSize": FLOW_WINDOW,
+        "maxLevel": levels,
+        "criteria": FLOW_CRITERIA,
+        "flags": cv2.OPTFLOW_USE_INITIAL_FLOW,
+    }
     flow = cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)  # type: ignore[call-overload]
     return flow[0], flow[1][:, 0]
 

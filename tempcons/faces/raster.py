@@ -55,16 +55,42 @@ def rasterise(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
         triangles: (F, 3) indices.
         size: (H, W).
     """
+    pixels, shown = fragments(points, triangles, size)
+    index = np.full(size, -1, np.int32)
+    index.ravel()[pixels] = shown  # of several values for a pixel, the last one stays
+    return Raster(points[:, :2], triangles, index)
+
+
+def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) -> tuple[np.ndarray, np.ndarray]:
+    """(P,) flat indices of the pixels whose centres lie in a triangle that faces the camera, and of that triangle.
+
+    Farther triangles come first. Arguments as for :func:`rasterise`. All scan lines are computed at once, which is
+    several times as fast as a call to OpenCV for each triangle.
+    """
     order = np.flatnonzero(signed_areas(points, triangles) > 0)
     if points.shape[1] == 3:
-        order = order[np.argsort(-points[triangles[order], 2].mean(1))]
-    index = np.full(size, -1, np.int32)
-    corners = np.rint(points[triangles, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
-    x, y = (corners >> SUBPIXEL_BITS).transpose(2, 1, 0)
-    order = order[((x.max(0) >= -1) & (y.max(0) >= -1) & (x.min(0) < size[1]) & (y.min(0) < size[0]))[order]]
-    for triangle, polygon in zip(order.tolist(), corners[order], strict=True):
-        cv2.fillConvexPoly(index, polygon, triangle, cv2.LINE_8, SUBPIXEL_BITS)
-    return Raster(points[:, :2], triangles, index)
+        order = order[np.argsort(-points[triangles[order], 2].sum(1))]
+    corners = triangles[order]
+    corners = np.take_along_axis(corners, np.argsort(points[corners, 1], axis=1), axis=1)  # from the top down
+    x, y = points[corners.T, 0].astype(np.float64), points[corners.T, 1].astype(np.float64)
+    line, rows = _ranges(y[0], y[2], size[0])
+    x, y = x[:, line], y[:, line]
+
+    def edge(upper: int, lower: int) -> np.ndarray:
+        """Computed alike for both triangles at an edge, so that no pixel falls between them."""
+        return x[upper] + (rows - y[upper]) * (x[lower] - x[upper]) / np.maximum(y[lower] - y[upper], 1e-12)
+
+    long, short = edge(0, 2), np.where(rows < y[1], edge(0, 1), edge(1, 2))
+    span, columns = _ranges(np.minimum(long, short), np.maximum(long, short), size[1])
+    return (rows * size[1])[span] + columns, order[line][span]
+
+
+def _ranges(starts: np.ndarray, stops: np.ndarray, limit: int) -> tuple[np.ndarray, np.ndarray]:
+    """The index of the interval and the value, for all whole numbers of [0, limit) in intervals [start, stop)."""
+    first, last = (np.ceil(ends).clip(0, limit).astype(np.intp) for ends in (starts, stops))
+    counts = last - first
+    owner = np.repeat(np.arange(len(counts)), counts)
+    return owner, np.arange(len(owner)) - (np.cumsum(counts) - last)[owner]
 
 
 def fill_polygon(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
