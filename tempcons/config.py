@@ -109,7 +109,7 @@ class Config:
         """Whether the edit is drawn on every frame: it is asked for, published methods do, or a look redraws all."""
         published = "tempcons" not in self.recipe.recipe
         has_layers = self.phase == "full" or self.draft
-        compared = not has_layers or published or self.compare or self.baselines or self.metrics.controls
+        compared = not has_layers or published or self.compare or self.baselines
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
