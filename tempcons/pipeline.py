@@ -71,15 +71,14 @@ def run(config: Config, folder: Path) -> dict[str, float]:
             return edit_directly([config, *others], clip, context, folder)
         person = invert_person(config, clip, context)
         quiet = replace(context, loggers=lambda phase: [], metrics_every=0)
-        stitched, written = None, {}
+        stitched, written, people = None, {}, [(config, person)]
         if config.phase != "full":
             rendered = [render_keyframes(person, config.edit, np.arange(len(person.latents.codes)), config, context)]
         else:
             stitched, rendered = run_person(config, person, clip, context)
             for other in others:
-                stitched, _ = run_person(
-                    replace(other, anchor=None), invert_person(other, clip, quiet), stitched, quiet
-                )
+                people.append((replace(other, anchor=None), invert_person(other, clip, quiet)))
+                stitched, _ = run_person(*people[-1], stitched, quiet)
             if not config.dry_run:
                 written = write_full(folder, stitched, clip, config.render, config.title)
                 log.info("%s is finished; now it is measured", written["full"])
@@ -92,7 +91,12 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         if faces is not None:
             metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, faces, device)
         steps = StepResults(person, edited, phases, {**baselines, **videos}, metrics)
-        whole = {} if stitched is None else compare_whole(config, steps, rendered, stitched, context)
+        whole = {}
+        if stitched is not None:
+            direct = clip
+            for settings, someone in people:
+                direct = without_phases(settings, someone, direct, quiet)
+            whole = compare_whole(steps, {"direct": direct, "result": stitched}, context)
         report = gather(config, steps, whole, context)
         if config.dry_run:
             print("all steps are in the cache")
@@ -157,6 +161,16 @@ def run_person(config: Config, person: Person, background: Clip, context: Contex
 
     warn_of_nothing_to_remove(config.edit, person.geometry)
     return edit_person(person, config.edit, config.stitch, render, background, context, config.draft), rendered
+
+
+def without_phases(config: Config, person: Person, background: Clip, context: Context) -> Clip:
+    """The ablation of :func:`run_person`: the same keyframes and compositing, with layers from the direct edit."""
+
+    def render(layer: PlannedLayer) -> Rendered:
+        indices = keyframes_of(person, layer.spec, config)
+        return render_keyframes(person, layer.edit, indices, replace(config, phase="direct"), context)
+
+    return edit_person(person, config.edit, config.stitch, render, background, context)
 
 
 def render_keyframes(

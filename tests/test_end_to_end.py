@@ -194,6 +194,24 @@ def test_a_setting_changes_the_first_step_that_reads_it(base, setting, step):
     assert not list((base.folder / "outputs" / "dry").iterdir())
 
 
+@pytest.mark.parametrize("edit", ["older", "surprised", "nada_sketch"])
+def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monkeypatch):
+    rows = read(base.run(f"{edit}_ablated", f"edit={edit}"), "metrics.json")["full_frames"]
+    monkeypatch.setattr(pipeline, "run_phases", lambda *arguments: {})
+    skipped = read(base.run(f"{edit}_skipped", f"edit={edit}"), "metrics.json")["full_frames"]
+    assert list(rows) == ["source", "direct", "result"]
+    assert rows["direct"] == skipped["result"] != rows["result"]
+
+
+def test_the_controls_leave_the_run_that_they_measure_as_it_is(base):
+    plain = read(base.run("plain", "edit=surprised"), "metrics.json")
+    assert plain["conditions"]["frames"] < FRAMES  # on all frames it would be another video
+    folder = base.run("controlled", "edit=surprised", "metrics.controls=true")
+    made = {step["step"] for step in read(folder, "manifest.json")["steps"] if not step["reused"]}
+    assert made == {"controls", "metrics"}
+    assert read(folder, "metrics.json") | {"controls": {}} == plain
+
+
 def test_other_recipes_and_methods_are_measured_too(base):
     others = ("compare=paper", "baselines=[wplus,dvp]", "baselines.dvp.epochs=1", "baselines.dvp.width=2")
     quick = ("compare.phase1.epochs=1", "compare.phase2.epochs=1")

@@ -1,21 +1,16 @@
-"""Source, direct edit and result as whole frames: measured, and small enough for a page, in one pass."""
+"""The source, and the delivered video without and with the phases: measured, and copied for a page, in one pass."""
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from tempcons.config import Config
 from tempcons.context import Context
-from tempcons.editing.edit import edit
-from tempcons.editing.plan import PlannedLayer
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import around
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
-from tempcons.person import Rendered, edit_person, keyframes_of
 from tempcons.progress import track
 from tempcons.report.page import write_copy
 from tempcons.report.report import StepResults
@@ -25,41 +20,20 @@ from tempcons.threads import ahead
 COMPARED = 48  # frames at most
 
 
-def compare_whole(
-    config: Config, steps: StepResults, rendered: Sequence[Rendered], stitched: Clip, context: Context
-) -> dict[Path, Metrics]:
-    """The delivered video next to the source and the direct edit, which is pasted as the generator rendered it.
-
-    With the controls there are the result's own layers without the phases, too.
+def compare_whole(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
+    """Composited clips next to the source, around the anchor; see :func:`compare_full_frames`.
 
     Args:
-        rendered: the keyframes of the result's layers.
+        edits: by name; each has all frames of the source.
     """
     whole = steps.person
     middle = int(np.searchsorted(whole.clip.frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
     piece = around(middle, len(whole.clip.frame_ids), COMPARED)
-    clip = whole.clip.only(piece)
-    person = whole.only(np.flatnonzero(np.isin(whole.aligned.frame_ids, clip.frame_ids)))
-
-    def every_frame(layer: PlannedLayer) -> Rendered:
-        direct, ids = rendered[0].edited, person.aligned.frame_ids
-        if len(rendered) > 1 or not np.isin(ids, direct.frame_ids).all():
-            return Rendered(edit(person.latents, person.aligned, layer.edit, context, draws_unedited=False), {})
-        first = int(np.searchsorted(direct.frame_ids, ids[0]))
-        return Rendered(direct.excerpt(range(first, first + len(ids))), {})
-
-    def without_phases(layer: PlannedLayer) -> Rendered:
-        indices = keyframes_of(whole, layer.spec, config)
-        keyframes = whole.latents.only(indices), whole.aligned.only(indices)
-        return Rendered(edit(*keyframes, layer.edit, context, config.anchor, config.anchor_window), {})
-
-    pasted = replace(config.stitch, detail=False, tuning=None)
-    clips = {"source": clip, "direct": edit_person(person, config.edit, pasted, every_frame, clip, context, memory={})}
-    if config.metrics.controls and config.stitch.detail and config.edit.domain == "in":
-        clips["without_phases"] = edit_person(whole, config.edit, config.stitch, without_phases, clip, context)
-    clips["result"] = stitched.only(piece)
-    videos = {name: one.frames.stream() for name, one in clips.items()}
-    return compare_full_frames(videos, {name: one.key for name, one in clips.items()}, clip, person.geometry, context)
+    clips = {name: clip.only(piece) for name, clip in {"source": whole.clip, **edits}.items()}
+    geometry = whole.geometry.only(np.flatnonzero(np.isin(whole.aligned.frame_ids, clips["source"].frame_ids)))
+    videos = {name: clip.frames.stream() for name, clip in clips.items()}
+    keys = {name: clip.key for name, clip in clips.items()}
+    return compare_full_frames(videos, keys, clips["source"], geometry, context)
 
 
 def compare_full_frames(

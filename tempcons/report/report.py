@@ -39,7 +39,7 @@ from tempcons.video.write import VideoSettings, write_video
 
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
-FULL_TITLES = {"source": "Source", "direct": "Edited frame by frame", "result": "Result"}
+FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
 # Chart -> metric in the rows, and the factor that it is shown with.
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
@@ -74,7 +74,7 @@ class Run:
     slice_row: float = 0.68  # row of the x-t slices, as a share of the height
     # flow and masks of some frames, by phase and frame id
     masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
-    # small videos of source, direct edit and result as whole frames, with metrics of the face
+    # small copies of the source and of the delivered video without and with the phases, with metrics of the face
     full: Mapping[Path, Metrics] = field(default_factory=dict)
 
     @property
@@ -154,7 +154,9 @@ def print_tables(run: Run) -> None:
     """Print the metrics of all variants, and of whole frames."""
     print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
     if run.full:
-        print_table("the face in the delivered video", run.face, FULL_COLUMNS, baseline="source")
+        print_table(
+            "the delivered video (direct: the same without the phases)", run.face, FULL_COLUMNS, baseline="source"
+        )
 
 
 def metrics_document(run: Run) -> dict[str, Any]:
