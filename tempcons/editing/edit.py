@@ -29,14 +29,12 @@ def edit(
     context: Context,
     anchor: int | None = None,
     anchor_window: int | None = None,
-    draws_unedited: bool = True,
 ) -> Edited:
     """The direct edit of an inverted clip: codes, generator and frames, which the phases read.
 
     Args:
         anchor: frame id of the anchor; None: the middle frame of each scene.
         anchor_window: frames that share an anchor; None: all of a scene.
-        draws_unedited: if not, the source stands for the frames without the edit; detail transfer needs them drawn.
 
     Raises:
         ConfigError: the anchor is not among the frames.
@@ -66,14 +64,12 @@ def edit(
     def make(folder: Path) -> dict[str, Any]:
         save_state(folder / KEPT, {"kept": kept_noise.share_left(config, latents, family)}, {})
         plain, codes, generator = applied(folder)
-        if draws_unedited:
-            render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
+        render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
         render_frames(generator, codes, folder / "frames.npy", family.device)
         return {"weights": files}
 
     depends = {
         "latents": latents.key,
-        "draws_unedited": draws_unedited,
         "edits": [part.cache_key(family.name) for part in config.parts],
         "sha256": [record["sha256"] for record in files],
         **family.cache_key("networks"),
@@ -83,7 +79,7 @@ def edit(
     unedited = Rendering(
         codes=latents.codes,
         generator=plain,
-        frames=Frames.open(folder / f"{BEFORE}.npy") if draws_unedited else aligned.frames,
+        frames=Frames.open(folder / f"{BEFORE}.npy"),
         folder=folder,
     )
     return Edited(
