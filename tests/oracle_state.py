@@ -18,6 +18,7 @@ from torch import Tensor, nn
 
 Network = TypeVar("Network", bound=nn.Module)
 DEFAULT_FOLDER = Path(__file__).parents[1] / ".." / "shared" / "oracles"
+LARGE_FACE_FOLDER = DEFAULT_FOLDER.parent / "data" / "inputs" / "large_face_oracle"
 
 
 def oracle_folder() -> Path:
@@ -26,7 +27,9 @@ def oracle_folder() -> Path:
 
 def cases(name: str) -> list[Any]:
     """Parameters for every case NAME_*.json; one that skips, with its reason, if there is none."""
-    listed = oracle_folder().glob(f"{name}_*.json")
+    listed = (
+        path for folder in {oracle_folder(), LARGE_FACE_FOLDER.resolve()} for path in folder.glob(f"{name}_*.json")
+    )
     found = sorted(p for p in listed if p.with_suffix(".safetensors").exists())
     if found:
         return [pytest.param(path, id=path.stem) for path in found]

@@ -19,6 +19,7 @@ BLUR = 0.02
 SLACK_PX = 4
 MEDIAN_OF = 8  # every so many pixels
 LEAST_BLUR_PX = 2.5
+BLUR_REACH = 3  # standard deviations
 
 
 def rot90(vectors: np.ndarray) -> np.ndarray:
@@ -141,13 +142,20 @@ def _fade(image: np.ndarray, part: np.ndarray, quad: np.ndarray, widths: np.ndar
     # 1 where the surround ends, 0 where the frame begins, negative inside
     sides = -x / left, -y / above, (x + 1 - part.shape[1]) / right, (y + 1 - part.shape[0]) / below
     depth = np.maximum.reduce(sides)[..., None]
-    scale = min(1.0, LEAST_BLUR_PX / blur_px)  # a wide blur is as good, and fast, on a smaller grid
-    small = cv2.resize(part, None, fx=scale, fy=scale, interpolation=cv2.INTER_AREA)
-    small = cv2.GaussianBlur(small, (0, 0), blur_px * scale, borderType=cv2.BORDER_REFLECT)
-    scales = np.divide(small.shape[1::-1], part.shape[1::-1])
-    matrix, how = crop_to_source((quad + 0.5) * scales - 0.5, len(image)), cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP
-    blurred = cv2.warpAffine(small, matrix, image.shape[:2], flags=how, borderMode=cv2.BORDER_REFLECT)
-    image += (blurred - image) * np.clip(3 * depth + 1, 0, 1)
+    image += (_blurred(part, quad, len(image), blur_px) - image) * np.clip(3 * depth + 1, 0, 1)
     around = [(above // MEDIAN_OF, below // MEDIAN_OF), (left // MEDIAN_OF, right // MEDIAN_OF), (0, 0)]
     median = np.median(np.pad(part[::MEDIAN_OF, ::MEDIAN_OF], around, "reflect"), axis=(0, 1))
     return image + (median - image) * np.clip(depth, 0, 1)
+
+
+def _blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: float) -> np.ndarray:
+    """Like :func:`sample`, of the image under a wide Gaussian, which is as good, and fast, on a smaller grid."""
+    step, reach, sides = max(int(blur_px / LEAST_BLUR_PX), 1), BLUR_REACH * blur_px, np.array(image.shape[1::-1])
+    # Reflected before it shrinks: on the smaller grid the mirror's axis would lie elsewhere than in the sharp crop.
+    before, after = np.ceil([reach - quad.min(0), quad.max(0) + reach - sides]).clip(0).astype(int)
+    after += -(before + sides + after) % step  # whole cells of the smaller grid
+    padded = cv2.copyMakeBorder(image, before[1], after[1], before[0], after[0], cv2.BORDER_REFLECT_101)
+    small = cv2.resize(padded, None, fx=1 / step, fy=1 / step, interpolation=cv2.INTER_AREA)
+    small = cv2.GaussianBlur(small, (0, 0), blur_px / step)
+    matrix = crop_to_source((quad + before + 0.5) / step - 0.5, size)
+    return cv2.warpAffine(small, matrix, (size, size), flags=cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP)
