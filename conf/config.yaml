@@ -27,6 +27,8 @@ phase: full
 seed: 0
 # render the edit on every frame; else on keyframes alone (docs/layers.md)
 every_frame: false
+# a clip of more than twice as many frames has its edit made on so many, and applied to all as a filter; null: made on all
+excerpt_frames: 72
 # the whole video before the phases; the full run continues from its codes
 draft: false
 # frame id of the anchor; null: the middle frame of each scene

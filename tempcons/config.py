@@ -67,6 +67,7 @@ class Config:
     seed: int
     # render the edit on every frame; else, where the video is composited, on keyframes alone
     every_frame: bool
+    excerpt_frames: int | None  # on which the edit of a long clip is made (:mod:`.long_clip`); None: on all
     draft: bool  # only the direct edit, drawn by codes alone: a first look
     anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
@@ -96,6 +97,7 @@ class Config:
             raise ConfigError("config", f"align.face=all with phase={self.phase}", "whole frames need phase=full")
         if not 0 <= self.seed < 2**32:
             raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
+        check_number("excerpt_frames", self.excerpt_frames, 2)
         check_number("anchor_window", self.anchor_window, 2)
         self.edit.check(self.family.name, self.inversion.name)
 

@@ -12,8 +12,8 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.compositing.composite import composite
-from tempcons.compositing.keyframes import select_keyframes
-from tempcons.compositing.layers import LayerSource, make_layer
+from tempcons.compositing.keyframes import PER_SCENE, select_keyframes
+from tempcons.compositing.layers import Layer, LayerSource, make_layer
 from tempcons.compositing.propagation import dense_keyframes
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.config import Config
@@ -26,10 +26,7 @@ from tempcons.family import Family
 from tempcons.inversion.invert import invert
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
 
-DRAFT_SPARSER, DRAFT_KEYFRAMES = (
-    3.0,
-    3,
-)  # times as far apart are a replacement's keyframes; of a scene, for other layers
+DRAFT_SPARSER = 3.0  # times as far apart are the keyframes of a draft's replacement; other layers have one a scene
 
 
 @dataclass(frozen=True)
@@ -70,6 +67,14 @@ class Rendered(NamedTuple):
         return [self.edited, *self.phases.values()][-1]
 
 
+class EditedPerson(NamedTuple):
+    """The result of :func:`edit_person`."""
+
+    clip: Clip
+    layers: list[Layer]  # from the bottom to the top
+    keyframes: Rendered  # of the lowest layer that the user asked for
+
+
 def invert_person(config: Config, clip: Clip, context: Context) -> Person:
     """Track and invert the face that the settings choose.
 
@@ -91,9 +96,7 @@ def keyframes_of(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
     if spec.kind == "replacement":
         chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPARSER if config.draft else 1.0)
     else:
-        chosen = (
-            select_keyframes(person.geometry, DRAFT_KEYFRAMES) if config.draft else select_keyframes(person.geometry)
-        )
+        chosen = select_keyframes(person.geometry, 1 if config.draft else PER_SCENE)
     return np.union1d(chosen, every[person.aligned.frame_ids == config.anchor])
 
 
@@ -106,8 +109,8 @@ def edit_person(
     context: Context,
     quick: bool = False,
     memory: dict[str, list[bytes]] | None = None,
-) -> Clip:
-    """The ``background`` with a person's edit; its frames are composited as they are read.
+) -> EditedPerson:
+    """A person's layers, and the ``background`` with them; its frames are composited as they are read.
 
     Args:
         render: gives the keyframes of each layer of the edit.
@@ -118,9 +121,11 @@ def edit_person(
     Raises:
         TempconsError: something the user can fix.
     """
-    layers = []
+    layers, keyframes = [], []
     for planned in plan_layers(edit, stitch, person.probe):
         rendered = render(planned)
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick, memory))
-    return composite(background, person.aligned.frame_ids, layers, edit.span)
+        keyframes.append(rendered)
+    main = next(one for one, layer in zip(keyframes, layers, strict=True) if not layer.makes_room)
+    return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main)

@@ -4,10 +4,10 @@ clip -> aligned frames -> latents, geometry -> direct edit -> phase 1 -> phase 2
 """
 
 import logging
-import os
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 
@@ -25,21 +25,42 @@ from tempcons.editing.edit import edit
 from tempcons.editing.plan import PlannedLayer, warn_of_nothing_to_remove
 from tempcons.faces.choice import count_people
 from tempcons.family import load_family
+from tempcons.filters.from_run import save_run_filter
 from tempcons.frames import Frames, around
+from tempcons.latest import point_latest
+from tempcons.long_clip import Excerpt, choose_excerpt, for_excerpt
 from tempcons.metrics.evaluate import measure
-from tempcons.metrics.identity import load_face_network, with_identity
-from tempcons.person import Person, Rendered, edit_person, invert_person, keyframes_of
+from tempcons.metrics.identity import FaceNetwork, load_face_network, with_identity
+from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person, keyframes_of
 from tempcons.report.full_frames import compare_whole
 from tempcons.report.report import StepResults, gather, made_of, print_tables, write_report
 from tempcons.results import Clip, Edited, Latents, Rendering
 from tempcons.runtime import explain_memory, prepare_run, time_left
+from tempcons.streams import opencv_in_one_thread
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
-from tempcons.video.output import Targets, save_photo, write_full
+from tempcons.video.output import Targets, save_photo, write_edited, write_full
 
 log = logging.getLogger(__name__)
 
 MEASURED = 32  # keyframes at most, where they aren't all frames
+
+
+class Job(NamedTuple):
+    """What a run was asked for, and where its results go."""
+
+    config: Config
+    folder: Path
+    context: Context
+    excerpt: Excerpt | None  # of a long clip: the frames that are inverted
+
+
+class PersonEdit(NamedTuple):
+    """One person of a run."""
+
+    config: Config
+    person: Person
+    result: EditedPerson
 
 
 def run(config: Config, folder: Path) -> dict[str, float]:
@@ -57,78 +78,114 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     faces = load_face_network(device) if knows_faces else None  # before the steps, which take long
     is_direct = len(clip.frames) == 1 or config.draft
     logger = replace(config.logger, wandb="disabled") if is_direct else config.logger  # no curves, and seconds less
-    with (
-        explain_memory(config.trainer.name),
-        time_left(config, clip),
-        RunLog(logger, folder, config.composed) as logs,
-    ):
+    with explain_memory(config.trainer.name), RunLog(logger, folder, config.composed) as logs:
         context = Context(family, cache, config.trainer, config.seed, logs.loggers, config.metrics.every_epochs)
         config.edit.span.check(clip.timestamps_s)  # before the long steps
         for one in (config, *config.others):
             words.announce(one.edit, family.name)
-        config, *others = everybody(config, clip, context)
-        if is_direct:
-            return edit_directly([config, *others], clip, context, folder)
-        person = invert_person(config, clip, context)
-        quiet = replace(context, loggers=lambda phase: [], metrics_every=0)
-        stitched, written, people = None, {}, [(config, person)]
-        if config.phase != "full":
-            rendered = [render_keyframes(person, config.edit, np.arange(len(person.latents.codes)), config, context)]
-        else:
-            stitched, rendered = run_person(config, person, clip, context)
-            for other in others:
-                people.append((replace(other, anchor=None), invert_person(other, clip, quiet)))
-                stitched, _ = run_person(*people[-1], stitched, quiet)
-            if not config.dry_run:
-                written = write_full(Targets(folder), stitched, clip, config.render, config.title)
+        whole, excerpt = clip, choose_excerpt(config, clip, context)
+        job = Job(config, folder, context, excerpt)
+        if excerpt is not None:
+            config, clip = for_excerpt(config), excerpt.clip
+        with time_left(config, clip, whole):
+            people = everybody(config, clip, context)
+            if is_direct:
+                return edit_directly(people, clip, job)
+            if config.phase == "full":
+                edits = edit_people(people, clip, context)
+                written = {} if config.dry_run else deliver(edits, clip, job)
+                person, keyframes = edits[0].person, edits[0].result.keyframes
+            else:
+                edits, written, person = [], {}, invert_person(config, clip, context)
+                keyframes = render_keyframes(person, config.edit, np.arange(len(person.latents.codes)), config, context)
+            if written:
                 log.info("%s is finished; now it is measured", written["full"])
-        edited, phases = measured_part(rendered[0], config)
-        videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
-        baselines = run_baselines(config, edited, person.latents, quiet)
-        trivial = controls(edited, context) if config.metrics.controls else {}
-        measured = {**videos, **baselines, **trivial}
-        metrics = measure(edited, measured, context)
-        if faces is not None:
-            metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, faces, device)
-        steps = StepResults(person, edited, phases, {**baselines, **videos}, metrics)
-        whole = {}
-        if stitched is not None:
-            direct = clip
-            for settings, someone in people:
-                direct = without_phases(settings, someone, direct, quiet)
-            whole = compare_whole(steps, {"direct": direct, "result": stitched}, context)
-        report = gather(config, steps, whole, context)
-        if config.dry_run:
-            print("all steps are in the cache")
-            return {}
-        logs.log_epochs({name: phase.folder for name, phase in phases.items()}, cache.reused)
-        files = write_report(folder, report, written)
-        logs.log_results(report.result, files)
+            steps = evaluate(people[0], person, keyframes, context, faces)
+            composited = compare_whole(steps, with_and_without_phases(edits, clip, context), context) if edits else {}
+            report = gather(job.config, steps, composited, context)
+            if config.dry_run:
+                print("all steps are in the cache")
+                return {}
+            logs.log_epochs({name: phase.folder for name, phase in steps.phases.items()}, cache.reused)
+            files = write_report(folder, report, written)
+            logs.log_results(report.result, files)
     point_latest(folder, Path(config.output.root))
     print_tables(report)
     print(f"video: {files.get('full', files['side_by_side'])}\nreport: {folder / 'report.html'}")
     return report.result
 
 
-def edit_directly(people: Sequence[Config], clip: Clip, context: Context, folder: Path) -> dict[str, float]:
+def edit_people(people: Sequence[Config], clip: Clip, context: Context) -> list[PersonEdit]:
+    """Invert and edit one person after the other, each on the result of those before; only the first has curves."""
+    edits: list[PersonEdit] = []
+    for config in people:
+        own, background = context, clip
+        if edits:
+            config, own, background = replace(config, anchor=None), without_logs(context), edits[-1].result.clip
+        person = invert_person(config, clip, own)
+        edits.append(PersonEdit(config, person, run_person(config, person, background, own)))
+    return edits
+
+
+def deliver(edits: Sequence[PersonEdit], clip: Clip, job: Job) -> dict[str, Path]:
+    """Write the video or the photo, and the first person's filter; returns the files by name."""
+    (_, person, first), config, targets = edits[0], job.config, Targets(job.folder)
+    made_by = f"{config.edit.name}, draft" if config.draft else config.title
+    if len(clip.frames) == 1:
+        files = save_photo(targets, edits[-1].result.clip, config.render)
+    elif job.excerpt is None:
+        files = write_full(targets, edits[-1].result.clip, clip, config.render, made_by, config.draft)
+    else:
+        edit_all = job.excerpt.spread(first.layers, person.aligned, config.edit.span)
+        with opencv_in_one_thread():
+            files = write_edited(targets, job.excerpt.whole, edit_all, config.render, made_by, config.draft)
+    longest = int(np.argmax([len(scene) for scene in person.aligned.scenes]))
+    weights = made_of(config, clip, job.context)["weights"]
+    return files | save_run_filter(job.folder, config.edit.name, first.layers, longest, weights)
+
+
+def evaluate(
+    config: Config, person: Person, keyframes: Rendered, context: Context, faces: FaceNetwork | None
+) -> StepResults:
+    """Measure the direct edit, the phases, baselines and controls; with a network for ``faces``, their identity too."""
+    edited, phases = measured_part(keyframes, config)
+    videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
+    baselines = run_baselines(config, edited, person.latents, without_logs(context))
+    measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
+    metrics = measure(edited, measured, context)
+    if faces is not None:
+        metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, faces, context.family.device)
+    return StepResults(person, edited, phases, {**baselines, **videos}, metrics)
+
+
+def with_and_without_phases(edits: Sequence[PersonEdit], clip: Clip, context: Context) -> dict[str, Clip]:
+    """The "result", and its ablation "direct"."""
+    for config, person, _ in edits:
+        clip = without_phases(config, person, clip, without_logs(context))
+    return {"direct": clip, "result": edits[-1].result.clip}
+
+
+def without_logs(context: Context) -> Context:
+    """For steps whose curves aren't the run's."""
+    return replace(context, loggers=lambda phase: [], metrics_every=0)
+
+
+def edit_directly(people: Sequence[Config], clip: Clip, job: Job) -> dict[str, float]:
     """The direct edit alone, without metrics: of a photo, in which nothing can flicker, or the draft of a video."""
-    is_photo, first = len(clip.frames) == 1, people[0]
+    is_photo, config = len(clip.frames) == 1, job.config
     if is_photo:
         log.info("%s is a photo: the edit is made once, without the phases and figures of a video", clip.source.name)
-    edited = clip
-    for config in people:
-        direct = replace(config, phase="direct", anchor=None)
-        edited, _ = run_person(direct, invert_person(direct, clip, context), edited, context)
-    if context.cache.dry_run:
+    edits = edit_people([replace(one, phase="direct", anchor=None) for one in people], clip, job.context)
+    if config.dry_run:
         print("all steps are in the cache")
         return {}
+    path = deliver(edits, clip, job)["full"]
     if is_photo:
-        print(f"picture: {save_photo(Targets(folder), edited, first.render)['full']}")
+        print(f"picture: {path}")
     else:
-        files = write_full(Targets(folder), edited, clip, first.render, f"{first.edit.name}, draft", is_draft=True)
-        print(f"draft: {files['full']}\nWithout draft=true, the same command makes the steady video from these codes")
-    write_json(folder / "manifest.json", {**made_of(first, clip, context), "settings": first.composed})
-    point_latest(folder, Path(first.output.root))
+        print(f"draft: {path}\nWithout draft=true, the same command makes the steady video from these codes")
+    write_json(job.folder / "manifest.json", {**made_of(config, clip, job.context), "settings": config.composed})
+    point_latest(job.folder, Path(config.output.root))
     return {}
 
 
@@ -144,10 +201,9 @@ def everybody(config: Config, clip: Clip, context: Context) -> list[Config]:
     return [*people[:1], *(replace(person, stitch=others) for person in people[1:])]
 
 
-def run_person(config: Config, person: Person, background: Clip, context: Context) -> tuple[Clip, list[Rendered]]:
-    """The ``background`` with one more person edited, and each layer's keyframes; the first are measured."""
-    rendered: list[Rendered] = []
-    quiet, has_main = replace(context, loggers=lambda phase: [], metrics_every=0), False
+def run_person(config: Config, person: Person, background: Clip, context: Context) -> EditedPerson:
+    """The ``background`` with one more person edited."""
+    quiet, has_main = without_logs(context), False
 
     def render(layer: PlannedLayer) -> Rendered:
         nonlocal has_main
@@ -155,12 +211,10 @@ def run_person(config: Config, person: Person, background: Clip, context: Contex
         has_main |= is_main
         indices = keyframes_of(person, layer.spec, config)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
-        keyframes = render_keyframes(person, layer.edit, indices, config, context if is_main else quiet)
-        rendered.insert(0 if is_main else len(rendered), keyframes)
-        return keyframes
+        return render_keyframes(person, layer.edit, indices, config, context if is_main else quiet)
 
     warn_of_nothing_to_remove(config.edit, person.geometry)
-    return edit_person(person, config.edit, config.stitch, render, background, context, config.draft), rendered
+    return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)
 
 
 def without_phases(config: Config, person: Person, background: Clip, context: Context) -> Clip:
@@ -170,7 +224,7 @@ def without_phases(config: Config, person: Person, background: Clip, context: Co
         indices = keyframes_of(person, layer.spec, config)
         return render_keyframes(person, layer.edit, indices, replace(config, phase="direct"), context)
 
-    return edit_person(person, config.edit, config.stitch, render, background, context)
+    return edit_person(person, config.edit, config.stitch, render, background, context).clip
 
 
 def render_keyframes(
@@ -220,26 +274,3 @@ def run_baselines(config: Config, edited: Edited, latents: Latents, context: Con
         *_, last = run_phases(phase, edited, config.compare, context).values()
         found[f"recipe_{config.compare.recipe}"] = last.frames
     return found
-
-
-def point_latest(folder: Path, root: Path) -> None:
-    """``ROOT/latest`` leads to the newest finished run, unless something else has that name."""
-    latest, temporary = root / "latest", root / f".latest.{os.getpid()}"
-    if os.path.lexists(latest) and not leads_to_run(latest):
-        log.warning("%s isn't a link to a run; it stays as it is", latest)
-        return
-    try:
-        root.mkdir(parents=True, exist_ok=True)
-        temporary.symlink_to(os.path.relpath(folder, root))
-        temporary.replace(latest)
-    except OSError as error:  # the file system has no links
-        temporary.unlink(missing_ok=True)
-        log.warning("%s doesn't lead to this run (%s)", latest, error.strerror)
-
-
-def leads_to_run(link: Path) -> bool:
-    """Whether a path is a link that ``point_latest`` made; the run itself may be gone."""
-    target = Path(os.path.realpath(link))
-    gone = not target.exists() and target.is_relative_to(os.path.realpath(link.parent))
-    is_run = (target / "manifest.json").is_file() and any([*target.glob("full.*"), *target.glob("report.html")])
-    return link.is_symlink() and (gone or is_run)

@@ -5,6 +5,7 @@ import random
 import shutil
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryFile
 
@@ -18,7 +19,7 @@ from tempcons.editing.words import check_texts
 from tempcons.errors import ConfigError, InputError, TempconsError
 from tempcons.results import Clip
 from tempcons.threads import limit_threads
-from tempcons.time_left import TimeLeftLog, like_the_demo, making
+from tempcons.time_left import WRITING, TimeLeftLog, like_the_demo, making
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
@@ -52,8 +53,13 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     return pick_device(config.trainer, config.family.name)
 
 
-def time_left(config: Config, clip: Clip) -> AbstractContextManager:
-    """A context in which the log tells how long a video still takes, by this machine's last run of as much work."""
+def time_left(config: Config, clip: Clip, whole: Clip) -> AbstractContextManager:
+    """A context in which the log tells how long a video still takes, by this machine's last run of as much work.
+
+    Args:
+        clip: the frames that are inverted.
+        whole: those that are written.
+    """
     if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1:
         return nullcontext()
     work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
@@ -61,6 +67,8 @@ def time_left(config: Config, clip: Clip) -> AbstractContextManager:
     parts = making(1 + len(config.others))[1:]  # the clip has been read
     is_usual = not config.draws_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
     frames = like_the_demo(len(clip.frames), clip.frames.size)
+    longer = len(whole.frames) / len(clip.frames)
+    parts = tuple(replace(part, times=longer) if part in WRITING else part for part in parts)
     return TimeLeftLog(parts, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_usual)
 
 

@@ -31,6 +31,7 @@ class Part:
     mark: str  # what the log says when it is done, or how much of it is
     cost_s: float  # seconds that it takes for the demo clip on two idle cores
     grows: bool = True  # whether it takes longer for more frames
+    times: float = 1.0  # as many frames as the other parts it works on
 
 
 READING = (
@@ -101,7 +102,7 @@ class Estimate:
         timed = [(known_s[part.mark], part.cost_s) for part in making(1) if known_s.get(part.mark)]
         slowness = (TRUST_S + sum(known for known, _ in timed)) / (TRUST_S + sum(cost for _, cost in timed))
         self.parts = parts
-        self.scales = [frames / DEMO_FRAMES if part.grows else 1.0 for part in parts]
+        self.scales = [part.times * frames / DEMO_FRAMES if part.grows else 1.0 for part in parts]
         costs = [known_s.get(part.mark, slowness * part.cost_s) for part in parts]
         self.costs = [cost * by for cost, by in zip(costs, self.scales, strict=True)]
         self.left_s, self.at = sum(self.costs), datetime.max

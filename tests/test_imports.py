@@ -29,7 +29,7 @@ LAYERS = """
     editing
     baselines
     config
-    person
+    person long_clip latest
     report
     runtime
     pipeline

@@ -40,9 +40,8 @@ def person(context):
 
 
 def delivered(person, context, edit):
-    return run_person(replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct"), person, person.clip, context)[
-        0
-    ].frames
+    config = replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct")
+    return run_person(config, person, person.clip, context).clip.frames
 
 
 def scores(person, frames):

@@ -77,7 +77,9 @@ class FrameEditor:
             return Rendered(self.keep("edit", key, lambda: self.direct_edit(person, index, layer.edit, key)), {})
 
         background, stitch = replace(one, frames=Frames(frame[None])), replace(self.stitch, tuning=None)
-        edited = edit_person(person, edit, stitch, render, background, self.context, quick=True, memory=self.layers)
+        edited = edit_person(
+            person, edit, stitch, render, background, self.context, quick=True, memory=self.layers
+        ).clip
         forget_oldest(self.layers)
         return edited.frames.take(0)
 

@@ -71,7 +71,8 @@ class Session:
         self.folder.mkdir(parents=True)
         names_them = any(one.startswith(("people=", "align.face=")) for one in settings)
         own = without_face(self.opened.settings) if names_them else self.opened.settings
-        chosen = [*own, *settings, f"hydra.run.dir='{self.folder}'"]
+        # Without an excerpt, as the page has inverted all frames for its previews.
+        chosen = [*own, *settings, "excerpt_frames=null", f"hydra.run.dir='{self.folder}'"]
         lock, log = self.temporary / "runs.lock", self.folder / "log"
         count, learned = _count(settings, len(self.opened.faces)), [one.is_whole for one in self.people.values()]
         parts = making(count, learned=all(learned) and len(learned) >= count)

@@ -7,6 +7,7 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.raster import silhouette
 
 PER_SCENE, PER_CLIP, FEWEST = 10, 40, 2  # keyframes; the scenes of a clip share theirs, down to the fewest
@@ -27,7 +28,7 @@ class Keyframes:
     size: int  # side in px up to which these have detail
 
 
-def frame_quality(geometry: Geometry) -> np.ndarray:
+def frame_quality(geometry: HeadSequence) -> np.ndarray:
     """(T,) above 0: high where the mesh is confident, the face still and uncovered, and the eyes open."""
     poses = [geometry.pose(index) for index in range(len(geometry))]
     speed = np.linalg.norm(geometry.velocity, axis=1) / [pose.scale for pose in poses]
@@ -37,13 +38,13 @@ def frame_quality(geometry: Geometry) -> np.ndarray:
     return (geometry.confidence + 1e-3) * are_open**2 * np.exp(-10 * covered) / (1 + (speed / FAST) ** 2)
 
 
-def _covered_fraction(geometry: Geometry, index: int) -> float:
+def _covered_fraction(geometry: HeadSequence, index: int) -> float:
     occluder = geometry.masks(index).occluder
     face = silhouette(geometry.in_masks(index), occluder.shape)
     return float((face * occluder).sum() / max(face.sum(), 1))
 
 
-def rank_frames(geometry: Geometry, count: int) -> list[int]:
+def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
     """Indices of up to ``count`` frames of a scene: the best frontal and calm one, then good ones unlike those before.
 
     They are chosen by farthest-point sampling in the space of pose and expression.

@@ -51,6 +51,8 @@ class Layer:
     painters: Callable[[int], Iterator[Painter]]  # for the aligned frames from an index on
     key: str
     colours: np.ndarray | None = None  # (3, 4) affine map by which all of each frame takes on a style's colours
+    baked: Callable[[int], MeshLayer] | None = None  # of a scene, by its number; None for a replacement
+    makes_room: bool = False  # see :class:`LayerSpec`
 
 
 @dataclass(frozen=True)
@@ -115,7 +117,8 @@ def make_layer(
     depends |= {"geometry": geometry.key, "before": edited.key, "after": after_key}
     entries, key = _cached(make, depends, context) if memory is None else _in_memory(make, depends, memory)
     if spec.kind != "replacement":
-        return Layer(partial(_mesh_painters, Surface if spec.kind == "surface" else Glasses, entries, geometry), key)
+        kind = Surface if spec.kind == "surface" else Glasses
+        return Layer(partial(_mesh_painters, kind, entries, geometry), key, baked=partial(_baked, kind, entries))
 
     def painters(first: int) -> Iterator[Painter]:
         aligned = geometry.aligned
@@ -129,7 +132,8 @@ def make_layer(
                 yield partial(_faded, paste)
 
     recolours = config.recolour and spec.domain == "out"
-    return Layer(painters, key, replacement.style_colours(keyframes.aligned.frames, after) if recolours else None)
+    colours = replacement.style_colours(keyframes.aligned.frames, after) if recolours else None
+    return Layer(painters, key, colours, makes_room=spec.makes_room)
 
 
 def _bake(source: LayerSource, keyframes: Geometry, scene: range, pictures: list[Picture], size: int) -> bytes:
@@ -157,6 +161,10 @@ def _mesh_painters(
     for scene, data in zip(scenes[start:], entries(start), strict=True):
         baked = kind.from_bytes(data)
         yield from (partial(_paint, baked, geometry, index) for index in scene if index >= first)
+
+
+def _baked(kind: type[Surface] | type[Glasses], entries: Entries, scene: int) -> MeshLayer:
+    return kind.from_bytes(next(entries(scene)))
 
 
 def _paint(layer: MeshLayer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:

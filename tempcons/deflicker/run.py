@@ -10,11 +10,11 @@ import numpy as np
 from tempcons.cache import Cache, write_json
 from tempcons.config import OutputConfig
 from tempcons.deflicker.steps import Steadied, make_steady
+from tempcons.latest import point_latest
 from tempcons.metrics.ewarp import share
 from tempcons.metrics.full_frames import FaceMetrics, Metrics
 from tempcons.metrics.table import print_table
 from tempcons.networks.flow import DISFlow
-from tempcons.pipeline import point_latest
 from tempcons.progress import track
 from tempcons.report.page import Video, templates, write_copy
 from tempcons.report.report import environment, table

@@ -103,13 +103,14 @@ class Follower:
 
     Attributes:
         had_rivals: whether a face was chosen among several of about its size.
+        people: for each track, a number that it shares with those in which its person was recognised.
     """
 
     def __init__(self, choice: PersonChoice, parser: Callable[[], Parser], fps: float, lag: int = LAG) -> None:
         self.choice, self.parser, self.fps, self.lag = choice, parser, fps, lag
-        self.had_rivals = False
+        self.had_rivals, self.people = False, list[int]()
         self._tracks: list[_Track] = []
-        self._started, self._vain_searches, self._quarters = 0, 0, 0
+        self._person, self._vain_searches, self._quarters = 0, 0, 0
         self._gallery = deque[np.ndarray](maxlen=GALLERY)  # of the chosen person
         self._others = deque[np.ndarray](maxlen=GALLERY)  # of those who were seen next to them
         self._is_in_company = False  # in this scene
@@ -139,10 +140,9 @@ class Follower:
         self._end([track for track in self._tracks if track.missed >= max(self.lag, 1)])
         if not self._tracks or (revisits and self.choice.face == "all"):
             for sighting in self._choose(self._search(frame)):
-                self._tracks.append(
-                    _Track(self._started, HeadTracker(self.parser(), self.fps, self.lag), sighting, heads)
-                )
-                self._started += 1
+                tracker = HeadTracker(self.parser(), self.fps, self.lag)
+                self._tracks.append(_Track(len(self.people), tracker, sighting, heads))
+                self.people.append(len(self.people) if self.choice.face == "all" else self._person)
             self._vain_searches = 0 if self._tracks else self._vain_searches + 1
         elif revisits and self._tracks[0].last.presence > LOST:
             self._gallery.append(describe(self._tracks[0].last))
@@ -169,7 +169,7 @@ class Follower:
             return confirmed(detect(frame, quarters=self._quarters))
         if faces := confirmed(detect(frame, quarters=self._quarters) if self._quarters else detect_small(frame)):
             return faces
-        for quarters in () if self._started else TURNS:
+        for quarters in () if self.people else TURNS:
             if faces := [one for one in confirmed(detect(frame, quarters=quarters)) if one[1].presence > LOST]:
                 self._quarters = quarters
                 return faces
@@ -182,7 +182,7 @@ class Follower:
         faces, appearances = [face for face, _ in candidates], [describe(sighting) for _, sighting in candidates]
         chosen = self._recognise(appearances)
         if not self._gallery or (chosen is None and not self.choice.is_named and not self._is_in_company):
-            chosen = self._rank(faces)
+            chosen, self._person = self._rank(faces), len(self.people)
             self._gallery.clear()
         if chosen is None:
             return []

@@ -12,6 +12,7 @@ from tempcons.networks.lite import LiteNetwork
 from tempcons.weights.arrays import asset_path, load_arrays
 
 WEIGHTS, MASK_PX = "parser", SIZE
+GLASSES = 0.004  # of the crop that rims cover; in 21 clips thin ones had 0.006, and faces without any 0.0035 at most
 MEAN, DEVIATION = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # of ImageNet's colours
 
 
@@ -22,6 +23,11 @@ class Masks(NamedTuple):
     hair: np.ndarray
     occluder: np.ndarray  # a hand or an object; known only on the face and next to it
     glasses: np.ndarray  # rims and arms of the person's own
+
+    @property
+    def shows_glasses(self) -> bool:
+        """Whether the person wears some."""
+        return bool(self.glasses.mean() > GLASSES)
 
 
 def load_parser() -> LiteNetwork:

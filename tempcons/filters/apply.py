@@ -7,6 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
+from tempcons.compositing.accessory import Glasses
 from tempcons.errors import InputError, id_ranges
 from tempcons.faces import detection, mesh
 from tempcons.faces.following import Follower, TrackedHead
@@ -46,12 +47,12 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     if not is_photo:
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.shares(clip.timestamps_s).tolist()
-    layers, has_face = filter_.scaled(settings.strength).layers, np.zeros(len(amounts), bool)
+    layers, (has_face, has_glasses) = filter_.scaled(settings.strength).layers, np.zeros((2, len(amounts)), bool)
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
         def followed() -> Iterator[tuple[Frame, list[TrackedHead]]]:
             for index, (frame, heads) in enumerate(Follower(settings.person, parser, clip.fps)(prefetch(frames))):
-                has_face[index] = bool(heads)
+                has_face[index], has_glasses[index] = bool(heads), any(one.head.masks.shows_glasses for one in heads)
                 if index == len(has_face) - 1:  # before the last frame is written, so that no file is left
                     _check_any(has_face, clip, settings)
                 yield frame, heads
@@ -62,6 +63,8 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
         files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
     if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
+    if has_glasses.sum() > has_face.sum() / 2 and any(isinstance(layer, Glasses) for layer in layers):
+        log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
     return files
 
 

@@ -18,6 +18,7 @@ from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
 from tempcons.frames import Frames
 from tempcons.results import Aligned
+from tempcons.video.buffer import RgbBuffer
 
 GREY, SHAPE = np.full((320, 320, 3), 150, np.uint8), load_template().shape.astype(float)
 
@@ -31,6 +32,12 @@ def turned(*degrees, **how):
         Frames(np.stack([GREY] * count)), np.arange(count), *np.zeros((2, count, 4, 2)), np.ones(count, bool), (), "a"
     )
     return geometry_of(aligned, np.stack([pose.to_image(SHAPE) for pose in poses]), **how)
+
+
+def painted(layer, geometry, pixels):
+    frame = RgbBuffer(pixels)
+    layer.paint(geometry.head(0), frame)
+    return frame.pixels
 
 
 def at(image, point):
@@ -52,7 +59,7 @@ def glasses():
 
 def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):
     geometry = turned(20)
-    points, bright, dim = geometry.points[0], dark.paint(geometry, 0, GREY), dark.paint(geometry, 0, GREY // 5)
+    points, bright, dim = geometry.points[0], painted(dark, geometry, GREY), painted(dark, geometry, GREY // 5)
     assert (at(bright, points[205]), at(dim, points[205])) == pytest.approx((75, 15), abs=1)
     assert at(bright, points[mesh.LEFT_EYE].mean(0)) == 150 and (bright[:20] == 150).all()
 
@@ -60,8 +67,8 @@ def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):
 @pytest.mark.parametrize("masks", [(0, 0, 1, 0), (1, 1, 0, 0)], ids=["occluder", "hair"])
 def test_what_covers_the_face_covers_its_layers(dark, glasses, masks):
     geometry = turned(0, masks=masks)
-    np.testing.assert_array_equal(dark.paint(geometry, 0, GREY), GREY)
-    assert glasses.paint(geometry, 0, GREY)[:, 110:210].min() > 140 > 60 > glasses.paint(turned(0), 0, GREY).min()
+    np.testing.assert_array_equal(painted(dark, geometry, GREY), GREY)
+    assert painted(glasses, geometry, GREY)[:, 110:210].min() > 140 > 60 > painted(glasses, turned(0), GREY).min()
 
 
 def test_lips_that_an_edit_parts_still_close():
@@ -78,7 +85,7 @@ def test_lips_that_an_edit_parts_still_close():
 @pytest.mark.parametrize("degrees", [-45, 45])
 def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
     geometry = turned(degrees)
-    image, pose = glasses.paint(geometry, 0, GREY), geometry.pose(0)
+    image, pose = painted(glasses, geometry, GREY), geometry.pose(0)
     x, _, z = (points := glasses.model.frame.points).T
     near_side = x * pose.view[0] < 0  # the far place is seen through the middle of a lens
     near, far = (
@@ -91,7 +98,7 @@ def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, de
 def test_glasses_blur_with_the_motion(glasses):
     still = turned(0)
     sharp, blurred = (
-        glasses.paint(one, 0, GREY).astype(int) for one in (still, replace(still, velocity=np.array([[900.0, 0]])))
+        painted(glasses, one, GREY).astype(int) for one in (still, replace(still, velocity=np.array([[900.0, 0]])))
     )
     assert abs(np.diff(blurred, axis=1)).max() < 0.4 * abs(np.diff(sharp, axis=1)).max()
 

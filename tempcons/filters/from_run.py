@@ -1,0 +1,37 @@
+"""The filter that a run leaves beside its video."""
+
+import logging
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from tempcons.compositing.layers import Layer
+from tempcons.filters.file import MAX_LAYERS, SUFFIX, save_filter
+from tempcons.filters.filter import Filter
+
+log = logging.getLogger(__name__)
+
+
+def save_run_filter(
+    folder: Path, name: str, layers: Sequence[Layer], scene: int, weights: Iterable[Mapping[str, Any]]
+) -> dict[str, Path]:
+    """Write the layers of one scene as a filter, or log why they can't be one.
+
+    Args:
+        weights: the records of the run's networks, with their licences.
+
+    Returns:
+        The file under the name "filter", if there is one.
+    """
+    own = [layer for layer in layers if not layer.makes_room]
+    baked = tuple(layer.baked(scene) for layer in own if layer.baked)
+    if len(baked) < len(own):
+        log.info("filter: %s can't be one, as it needs the generator's pixels for each video", name)
+        return {}
+    if len(baked) > MAX_LAYERS:
+        log.info("filter: %s can't be one, as it has more than %d layers", name, MAX_LAYERS)
+        return {}
+    licences = {record["name"]: record["licence"] for record in weights}
+    path = save_filter(folder / f"filter{SUFFIX}", Filter(name, baked, licences, commercial_use=False))
+    log.info("filter: %s; tempcons apply puts it on other videos", path)
+    return {"filter": path}
