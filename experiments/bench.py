@@ -1,9 +1,11 @@
-"""Time a run by step, next to another commit.
+"""Time a run by step, next to another commit; or a filter, next to a plain FFmpeg transcode.
 
     python -m experiments.bench edit=smile
     python -m experiments.bench --against HEAD~5 --runs 5 clip.num_frames=24
     python -m experiments.bench --clip talk.mp4 --frames 1800 --height 1080 --runs 1
     python -m experiments.bench --busy
+    python -m experiments.bench --apply beard --clip talk.mp4 --frames 300 --height 1080
+    python -m experiments.bench --apply beard clip.path=talk.mp4
 
 Each run starts from an empty cache. The commits take turns, so that other load on the machine meets both.
 """
@@ -11,6 +13,7 @@ Each run starts from an empty cache. The commits take turns, so that other load 
 import argparse
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -24,13 +27,14 @@ import cv2
 import pandas as pd
 
 from tempcons.cli import report_errors
-from tempcons.errors import check_number
-from tempcons.video.encode import VideoSettings
+from tempcons.errors import ConfigError, check_number
+from tempcons.video.encode import H264, VideoSettings
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import even_size, write_video
 
 ROOT = Path(__file__).parent.parent
 UNTIL_VIDEO, WHOLE, MEMORY, DISK = "until the video is written", "the whole run", "memory, MB", "cache, MB"
+PROCESSOR = "processor time"
 
 
 def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
@@ -56,17 +60,39 @@ def one_core_busy() -> Iterator[None]:
             other.kill()
 
 
+def timed_process(command: Sequence[str], code: Path = ROOT) -> dict[str, float]:
+    """Seconds of a command on the clock and on processors, and its memory (Linux); it imports the ``code``."""
+    began = time.time()
+    with subprocess.Popen(command, env={**os.environ, "PYTHONPATH": str(code)}, stdout=sys.stderr) as run:
+        _, status, used = os.wait4(run.pid, 0)
+    if status:
+        raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), command)
+    return {WHOLE: time.time() - began, PROCESSOR: used.ru_utime + used.ru_stime, MEMORY: used.ru_maxrss / 1024}
+
+
+def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
+    """The :func:`medians` of ``tempcons apply`` and of FFmpeg with the same encoder settings, on ``clip.path``."""
+    clips = [one.partition("=")[2] for one in settings if one.startswith("clip.path=")]
+    if not clips or not shutil.which("ffmpeg"):
+        raise ConfigError("bench", "--apply needs a clip and the program ffmpeg", "give --clip or clip.path=VIDEO")
+    others = [one for one in settings if not one.startswith("clip.path=")]
+    encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
+    applied, transcoded = [], []
+    for _ in range(runs):
+        with TemporaryDirectory() as folder:
+            apply = [sys.executable, str(ROOT / "train.py"), "apply", name, clips[0], *others, f"output.root={folder}"]
+            applied.append(pd.Series(timed_process(apply)))
+            transcode = ["ffmpeg", "-nostdin", "-v", "error", "-i", clips[0], *encoder, f"{folder}/plain.mp4"]
+            transcoded.append(pd.Series(timed_process(transcode)))
+    return medians(applied, transcoded).rename(columns={"seconds": "apply", "other": "transcode"})
+
+
 def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
     """Seconds of each step of a run of the code in a folder, and since its start; its memory (Linux) and disk."""
     with TemporaryDirectory(dir=scratch) as folder:
-        output = [f"output.root={folder}", f"output.cache={folder}/cache"]
-        command = [sys.executable, str(code / "train.py"), *output, *settings]
-        began = time.time()
-        with subprocess.Popen(command, env={**os.environ, "PYTHONPATH": str(code)}, stdout=sys.stderr) as run:
-            _, status, used = os.wait4(run.pid, 0)
-        if status:
-            raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), command)
-        whole, results = {WHOLE: time.time() - began, MEMORY: used.ru_maxrss / 1024}, Path(folder, "latest")
+        output, began = [f"output.root={folder}", f"output.cache={folder}/cache"], time.time()
+        whole = timed_process([sys.executable, str(code / "train.py"), *output, *settings], code)
+        results = Path(folder, "latest")
         whole[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
         video = next(results.glob("full.*"), None)
         written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - began}
@@ -87,6 +113,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     """Print the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--against", metavar="COMMIT", help="time this commit too")
+    parser.add_argument("--apply", metavar="FILTER", help="time this filter and a transcode in place of a run")
     parser.add_argument("--runs", type=int, default=3, help="of each; default 3")
     parser.add_argument("--clip", type=Path, help="make the clip from this video, played forth and back")
     parser.add_argument("--frames", type=int, default=300, help="of that clip; default 300")
@@ -101,6 +128,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
         if options.clip:
             clip = long_clip(options.clip, options.frames, options.height, Path(scratch, "clip.mp4"))
             settings = [f"clip.path={clip}", *settings]
+        if options.apply:
+            return print(timed_filter(options.apply, settings, options.runs).round(2).to_markdown())
         if options.against:
             places["other"] = other = Path(scratch) / "code"
             subprocess.run(["git", "clone", "--quiet", ROOT, other], check=True)

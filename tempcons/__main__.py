@@ -1,4 +1,4 @@
-"""The command line: ``tempcons edit=surprised phase=both`` and ``tempcons steady``; ``--help`` says more."""
+"""The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; ``--help`` says more."""
 
 import argparse
 import io

@@ -5,7 +5,14 @@ footer: |
   Any setting can be overridden: ${program:} edit=surprised alpha=0.08 phase2.epochs=3
   Sweeps: ${program:} -m lambda_r=50,200 alpha=0.04,0.12
   All settings with their values: ${program:} --cfg job
-  Flicker in a video that another tool edited: ${program:} steady original.mp4 edited.mp4
+
+  Other commands, each with its own --help:
+  ${program:} apply beard talk.mp4              a ready-made filter, or a run's, on videos and photos
+  ${program:} frame talk.mp4                    a good frame to paint on
+  ${program:} paint talk.mp4 painted.png        what you painted on it, in the whole video
+  ${program:} steady original.mp4 edited.mp4    take the flicker out of a video that another tool edited
+  ${program:} compare source.mp4 a.mp4 b.mp4    score the videos of any tools on the face
+  ${program:} doctor                            try each stage on this machine, for a bug report
 template: |
   ${hydra.help.header}
   == phases (phase=...) ==

@@ -1,0 +1,54 @@
+"""Windows of frames in their own pixel format."""
+
+import av
+import cv2
+import numpy as np
+import pytest
+
+from tempcons.video.buffer import RgbBuffer, YuvBuffer, whole
+from tempcons.video.colour import ACCURATE, BT601, BT709, Colour
+from tempcons.video.shown import Orientation
+
+PIXELS = cv2.resize(np.random.default_rng(0).integers(40, 215, (4, 6, 3), np.uint8), (192, 128))
+WINDOW = slice(31, 90), slice(41, 120)  # begins and ends within samples of the chroma
+
+
+def coded(colour, pixel_format):
+    frame = av.VideoFrame.from_ndarray(PIXELS, format="rgb24")
+    how = {"dst_colorspace": colour.space, "dst_color_range": 2 if colour.full_range else 1}
+    return frame.reformat(format=pixel_format, interpolation=ACCURATE, **how)
+
+
+@pytest.mark.parametrize("pixel_format", ["yuv420p", "yuv420p10le"])
+@pytest.mark.parametrize("colour", [Colour(BT601), Colour(BT709), Colour(BT709, full_range=True)], ids=str)
+def test_a_window_is_read_and_written_in_rgb_and_the_rest_keeps_its_values(colour, pixel_format):
+    decoded = coded(colour, pixel_format)
+    frame, untouched = YuvBuffer(decoded, colour), YuvBuffer(decoded, colour)
+    before = frame.read(WINDOW)
+    assert np.abs(before - PIXELS[WINDOW].astype(int)).mean() < 1
+    frame.write(WINDOW, before, (before + np.array([20, -10, 5])).astype(np.uint8))
+    assert (frame.read(WINDOW) - before.astype(int))[3:-3, 3:-3].mean((0, 1)) == pytest.approx([20, -10, 5], abs=1.3)
+    changed = frame.planes[0] != untouched.planes[0]
+    changed[WINDOW] = False
+    assert not changed.any() and np.array_equal(frame.planes[1][:15], untouched.planes[1][:15])
+    assert np.array_equal(YuvBuffer(decoded, colour).planes[0], untouched.planes[0]), "the decoder still needs it"
+
+
+@pytest.mark.parametrize("step", [2, 3, 6])
+def test_a_reduced_window_is_the_mean_of_its_pixels(step):
+    part = PIXELS[WINDOW][: 59 // step * step, : 79 // step * step]
+    expected = cv2.resize(part, (79 // step, 59 // step), interpolation=cv2.INTER_AREA).astype(int)
+    for frame in (RgbBuffer(PIXELS), YuvBuffer(coded(Colour(), "yuv420p"), Colour())):
+        assert np.abs(frame.read(WINDOW, step) - expected).mean() < 1
+
+
+@pytest.mark.parametrize("turn", [(True, True, False), (True, False, True), (False, True, True)])
+def test_a_turned_video_is_upright(turn):
+    frame = YuvBuffer(coded(Colour(), "yuv420p"), Colour(), Orientation(*turn))
+    assert np.abs(frame.read(whole(frame)) - Orientation(*turn).apply(PIXELS).astype(int)).mean() < 1
+
+
+def test_the_pixels_given_to_a_buffer_stay():
+    frame = RgbBuffer(PIXELS)
+    frame.write(WINDOW, frame.read(WINDOW), np.zeros_like(PIXELS[WINDOW]))
+    assert PIXELS.min() > 0 and not frame.pixels[WINDOW].any()
