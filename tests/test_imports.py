@@ -33,10 +33,11 @@ LAYERS = """
     runtime
     pipeline
     deflicker
+    comparison
     sweep
     api old_notebooks
     commands
-    app weights_command __main__
+    app weights_command doctor __main__
 """
 RANKS = {room: rank for rank, line in enumerate(LAYERS.strip().splitlines()) for room in line.split()}
 MODULES = sorted(path for path in (ROOT / "tempcons").rglob("*.py") if path.name != "__init__.py")

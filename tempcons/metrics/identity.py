@@ -7,6 +7,7 @@ across a cut. Face embeddings are never stored.
 import pickle
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 
 import torch
 import torch.nn.functional as F
@@ -24,12 +25,20 @@ FACENET_RECORD = {
     "licence": "MIT",
     "card": "https://github.com/timesler/facenet-pytorch",
 }
+FACENET_FILE = "20180402-114759-vggface2.pt"  # as facenet-pytorch keeps it
 FACE_SHARE = 0.7  # of the crop's side: about what the network was trained on
 SIZE = 160  # px, the network's
 BATCH = 8
 
 # Images (B, 3, 160, 160) in [-1, 1] to embeddings (B, C) of unit length.
 FaceNetwork = Callable[[Tensor], Tensor]
+
+
+def is_downloaded() -> bool:
+    """Whether :func:`load_face_network` works offline."""
+    from facenet_pytorch.models.inception_resnet_v1 import get_torch_home
+
+    return Path(get_torch_home(), "checkpoints", FACENET_FILE).is_file()
 
 
 def load_face_network(device: torch.device) -> FaceNetwork:
@@ -56,14 +65,20 @@ def with_identity(
     network: FaceNetwork,
     device: torch.device,
 ) -> dict[str, VideoMetrics]:
-    """Adds ``tl_id`` and ``tg_id`` to the metrics of aligned videos: 1 where a face is as constant as the source's."""
-    usual = similarities(embed(source, network, device), scenes)
-    found = {}
-    for name, of in metrics.items():
-        own = similarities(embed(videos[name], network, device), scenes)
-        shares = {metric: share(*pair) for metric, *pair in zip(IDENTITY, own, usual, strict=True)}
-        found[name] = replace(of, summary=of.summary | shares)
-    return found
+    """Adds the :func:`identity_scores` to the metrics of aligned videos."""
+    scores = identity_scores({name: videos[name] for name in metrics}, source, scenes, network, device)
+    return {name: replace(of, summary=of.summary | scores[name]) for name, of in metrics.items()}
+
+
+def identity_scores(
+    videos: Mapping[str, Frames], source: Frames, scenes: Sequence[range], network: FaceNetwork, device: torch.device
+) -> dict[str, dict[str, float | None]]:
+    """``tl_id`` and ``tg_id`` of aligned videos, by name: 1 where a face is as constant as the source's."""
+    usual, scores = similarities(embed(source, network, device), scenes), {}
+    for name, frames in videos.items():
+        own = similarities(embed(frames, network, device), scenes)
+        scores[name] = {metric: share(*pair) for metric, *pair in zip(IDENTITY, own, usual, strict=True)}
+    return scores
 
 
 @torch.no_grad()

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+import pandas as pd
 
 from tempcons.context import Context
 from tempcons.faces.geometry import Geometry
@@ -18,6 +19,7 @@ from tempcons.results import Clip
 from tempcons.threads import ahead
 
 COMPARED = 48  # frames at most
+PER_FRAME = "per_frame.csv"  # next to the copies: a row for each video and frame with a face
 
 
 def compare_whole(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
@@ -69,6 +71,10 @@ def compare_full_frames(
             write_copy(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
             found[name] = metrics.compute()
         scores = scorer.compute()
+        rows = [
+            pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
+        ]
+        pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
         return {name: metrics | scores[name].summary for name, metrics in relative_to_source(found).items()}
 
     key = {"clip": clip.key, "geometry": geometry.key, **depends, **family.cache_key("measuring_flow")}

@@ -4,7 +4,7 @@ import json
 import os
 import platform
 import sys
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from importlib.metadata import version
@@ -198,7 +198,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
         variants=list(measured),
-        charts=[draw_chart(title, *of, measured.values()) for title, of in CHARTS.items()],
+        charts=[draw_chart(title, *of, [one.per_frame for one in measured.values()]) for title, of in CHARTS.items()],
         conditions=to_yaml(run.conditions),
         masks=masks,
         settings=to_yaml(run.settings),
@@ -234,9 +234,9 @@ def table(rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baselin
     return {title_of(name): texts for name, texts in cells(rows, columns, baseline).items()}
 
 
-def draw_chart(title: str, key: str, factor: float, metrics: Collection[VideoMetrics]) -> dict[str, Any]:
-    """A metric of each frame as lines, one for each variant, from 100 at the bottom to 0 at the highest value."""
-    lines = [[(t, row[key]) for t, row in enumerate(of.per_frame) if row.get(key) is not None] for of in metrics]
+def draw_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
+    """A line for each variant's rows of metrics, one row a frame, from 100 at the bottom to 0 at the highest value."""
+    lines = [[(t, row[key]) for t, row in enumerate(rows) if row.get(key) is not None] for rows in variants]
     top = 1.05 * max((value for line in lines for _, value in line), default=0) or 1
     points = [" ".join(f"{t},{100 - 100 * value / top:.2f}" for t, value in line) for line in lines]
     return {"title": title, "top": f"{factor * top:.3g}", "lines": points}

@@ -1,0 +1,174 @@
+"""``tempcons compare``: any tools' edits of one video, scored on the face and shown on one page."""
+
+import logging
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+
+from tempcons.cache import Cache, write_json
+from tempcons.comparison.matching import describe_match, match_frames
+from tempcons.config import Config
+from tempcons.context import Context
+from tempcons.deflicker.pair import resized
+from tempcons.errors import InputError
+from tempcons.faces.align import align
+from tempcons.faces.crop import crop_face
+from tempcons.faces.geometry import estimate_geometry
+from tempcons.family import load_family
+from tempcons.frames import Frames, StreamedFrames
+from tempcons.metrics import identity
+from tempcons.metrics.full_frames import Metrics
+from tempcons.metrics.table import cells, print_table
+from tempcons.report.full_frames import PER_FRAME, compare_full_frames
+from tempcons.report.page import Video, templates
+from tempcons.report.report import FULL_COLUMNS, draw_chart, made_of
+from tempcons.results import Aligned, Clip
+from tempcons.runtime import prepare_run
+from tempcons.video.clip import FEWEST, ClipConfig, read_clip
+
+log = logging.getLogger(__name__)
+
+SOURCE = "source"
+MOST_FRAMES = 300  # without clip.num_frames; the face of each frame and video takes 1 MB of memory
+CHARTS = {
+    "Flicker to the next frame, beyond the source's": "flicker",
+    "Change of the face (0 to 255)": "change",
+    "Error of the mouth's opening, in heights of the face": "lip_error",
+}
+
+
+@dataclass(frozen=True)
+class Matched:
+    """A source and its edits, reduced to the frames that all of them show."""
+
+    source: Clip
+    videos: dict[str, Clip]  # by name, the source first; with its frame ids and size, at the smallest one's resolution
+    notes: list[str]  # what was corrected or left out
+
+
+def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Metrics]:
+    """Score edits of ``config.clip``, write the report into a folder, and return the metrics by name.
+
+    Args:
+        paths: videos or folders of images by name, which isn't "source".
+
+    Raises:
+        TempconsError: something the user can fix.
+    """
+    device, cache = prepare_run(config, Path(config.output.root)), Cache(Path(config.output.cache))
+    matched = match_videos(config.clip, paths, cache)
+    for note in matched.notes:
+        log.warning("compare: %s", note)
+    has_identity = config.metrics.identity or identity.is_downloaded()
+    network = identity.load_face_network(device) if has_identity else None
+    context = Context(load_family(config.family, device), cache, config.trainer)
+    geometry = estimate_geometry(matched.source, align(matched.source, config.align, context), cache)
+    # Users' names are no file names.
+    clips = {
+        SOURCE if name == SOURCE else str(number): clip for number, (name, clip) in enumerate(matched.videos.items())
+    }
+    streams = {key: clip.frames.stream() for key, clip in clips.items()}
+    copies = compare_full_frames(
+        streams, {key: clip.key for key, clip in clips.items()}, matched.source, geometry, context
+    )
+    metrics = dict(zip(matched.videos, copies.values(), strict=True))
+    if network is not None:
+        aligned = geometry.aligned
+        crops = {name: _aligned_crops(clip, aligned) for name, clip in matched.videos.items()}
+        scores = identity.identity_scores(crops, crops[SOURCE], aligned.scenes, network, device)
+        metrics = {name: row | scores[name] for name, row in metrics.items()}
+    columns = [*FULL_COLUMNS, *(identity.IDENTITY if has_identity else ())]
+    write_report(folder, dict(zip(matched.videos, copies, strict=True)), metrics, columns, matched.notes)
+    measured = replace(config, metrics=replace(config.metrics, identity=has_identity))
+    write_json(folder / "manifest.json", {**made_of(measured, matched.source, context), "videos": dict(paths)})
+    print_table(f"the face in {len(geometry)} frames", metrics, columns, baseline=SOURCE)
+    if not has_identity:
+        print("Identity is not measured: metrics.identity=true fetches its network (110 MB)")
+    return metrics
+
+
+def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> Matched:
+    """Read a source and its edits, and match their frames and sizes.
+
+    Raises:
+        InputError: one can't be read or doesn't show the source, or they have too few frames in common.
+    """
+    whole = read_clip(replace(config, start=0, end=None, stride=1, num_frames=None), cache)
+    edits = {name: read_clip(ClipConfig(path), cache) for name, path in paths.items()}
+    for clip in (whole, *edits.values()):
+        if len(clip.frames) < FEWEST:
+            raise InputError("compare", f"{clip.source.name} is a single picture", "give videos, or folders of frames")
+    matches = {name: match_frames(clip, whole) for name, clip in edits.items()}
+    notes = [f"{name}: {text}; corrected" for name, frames in matches.items() if (text := describe_match(frames))]
+    wanted = config.frame_ids(whole.timestamps_s)
+    ids = [frame_id for frame_id in wanted if all(frame_id in frames for frames in matches.values())]
+    if len(ids) < FEWEST:
+        spans = ", ".join(f"{name} shows {min(frames)} to {max(frames)}" for name, frames in matches.items())
+        finding = f"{len(ids)} of the chosen frames of {whole.source.name} are in all videos: {spans}"
+        raise InputError("compare", finding, "give edits of the same part, and check clip.start and clip.end")
+    if len(ids) < len(wanted):
+        notes.append(f"{len(ids)} of the source's {len(wanted)} frames are in all videos; the others are left out")
+    if config.num_frames is None and len(ids) > MOST_FRAMES:
+        notes.append(
+            f"the first {MOST_FRAMES} of {len(ids)} frames are scored; clip.start and clip.num_frames take others"
+        )
+        ids = ids[:MOST_FRAMES]
+    source = replace(whole.only(ids), fps=whole.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
+    videos = {SOURCE: source} | {name: edits[name].only([matches[name][i] for i in ids]) for name in edits}
+    sizes = {name: clip.frames.size for name, clip in videos.items()}
+    smallest = min(sizes.values())
+    if len(set(sizes.values())) > 1:
+        listed = ", ".join(f"{name} {width}x{height}" for name, (height, width) in sizes.items())
+        notes.append(f"the sizes differ ({listed}); all are scored at {smallest[1]}x{smallest[0]}")
+    return Matched(source, {name: _like_source(clip, source, smallest) for name, clip in videos.items()}, notes)
+
+
+def _like_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
+    """A clip's pictures in the source's place, with no more detail than ``resolution`` (H, W): blur hides flicker."""
+
+    def decode(first: int) -> Iterator[np.ndarray]:
+        for frame in clip.frames.only(range(first, len(clip.frames))).stream():
+            yield resized(resized(frame, resolution), source.frames.size)
+
+    frames = Frames(StreamedFrames((len(clip.frames), *source.frames.size), decode))
+    return replace(source, frames=frames, key=f"{clip.key}-{resolution}")
+
+
+def _aligned_crops(clip: Clip, aligned: Aligned) -> Frames:
+    """A clip's faces, cropped where the source's are."""
+    frames = clip.frames.only(np.searchsorted(clip.frame_ids, aligned.frame_ids)).stream()
+    size = aligned.frames.size[0]
+    return Frames(np.stack([crop_face(*place, size) for place in zip(frames, aligned.quads, strict=True)]))
+
+
+def write_report(
+    folder: Path, copies: Mapping[str, Path], metrics: Mapping[str, Metrics], columns: Sequence[str], notes: list[str]
+) -> None:
+    """Write ``report.html``, ``metrics.json`` and ``per_frame.csv``.
+
+    Args:
+        copies: by name, the source first; from :func:`~tempcons.report.full_frames.compare_full_frames`.
+    """
+    per_frame = pd.read_csv(copies[SOURCE].with_name(PER_FRAME), dtype={"video": str})
+    per_frame["video"] = per_frame["video"].map({path.stem: name for name, path in copies.items()})
+    edits = [name for name in copies if name != SOURCE]
+    charted = per_frame[list(CHARTS.values())].clip(lower=0)
+    rows = [charted[per_frame["video"] == name].to_dict("records") for name in edits]
+    videos = [Video.read(path, title=name) for name, path in copies.items()]
+    page = templates.get_template("compare.html").render(
+        title=f"Edits compared: {', '.join(edits)}",
+        subtitle=f"{len(videos[0].info)} frames. All videos play together.",
+        clock=videos[0],
+        videos=videos,
+        notes=notes,
+        table=cells(metrics, columns, SOURCE),
+        variants=edits,
+        charts=[draw_chart(title, key, 1.0, rows) for title, key in CHARTS.items()],
+    )
+    folder.mkdir(parents=True, exist_ok=True)
+    per_frame.to_csv(folder / PER_FRAME, index=False)
+    write_json(folder / "metrics.json", {"videos": metrics, "notes": notes})
+    (folder / "report.html").write_text(page, encoding="utf-8")
