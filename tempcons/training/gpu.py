@@ -25,3 +25,15 @@ def runs_on(code: str, major: int, minor: int) -> bool:
     """Whether a card of compute capability MAJOR.MINOR runs "sm_86", made for one generation, or "compute_86"."""
     version = int(re.sub(r"\D", "", code))
     return version <= 10 * major + minor and (code.startswith("compute") or version // 10 == major)
+
+
+def describe_gpus() -> list[str]:
+    """Lines for a bug report: PyTorch's CUDA build, and each GPU or why there is none."""
+    build = f"CUDA {torch.version.cuda}" if torch.version.cuda else "no CUDA in this PyTorch"
+    if problem := gpu_problem():
+        return [f"GPU: {problem}; {build}"]
+    cards = map(torch.cuda.get_device_properties, range(torch.cuda.device_count()))
+    return [
+        f"GPU {index}: {card.name}, sm_{card.major}{card.minor}, {card.total_memory / 2**30:.0f} GB; {build}"
+        for index, card in enumerate(cards)
+    ]

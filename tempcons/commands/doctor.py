@@ -1,0 +1,114 @@
+"""Run every stage for one step on this machine, and print what belongs into a bug report.
+
+  tempcons doctor
+  tempcons doctor trainer.devices=2
+  tempcons doctor family=ffhq trainer=24gb edit=angry
+
+It takes the settings of a run, and edits four frames of the demo clip in a temporary folder. The exit code is 1 if a
+stage fails.
+"""
+
+import argparse
+import json
+import os
+import platform
+import shlex
+import time
+import traceback
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import redirect_stdout
+from importlib.metadata import version
+from io import StringIO
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from tempcons import __version__, api
+from tempcons.errors import TempconsError
+
+FRAMES = 4
+PACKAGES = ("torch", "torchvision", "pytorch-lightning", "hydra-core", "numpy", "kornia", "av", "wandb")
+VARIABLES = ("CUDA_VISIBLE_DEVICES", "TEMPCONS_GPUS", "OMP_NUM_THREADS", "SLURM_JOB_ID")
+LENGTHS = ("steps", "steps_after", "epochs")  # settings that say how long a fit is
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Run the command.
+
+    Raises:
+        TempconsError: wrong settings, or a stage failed.
+    """
+    form = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons doctor", description=__doc__, formatter_class=form)
+    parser.add_argument("settings", nargs="*", metavar="SETTING", help="as for a run")
+    given, began = parser.parse_args(arguments).settings, time.perf_counter()
+    settings = [f"clip.num_frames={FRAMES}", "logger.wandb=disabled", *given]
+    settings += one_step(api.compose(*settings).composed)
+    # First and at once: a driver's fault may end the process without an exception.
+    _print(shlex.join(["tempcons", "doctor", *given]), *describe_machine())
+    with TemporaryDirectory(prefix="tempcons-doctor-", ignore_cleanup_errors=True) as scratch:
+        cache = Path(scratch, "cache")
+        config = api.compose(*settings, api.setting("output.root", scratch), api.setting("output.cache", cache))
+        trainer = config.trainer
+        where = f"{'GPU' if trainer.uses_gpu else 'CPU'}, {trainer.used_precision}"
+        _print(f"stages: {where}, trainer.devices={trainer.devices}, trainer.workers={trainer.workers}")
+        try:
+            from tempcons import pipeline
+
+            with redirect_stdout(StringIO()):  # after one step the tables mean nothing
+                pipeline.run(config, Path(scratch, "run"))
+        except Exception as error:
+            _print(*describe_stages(cache))
+            if isinstance(error, TempconsError):
+                raise
+            _print(traceback.format_exc())
+            raise TempconsError(
+                "doctor", "a stage failed", "put all that is printed above into a bug report"
+            ) from error
+        _print(*describe_stages(cache), f"all stages work ({time.perf_counter() - began:.0f} s)")
+
+
+def one_step(settings: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
+    """Overrides that end each fit of the composed settings after its first step."""
+    for name, value in settings.items():
+        if name in LENGTHS:
+            yield f"++{prefix}{name}=1"
+        elif isinstance(value, Mapping):
+            limit = {"steps": None} if name in ("phase1", "phase2") else {}  # a recipe may have none
+            yield from one_step({**limit, **value}, f"{prefix}{name}.")
+
+
+def describe_machine() -> list[str]:
+    """Lines on versions, processor and GPUs."""
+    import cv2
+    import torch
+
+    from tempcons.training.gpu import describe_gpus
+
+    packages = ", ".join(f"{name} {version(name)}" for name in PACKAGES)
+    variables = " ".join(f"{name}={os.environ[name]}" for name in VARIABLES if name in os.environ)
+    return [
+        f"tempcons {__version__}, Python {platform.python_version()}, {platform.platform()}",
+        f"{packages}, OpenCV {cv2.__version__}",
+        f"CPU: {os.cpu_count()} cores, {torch.backends.cpu.get_cpu_capability()}",
+        *describe_gpus(),
+        *([f"environment: {variables}"] if variables else []),
+    ]
+
+
+def describe_stages(cache: Path) -> list[str]:
+    """A line for each stage that a run left in its cache: the finished ones in order, then those that failed."""
+    from tempcons.cache import MANIFEST
+
+    seconds: dict[str, float] = {}
+    for path in sorted(cache.glob(f"*/*/{MANIFEST}"), key=lambda path: path.stat().st_mtime_ns):
+        stage = path.parents[1].name
+        seconds[stage] = seconds.get(stage, 0.0) + json.loads(path.read_text(encoding="utf-8"))["seconds"]
+    failed = [f"  FAILED {path.parent.name}" for path in sorted(cache.glob("*/*.partial"))]
+    return [*(f"  ok     {stage:12} {took:5.1f} s" for stage, took in seconds.items()), *failed]
+
+
+def _print(*lines: str) -> None:
+    """Print without the user's home folder, which holds their name."""
+    text, home = "\n".join(lines), str(Path.home())
+    print(text.replace(f"{home}{os.sep}", f"~{os.sep}"), flush=True)
