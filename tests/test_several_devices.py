@@ -1,0 +1,44 @@
+"""Both phases as on a machine with several GPUs: two processes, each with a data loader's worker, on a long clip."""
+
+import json
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import pytest
+from composed import parsed
+from tiny_assets import random_weights
+from tiny_family import face_frames
+from videos import encode
+
+from tempcons import pipeline
+from tempcons.frames import PACKED, PACKED_LONGER
+
+FRAMES, STEPS = PACKED_LONGER + 4, 3
+
+
+@pytest.mark.slow
+def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path):
+    frames, points = face_frames(6)
+    order = np.resize([0, 1, 2, 3, 4, 5, 4, 3, 2, 1], FRAMES)
+    np.save(tmp_path / "points.npy", points[order])
+    settings = (
+        f"clip.path={encode(tmp_path / 'long.mp4', frames[order])}",
+        f"align.landmarks_path={tmp_path}/points.npy",
+        f"output.root={tmp_path}",
+        f"output.cache={tmp_path}/cache",
+        *("align.steady_s=0", "inversion=encoder", "edit=smile", "phase=both", "logger.wandb=disabled"),
+        *(f"phase{phase}.{length}" for phase in (1, 2) for length in ("epochs=2", f"steps={STEPS}")),
+        *("trainer=cpu", "trainer.precision=32-true", "trainer.devices=2", "trainer.workers=1"),
+    )
+    with random_weights(tmp_path / "weights"):
+        pipeline.run(parsed(*settings), folder := tmp_path / "run")
+    steps = {step["step"]: Path(step["path"]) for step in json.loads((folder / "manifest.json").read_bytes())["steps"]}
+    assert all(any(steps[name].glob(f"*{PACKED}")) for name in ("align", "edit", "target")), "workers had to decode"
+    epochs = pd.read_csv(folder / "epochs.csv")
+    expected = [[phase, STEPS * epoch] for phase in ("phase1", "phase2") for epoch in (1, 2)]
+    assert epochs[["phase", "step"]].to_numpy().tolist() == expected, "one process writes"
+    assert np.isfinite(epochs[["loss", "e_warp"]]).all(axis=None)
+    metrics = json.loads((folder / "metrics.json").read_bytes())
+    assert metrics["conditions"]["frames"] == FRAMES
+    assert 0 < metrics["phase1"]["distance"] != metrics["phase2"]["distance"], "both phases' weights came back"
