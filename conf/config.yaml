@@ -25,7 +25,7 @@ defaults:
 # direct: the edit frame by frame; latent: phase 1; generator: phase 2 alone; both; full: both, and full frames with sound
 phase: full
 seed: 0
-# render the edit on every frame; else on keyframes alone (docs/layers.md)
+# render the edit on every frame; else on keyframes alone (docs/layers.md). A recipe may set it.
 every_frame: false
 # the whole video before the phases; the full run continues from its codes
 draft: false

@@ -106,10 +106,9 @@ class Config:
 
     @property
     def draws_every_frame(self) -> bool:
-        """Whether the edit is drawn on every frame: it is asked for, published methods do, or a look redraws all."""
-        published = "tempcons" not in self.recipe.recipe
+        """Whether the edit is rendered on every frame: it is set, methods are compared, or a style repaints all."""
         has_layers = self.phase == "full" or self.draft
-        compared = not has_layers or published or self.compare or self.baselines or self.metrics.controls
+        compared = not has_layers or self.compare or self.baselines or self.metrics.controls
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
@@ -149,6 +148,8 @@ def _parse(composed: dict[str, Any]) -> Config:
     composed = composed | recipes_for(edit, composed) | {"inversion": inversion}
     values = {name: value for name, value in composed.items() if name not in (*RECIPE, "people")} | {"edit": edit}
     values["recipe"] = build(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
+    if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
+        values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
     values["baselines"] = parse_baselines(values.get("baselines", {}), build)
     return build(Config, {**values, "composed": composed}, "")
 

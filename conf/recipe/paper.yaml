@@ -2,6 +2,7 @@
 # Xu, AlBahar, Huang, ECCV 2022: Eq. 3, 5 and 8 with the paper's weights. Values may differ by edit, family or
 # domain (in, out).
 recipe: paper
+every_frame: true         # no keyframes
 alpha: {in: 0.04, out: 0.04, eyeglasses: 0.12}  # Sections 4.2, 4.3
 lambda_photo: 1.0
 lambda_eps: 10.0          # Section 3.3

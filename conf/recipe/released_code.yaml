@@ -2,6 +2,7 @@
 # Settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41). Out-of-domain it can't run as released; those
 # values are the ones that its script names.
 recipe: released_code
+every_frame: true
 alpha: {in: 0.04, out: 0.04, eyeglasses: 0.05}
 lambda_photo: 1.0
 lambda_eps: 10.0

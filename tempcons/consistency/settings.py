@@ -23,7 +23,7 @@ class PhaseSettings:
 class Recipe:
     """Weights of the objective (Eq. 3, 5, 8) for one edit, and how it is minimised."""
 
-    recipe: str  # name of the recipe
+    recipe: str  # names the recipe in logs and tables; it selects nothing
     alpha: float  # step of the code update (Eq. 2)
     lambda_photo: float  # photometric loss (Eq. 1)
     lambda_eps: float  # flow consistency (Eq. 3, 5, 8)
