@@ -19,6 +19,7 @@ defaults:
   - trainer: default
   - logger: wandb
   - experiment: null
+  - ablation: null
   - optional local: default
   - override hydra/help: tempcons
 

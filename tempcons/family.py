@@ -57,6 +57,21 @@ class FlowConfig:
 
 
 @dataclass(frozen=True)
+class Calibration:
+    """Values that conf/recipe/paper.yaml takes in place of the paper's, which were chosen for StyleGAN2 at 1024 px.
+
+    See :class:`~tempcons.consistency.settings.Recipe` for their meaning, and docs/method.md for the ablation.
+    """
+
+    lambda_photo: float
+    lambda_eps: float
+    lambda_m: float
+    last_layer: int | None
+    phase2_lr: float
+    phase2_schedule: str
+
+
+@dataclass(frozen=True)
 class FamilyConfig:
     """Settings of a family. Both families read the codes of StyleGAN2-FFHQ, and have its crop."""
 
@@ -66,6 +81,7 @@ class FamilyConfig:
     flow: FlowConfig  # of the losses, L_eps among them, which needs a flow with a gradient
     measuring_flow: FlowConfig | None  # of the target and the tables; None: the same
     second_flow: FlowConfig | None  # for a second column of warping errors; None for none
+    calibration: Calibration | None = None  # None: the paper's recipe has the paper's values
 
     def __post_init__(self) -> None:
         if self.size not in (None, *SIZES[self.name]):

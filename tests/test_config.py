@@ -62,15 +62,25 @@ def test_the_default_needs_no_account_and_only_what_make_setup_fetches():
 
 def test_the_papers_values_by_domain_and_edit():
     smile, sketch, glasses = (
-        parsed("recipe=paper", f"edit={e}").recipe for e in ("smile", "nada_sketch", "eyeglasses")
+        parsed("recipe=paper", "family.calibration=null", f"edit={e}").recipe
+        for e in ("smile", "nada_sketch", "eyeglasses")
     )
     for recipe in (smile, sketch, glasses):
         assert (recipe.lambda_eps, recipe.lambda_rf, recipe.lambda_r, recipe.visibility) == (10, 0.1, 200, 10)
         assert recipe.lambda_target == recipe.lambda_sharp == 0 and recipe.pairs == "anchor"
     assert (smile.alpha, sketch.alpha, glasses.alpha) == (0.04, 0.04, 0.12)
-    assert (smile.lambda_m, parsed("recipe=paper", "edit=smile", "family=ffhq").recipe.lambda_m) == (0.1, 7.5)
+    assert (smile.lambda_photo, smile.lambda_m, smile.last_layer) == (1, 7.5, None)
+    assert parsed("edit=eyeglasses", "family=ffhq").recipe == glasses
     assert (smile.phase1, smile.phase2) == (PhaseSettings(0.05, 10), PhaseSettings(1e-4, 5))
     assert (sketch.phase1, sketch.phase2) == (PhaseSettings(0.005, 5), PhaseSettings(8e-4, 5))
+
+
+def test_the_familys_calibration_reaches_the_papers_recipe_and_the_command_line_wins():
+    changed = ("edit=smile", "family.calibration.lambda_eps=3", "family.calibration.phase2_lr=0.5")
+    for recipe in (parsed("recipe=paper", *changed).recipe, parsed("compare=paper", *changed).compare):
+        assert recipe is not None and (recipe.lambda_eps, recipe.phase2.lr, recipe.last_layer) == (3, 0.5, 6)
+    assert parsed("recipe=paper", "lambda_eps=7", *changed).recipe.lambda_eps == 7
+    assert parsed(*changed).recipe == parsed("edit=smile").recipe
 
 
 def test_a_value_on_the_command_line_reaches_the_recipe():

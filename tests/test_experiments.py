@@ -35,9 +35,17 @@ def test_the_first_and_the_last_job_are_accepted(experiment):
         assert config.sweep.name and (config.family.name == "ffhq") == ("ravdess" in experiment)
 
 
-@pytest.mark.parametrize(("experiment", "count"), [("table1", 2), ("table3", 8), ("[table1,ravdess]", 40)])
+@pytest.mark.parametrize(("experiment", "count"), [("table1", 5), ("table3", 8), ("[table1,ravdess]", 100)])
 def test_number_of_jobs(experiment, count):
     assert len(jobs(experiment)) == count
+
+
+def test_every_ablation_is_run_and_changes_the_settings():
+    planned = jobs("calibration")
+    assert len(planned) == len(list((ROOT / "conf" / "ablation").glob("*.yaml")))
+    with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
+        configs = [parse(hydra.compose("config", list(job))) for job in planned]
+    assert len({(config.recipe, config.family.flow) for config in configs}) == len(configs)
 
 
 def test_ravdess_clips_have_names_that_exist():

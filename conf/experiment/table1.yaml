@@ -2,9 +2,8 @@
 # The paper's Table 1, out-of-domain edits: Deep Video Prior, this method, the paper's recipe and the controls:
 #   python train.py -m experiment=table1
 #   python -m tempcons.sweep paper outputs/sweeps/table1 --table 1
-# Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks and all of its edits:
-#   python train.py -m 'experiment=[table1,ravdess]' inversion=restyle_psp \
-#     edit=nada_sketch,nada_pixar,nada_disney_princess,nada_elf,nada_zombie
+# Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks:
+#   python train.py -m 'experiment=[table1,ravdess]' inversion=restyle_psp
 defaults:
   - override /compare: paper
   - override /baselines: [dvp]
@@ -18,4 +17,4 @@ sweep:
 hydra:
   sweeper:
     params:
-      edit: nada_sketch,nada_pixar
+      edit: nada_sketch,nada_pixar,nada_disney_princess,nada_elf,nada_zombie

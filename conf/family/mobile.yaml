@@ -6,3 +6,11 @@ size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU
 flow: {kind: raft_small, weights: flow, size: null, updates: 2}
 measuring_flow: {kind: dis}  # of the target and the tables
 second_flow: null  # {kind: farneback} measures along a second flow too
+# What recipe=paper takes in place of the paper's values (docs/method.md has the ablation); null: the paper's.
+calibration:
+  lambda_photo: 10.0  # frames of this inversion differ so little that L_r would outweigh L_photo
+  lambda_eps: 1.0  # more paints a grain on flat areas, which this flow can hold on to
+  lambda_m: 0.5  # more takes the edit back
+  last_layer: 6  # 32 px; finer layers lower L_photo by blurring
+  phase2_lr: 1.0e-3
+  phase2_schedule: cosine

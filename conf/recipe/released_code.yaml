@@ -18,6 +18,7 @@ fixed_anchor: true
 pairs_per_step: 1
 regularise_every: 1
 first_layer: 0
+last_layer: null
 frozen_share: 0.0
 visibility: 5.0
 outside_power: 4.0

@@ -17,6 +17,7 @@ fixed_anchor: false
 pairs_per_step: 1
 regularise_every: 4
 first_layer: 5
+last_layer: null
 frozen_share: 0.0
 visibility: 10.0
 outside_power: 1.0

@@ -30,6 +30,7 @@ class DeepVideoPrior(PartialCheckpointModule):
         super().__init__()
         self.distance, self.settings = distance, settings
         self.network: nn.Module = VideoPriorNet(width=settings.width, seed=seed)
+        self.network.to(memory_format=torch.channels_last)  # a fifth faster on a CPU
 
     def forward(self, images: Tensor) -> Tensor:
         """Consistent images (B, 3, H, W) of the original ones; both in [-1, 1]."""

@@ -27,6 +27,7 @@ ONLY_PHASE2 = (
     "outside_power",
     "regularise_every",
     "first_layer",
+    "last_layer",
     "frozen_share",
     "phase2",
 )

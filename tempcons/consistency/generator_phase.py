@@ -55,6 +55,9 @@ class GeneratorTunePhase(ConsistencyPhase):
         for parameter in self.generator.layer_parameters(recipe.first_layer):
             parameter.requires_grad_(True)
         self.generator.input.requires_grad_(recipe.first_layer == 0)
+        if recipe.last_layer is not None:
+            for parameter in self.generator.layer_parameters(recipe.last_layer + 1):
+                parameter.requires_grad_(False)
         if not in_domain:
             freeze_last_layers(self.generator, recipe.frozen_share)
         self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed

@@ -41,6 +41,7 @@ class Recipe:
     pairs_per_step: int  # frame pairs on each device in one step
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
+    last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
     frozen_share: float  # share of the last synthesis layers that stay as they are out-of-domain
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
@@ -59,6 +60,7 @@ class Recipe:
         check_number("pairs_per_step", self.pairs_per_step, 1)
         check_number("regularise_every", self.regularise_every, 1)
         check_number("first_layer", self.first_layer, 0)
+        check_number("last_layer", self.last_layer, self.first_layer)
         for name, phase in (("phase1", self.phase1), ("phase2", self.phase2)):
             check_number(f"{name}.lr", phase.lr, 0, above=True)
             check_number(f"{name}.epochs", phase.epochs, 0)

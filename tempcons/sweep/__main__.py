@@ -1,4 +1,4 @@
-"""Read a sweep: ``python -m tempcons.sweep status|table|paper|report DIR``."""
+"""Read a sweep: ``python -m tempcons.sweep status|table|paper|plot|report DIR``."""
 
 import argparse
 import sys
@@ -15,6 +15,7 @@ ABOUT = """Read the folder of a sweep.
 status  which jobs are done, failed or missing
 table   settings and metrics of the finished jobs
 paper   every method by edit, or one of the paper's tables with its own numbers
+plot    write DIR/NAME.png: the metrics over the swept settings
 report  write DIR/report.html: plot, table and videos of all jobs"""
 
 
@@ -22,10 +23,10 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser(
         "python -m tempcons.sweep", description=ABOUT, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("command", choices=("status", "table", "paper", "report"))
+    parser.add_argument("command", choices=("status", "table", "paper", "plot", "report"))
     parser.add_argument("folder", type=Path, metavar="DIR", help="the sweep's folder")
     parser.add_argument("--format", default="md", choices=FORMATS, help="of table and paper")
-    parser.add_argument("--out", type=Path, metavar="FOLDER", help="write table or paper there, in all formats")
+    parser.add_argument("--out", type=Path, metavar="FOLDER", help="for the plot, or table or paper in all formats")
     parser.add_argument("--table", choices=("1", "2", "3"), help="of the paper")
     options = parser.parse_args([old_names.SWEEP.get(argument, argument) for argument in arguments])
     with report_errors():
@@ -37,6 +38,11 @@ def main(arguments: Sequence[str]) -> None:
             from tempcons.sweep.page import write_sweep_page
 
             print(f"report: {write_sweep_page(options.folder)}")
+        elif options.command == "plot":
+            from tempcons.sweep.plot import write_plot  # brings matplotlib
+
+            path = (options.out or options.folder) / f"{options.folder.resolve().name}.png"
+            print(f"plot: {write_plot(jobs_table(jobs, read_metrics(options.folder)), path)}")
         else:
             metrics = read_metrics(options.folder)
             table = jobs_table(jobs, metrics) if options.command == "table" else paper_table(metrics, options.table)

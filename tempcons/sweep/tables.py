@@ -52,6 +52,8 @@ def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFram
     if number is not None:
         paper = PAPER[PAPER.table == number].drop(columns="table")
         paper.columns = [group, "method", "e_warp (paper)", "LPIPS (paper)"]
+        # With compare=paper, the paper's recipe stands next to the paper's figures too.
+        paper = pd.concat([paper, paper[paper.method == "ours"].assign(method="recipe_paper")])
         table = table.merge(paper, "left")
     return table if table.settings.any() else table.drop(columns="settings")
 

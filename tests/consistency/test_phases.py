@@ -179,6 +179,13 @@ def test_out_of_domain_the_last_layers_stay():
     assert not [name for name in reached(phase) if name.startswith(frozen)]
 
 
+def test_layers_after_the_last_layer_stay_in_domain_too():
+    phase, batch = phase_of("generator", "in", tiny_recipe(last_layer=2))
+    phase.training_step(batch, 0).backward()
+    assert {"generator.conv1.conv.weight", "generator.convs.1.conv.weight"} <= reached(phase)
+    assert not [name for name in reached(phase) if name.startswith(tuple(f"generator.convs.{n}." for n in range(2, 6)))]
+
+
 @pytest.mark.parametrize("kind", [tiny_generator, tiny_mobile])
 def test_a_share_of_0_freezes_nothing(kind):
     generator = kind().requires_grad_(True)

@@ -15,8 +15,9 @@ from tempcons.errors import InputError
 from tempcons.sweep import results
 from tempcons.sweep.__main__ import main
 from tempcons.sweep.page import front, write_sweep_page
+from tempcons.sweep.plot import plot_settings
 from tempcons.sweep.results import count, read_jobs, read_metrics
-from tempcons.sweep.tables import PAPER, paper_table
+from tempcons.sweep.tables import PAPER, jobs_table, paper_table
 
 
 @pytest.fixture(scope="module")
@@ -95,6 +96,23 @@ def test_a_paper_table_has_both_numbers_and_the_controls(table1: Path) -> None:
     assert row(table, edit="average", method="ours").e_warp == pytest.approx(fmean([0.75e-4, 1e-4]))
     assert {"smoothed_codes", "flow_warped_mean", "direct"} <= set(table.method)
     assert {"e_warp_2", "e_long", "distance", "sharpness", "motion"} <= set(table.columns)
+
+
+def test_the_papers_recipe_stands_next_to_the_papers_figures(table1: Path) -> None:
+    metrics = read_metrics(table1).replace({"method": {"phase1": "recipe_paper"}})
+    assert row(paper_table(metrics, "1"), edit="nada_pixar", method="recipe_paper")["e_warp (paper)"] == 0.0025
+
+
+def test_the_plot_has_a_line_for_each_value_of_the_second_setting(folder: Path, tmp_path: Path) -> None:
+    table = jobs_table(read_jobs(folder), read_metrics(folder))
+    axes = plot_settings(table).axes[0]
+    assert [label.get_text() for label in axes.get_xticklabels()] == ["0.5", "3"]
+    assert [line.get_label() for line in axes.lines] == ["alpha=0.04", "alpha=0.12"]
+    assert axes.lines[1].get_ydata() == pytest.approx(table[table.alpha == "0.12"].change.to_numpy())
+    main(["plot", str(folder), "--out", str(tmp_path / "new")])
+    assert (tmp_path / "new" / "s.png").read_bytes().startswith(b"\x89PNG")
+    with pytest.raises(InputError, match="no setting differs"):
+        plot_settings(table.drop(columns=["lambda_r", "alpha"]))
 
 
 def test_table_3_tells_the_phases_apart(tmp_path: Path) -> None:

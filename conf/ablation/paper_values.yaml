@@ -1,0 +1,4 @@
+# @package _global_
+# Every value is the paper's.
+family:
+  calibration: null
