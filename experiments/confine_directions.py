@@ -12,12 +12,12 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.allocator import keep_freed_memory
 from tempcons.api import compose
 from tempcons.faces.region import Rectangle, rectangle
 from tempcons.family import Family, load_family
 from tempcons.networks.raft import gaussian_blur
 from tempcons.networks.thumbnail import SIZE
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.training.module import rate_factor
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import typical_codes

@@ -10,8 +10,8 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
-from tempcons.cli import report_errors
 from tempcons.errors import ConfigError
+from tempcons.settings.cli import report_errors
 
 METRICS = ("e_warp", "e_long", "distance", "sharpness", "motion")
 SETTINGS = ("lambda_r", "alpha", "seed")

@@ -16,10 +16,10 @@ from torch import Tensor
 
 from experiments.fit_words import load_image_half
 from experiments.judge import in_batches, read_faces, ridge
-from tempcons.allocator import keep_freed_memory
 from tempcons.editing.words import text_change
 from tempcons.faces.attributes import PLACES, SIZE, features_of
 from tempcons.family import load_own_encoder
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import save_asset
 
 LABELS = {"glasses": lambda row: row["glasses"] != "NoGlasses", "beard": lambda row: float(row["beard"]) >= 0.4}

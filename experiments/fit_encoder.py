@@ -16,12 +16,12 @@ from torch import Tensor, nn
 
 from experiments.generated_faces import LICENCE, sample_code
 from experiments.judge import BATCH, in_batches, read_faces, ridge
-from tempcons.allocator import keep_freed_memory
 from tempcons.api import compose
 from tempcons.family import Family, load_family
 from tempcons.inversion.face_distance import face_distance
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.thumbnail import Thumbnails
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.training.module import rate_factor
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import atypicality, typical_codes

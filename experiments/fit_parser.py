@@ -19,12 +19,12 @@ from torch import Tensor
 from experiments.fit_encoder import load_trunk
 from experiments.judge import read_faces
 from experiments.parser_samples import Portraits, make_sample
-from tempcons.allocator import keep_freed_memory
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.networks.head_parser_lite import SIZE
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import save_asset
 
 BATCH, FROZEN = 12, 6  # samples; first layers of the trunk that stay

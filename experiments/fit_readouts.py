@@ -13,8 +13,8 @@ from torch import Tensor
 
 from experiments.generated_faces import LICENCE, load_base
 from experiments.judge import ridge
-from tempcons.allocator import keep_freed_memory
 from tempcons.family import load_own_encoder
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import load_asset, save_asset
 
 # The edit that adds it; rows and columns of 256 px; directions next to the one that brings it.

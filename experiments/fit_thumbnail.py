@@ -11,10 +11,10 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from experiments.generated_faces import LICENCE, load_base
-from tempcons.allocator import keep_freed_memory
 from tempcons.family import load_lpips
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.thumbnail import FEATURES, SIZE, WIDTHS, ThumbnailHead
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.training.module import rate_factor
 from tempcons.training.muon import Muon, with_kernels
 from tempcons.weights.assets import save_asset

@@ -24,7 +24,6 @@ from PIL import Image
 
 from tempcons.api import compose, setting
 from tempcons.cache import Cache
-from tempcons.cli import report_errors
 from tempcons.context import Context
 from tempcons.errors import InputError
 from tempcons.faces.align import align
@@ -33,7 +32,8 @@ from tempcons.faces.geometry import estimate_geometry
 from tempcons.family import load_family
 from tempcons.frames import spread
 from tempcons.metrics.delivered import COLUMNS, FaceScorer, Scores
-from tempcons.runtime import fetch_files
+from tempcons.preflight import fetch_files
+from tempcons.settings.cli import report_errors
 from tempcons.video.clip import read_clip
 from tempcons.video.read import probe, read_pyav
 

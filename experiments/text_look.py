@@ -12,7 +12,7 @@ from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.editing.text import train_towards_text
 from tempcons.family import load_family
-from tempcons.runtime import prepare_run
+from tempcons.preflight import prepare_run
 from tempcons.weights.assets import save_asset
 
 

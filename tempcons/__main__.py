@@ -1,12 +1,9 @@
 """The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; ``--help`` says more."""
 
-import argparse
 import io
-import logging
 import os
 import sys
 import time
-from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -16,21 +13,13 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import DictConfig
 
-from tempcons import api, commands
-from tempcons.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
-from tempcons.hydra_parser import patch_hydra_parser
+from tempcons import commands
+from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
+from tempcons.settings.hydra_parser import patch_hydra_parser
 from tempcons.sweep.job import Objectives, run, run_job
 
 LOOKS = 9  # at the load
 LOAD = Path("/proc/loadavg")  # its fourth field: threads that run, of all
-STEADY = """Take the flicker out of a video that any tool has edited frame by frame.
-
-tempcons steady original.mp4 edited.mp4    along the motion of the original
-tempcons steady edited.mp4                 without an original, along that of the edit itself
-
-Either may be a folder of images. The result has the edit's size, times and sound;
-if the edit is a folder, the times and sound of the original.
-output.root=FOLDER says where results go, output.cache=FOLDER where finished steps are kept."""
 
 
 @hydra.main(version_base=None, config_path=str(CONF), config_name="config")
@@ -57,17 +46,6 @@ def shown(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
 SANITIZED, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, shown  # type: ignore[method-assign, assignment]
 
 
-def steady(arguments: Sequence[str]) -> None:
-    """``tempcons steady``: see :func:`tempcons.api.steady`."""
-    form = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=form)
-    parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edited one, or that alone")
-    given = parser.parse_args(arguments)
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
-    result = api.steady(*given.videos)
-    print(f"video: {result.video}\nreport: {result.report}")
-
-
 def spin_if_idle() -> None:
     """Let PyTorch's threads wait a moment for more work before they sleep, unless another program is running.
 
@@ -87,8 +65,6 @@ def main() -> None:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # a terminal may not know the letters of a clip's name
     with report_errors():
-        if sys.argv[1:2] == ["steady"]:
-            return steady(sys.argv[2:])
         if sys.argv[1:] and sys.argv[1] in commands.names():
             return commands.run(sys.argv[1], sys.argv[2:])
         sys.argv[1:] = expand_arguments(sys.argv[1:])

@@ -125,14 +125,14 @@ def compose(*settings: str) -> Config:
     Raises:
         ConfigError: unknown or wrong settings.
     """
-    from tempcons import cli
     from tempcons.config import parse
+    from tempcons.settings import cli
 
     return parse(cli.compose(settings))
 
 
 def setting(name: str, path: str | Path) -> str:
     """``NAME='PATH'``: commas, brackets and blanks have a meaning for Hydra."""
-    from tempcons.quoting import quoted
+    from tempcons.settings.quoting import quoted
 
     return f"{name}={quoted(str(path))}"

@@ -9,7 +9,6 @@ from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.baselines.methods import Baseline, parse_baselines
-from tempcons.cli import CONF
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
@@ -18,8 +17,9 @@ from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
-from tempcons.old_names import nearest_inversion, nearest_look, without_gone
-from tempcons.people_settings import each_person
+from tempcons.settings.cli import CONF
+from tempcons.settings.old_names import nearest_inversion, nearest_look, without_gone
+from tempcons.settings.people import each_person
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig

@@ -1,10 +1,8 @@
 """``python -m tempcons.doctor``, the same as ``tempcons doctor``."""
 
+import runpy
 import sys
 
-from tempcons.cli import report_errors
-from tempcons.commands.doctor import main
-
 if __name__ == "__main__":
-    with report_errors():
-        main(sys.argv[1:])
+    sys.argv[1:1] = ["doctor"]
+    runpy.run_module("tempcons", run_name="__main__")

@@ -23,7 +23,7 @@ from tempcons.faces.head import Head
 from tempcons.faces.survey import Survey, survey_clip
 from tempcons.filters.filter import Frame
 from tempcons.results import Aligned, Clip, Span
-from tempcons.streams import prefetch
+from tempcons.runtime.streams import prefetch
 from tempcons.video.output import Edit
 
 log = logging.getLogger(__name__)

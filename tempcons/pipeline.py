@@ -27,16 +27,16 @@ from tempcons.faces.choice import count_people
 from tempcons.family import load_family
 from tempcons.filters.from_run import save_run_filter
 from tempcons.frames import Frames, around
-from tempcons.latest import point_latest
 from tempcons.long_clip import Excerpt, choose_excerpt, for_excerpt
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.identity import FaceNetwork, load_face_network, with_identity
 from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person, keyframes_of
+from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.report.full_frames import compare_whole
 from tempcons.report.report import StepResults, gather, made_of, print_tables, write_report
 from tempcons.results import Clip, Edited, Latents, Rendering
-from tempcons.runtime import explain_memory, prepare_run, time_left
-from tempcons.streams import opencv_in_one_thread
+from tempcons.runtime.latest import point_latest
+from tempcons.runtime.streams import opencv_in_one_thread
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
 from tempcons.video.output import Targets, save_photo, write_edited, write_full

@@ -10,7 +10,7 @@ from tiny_family import face_clip
 
 import tempcons
 from tempcons.errors import ConfigError
-from tempcons.latest import point_latest
+from tempcons.runtime.latest import point_latest
 
 
 def test_edit_returns_paths_and_metrics(tmp_path):

@@ -15,12 +15,12 @@ import torch
 from composed import parsed
 from pretend_gpu import pretended_gpu
 from safetensors.torch import load_file
+from snapshots import install_names, tiny_generator, write_snapshot
 from tiny import same_state
 from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch import Tensor, nn
 from torchvision.models.optical_flow import raft_small
-from weights.snapshots import install_names, tiny_generator, write_snapshot
 
 from tempcons import pipeline
 from tempcons.editing.edit import edit
@@ -55,7 +55,7 @@ def test_in_domain_edits_go_with_every_inversion(inversion):
 
 def test_all_that_is_missing_is_named_before_any_step(tmp_path, monkeypatch):
     monkeypatch.setenv(registry.CACHE_VARIABLE, str(tmp_path))
-    monkeypatch.setattr("tempcons.runtime.fetch_packaged", lambda names: None)
+    monkeypatch.setattr("tempcons.preflight.fetch_packaged", lambda names: None)
     config = parsed("family=ffhq", "edit=beard", f"output.cache={tmp_path}/cache")
     with pytest.raises(WeightsError, match=r"python -m tempcons\.weights fetch") as caught:
         pipeline.run(config, tmp_path / "run")

@@ -13,10 +13,10 @@ from pytorch_lightning.accelerators import CPUAccelerator, MPSAccelerator
 from tiny import CPU, ROOT
 from videos import encode, moving_square
 
-from tempcons.allocator import keep_freed_memory
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames, write_frames
-from tempcons.runtime import pick_device
+from tempcons.preflight import pick_device
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.training.fit import fit
 from tempcons.training.gpu import gpu_problem
 from tempcons.video.decord_reader import why_not_decord

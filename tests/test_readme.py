@@ -7,7 +7,7 @@ import pytest
 from composed import parsed
 from tiny import ROOT
 
-from tempcons.cli import expand_arguments
+from tempcons.settings.cli import expand_arguments
 from tempcons.sweep.names import jobs_of
 
 # Files of the reader's that must exist.

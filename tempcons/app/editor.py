@@ -15,7 +15,6 @@ from torch import Tensor
 
 from tempcons.api import compose
 from tempcons.cache import Cache, make_key
-from tempcons.cli import report_errors
 from tempcons.compositing.keyframes import select_keyframes
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
@@ -29,8 +28,9 @@ from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.person import Person, Rendered, edit_person, invert_person
+from tempcons.preflight import fetch_files, pick_device
 from tempcons.results import Aligned, Clip, Edited, Rendering, anchor_windows
-from tempcons.runtime import fetch_files, pick_device
+from tempcons.settings.cli import report_errors
 from tempcons.video.clip import read_clip
 
 NOISE_STEP = 0.25  # of an edit's strength: between two steps the clip's noise stays, and so does the unedited frame

@@ -13,7 +13,7 @@ from pathlib import Path
 from tempcons.app.finished import RUNS
 from tempcons.app.words import in_plain_words
 from tempcons.cache import write_json
-from tempcons.time_left import Estimate, Part, Progress, known_seconds
+from tempcons.runtime.time_left import Estimate, Part, Progress, known_seconds
 
 SECONDS = RUNS / "seconds.json"  # that parts of jobs took on this machine
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # the last one on Windows

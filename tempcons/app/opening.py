@@ -14,8 +14,8 @@ from tempcons.faces.choice import LEAST
 from tempcons.faces.landmarks import TURNS, MtcnnDetector, detect_turned
 from tempcons.faces.track import Detection, choose, prominence
 from tempcons.frames import spread
+from tempcons.preflight import pick_device
 from tempcons.results import Clip
-from tempcons.runtime import pick_device
 from tempcons.video.clip import find_source, read_clip
 from tempcons.video.images import is_photo, read_images
 from tempcons.video.read import probe, read_pyav

@@ -13,8 +13,8 @@ from tempcons.app.jobs import Job
 from tempcons.app.words import in_plain_words
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.faces.attributes import TAKE_OFF
-from tempcons.people_settings import around
-from tempcons.time_left import INVERSION
+from tempcons.runtime.time_left import INVERSION
+from tempcons.settings.people import around
 
 if TYPE_CHECKING:  # the page is there before the networks
     from tempcons.app.editor import FrameEditor

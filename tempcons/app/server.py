@@ -10,7 +10,6 @@ from urllib.parse import urlsplit
 
 from aiohttp import web
 
-from tempcons.allocator import keep_freed_memory
 from tempcons.api import compose, setting
 from tempcons.app.finished import RUNS, finished
 from tempcons.app.opening import open_file, part_settings
@@ -20,7 +19,8 @@ from tempcons.app.sliders import edit_of, sliders
 from tempcons.app.words import in_plain_words
 from tempcons.editing.words import check_texts, is_shown
 from tempcons.errors import TempconsError
-from tempcons.runtime import fetch_files
+from tempcons.preflight import fetch_files
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.fetch import fetch_packaged
 
 PAGE = Path(__file__).parent / "page"

@@ -16,7 +16,7 @@ from tempcons.app.opening import Opened
 from tempcons.app.person import Person, at_place, without_face
 from tempcons.errors import InputError
 from tempcons.results import Clip
-from tempcons.time_left import Estimate, Progress, known_seconds, making
+from tempcons.runtime.time_left import Estimate, Progress, known_seconds, making
 
 TWO_FACES = "equally prominent"
 EVERYBODY = "align.face=all"

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 import yaml
 
-from tempcons.cli import CONF
 from tempcons.config import build
 from tempcons.editing.config import EditConfig, parse_edit
+from tempcons.settings.cli import CONF
 
 # What is known of edits, in the order of the page: their names for people, and the strengths between which faces still
 # look real, found by looking at three people. An edit that is missing here comes last, from 0 to its usual strength.

@@ -6,7 +6,7 @@ import torch
 from torch import Tensor, nn
 from torch.utils.data import DataLoader
 
-from tempcons.baselines.methods import DeepVideoPriorBaseline
+from tempcons.baselines.dvp_settings import PriorSettings
 from tempcons.frames import Frames, write_frames
 from tempcons.metrics.quality import Distance
 from tempcons.networks.video_prior import VideoPriorNet
@@ -26,7 +26,7 @@ class DeepVideoPrior(PartialCheckpointModule):
 
     trained = ("network",)
 
-    def __init__(self, distance: Distance, seed: int, settings: DeepVideoPriorBaseline) -> None:
+    def __init__(self, distance: Distance, seed: int, settings: PriorSettings) -> None:
         super().__init__()
         self.distance, self.settings = distance, settings
         self.network: nn.Module = VideoPriorNet(width=settings.width, seed=seed)

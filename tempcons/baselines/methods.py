@@ -10,6 +10,7 @@ from typing import Any
 import torch
 
 from tempcons.baselines.controls import CONTROLS
+from tempcons.baselines.dvp_settings import PriorSettings
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
@@ -41,20 +42,8 @@ class Baseline(ABC):
 
 
 @dataclass(frozen=True)
-class DeepVideoPriorBaseline(Baseline):
+class DeepVideoPriorBaseline(PriorSettings, Baseline):
     """Deep Video Prior, trained on the clip from scratch (Lei et al. 2020)."""
-
-    epochs: int  # passes over the clip, one step a frame
-    lr: float  # learning rate of Adam
-    lambda_perceptual: float  # weight of LPIPS next to the mean absolute difference
-    coarse_to_fine: bool  # train on every second pixel of both directions for four fifths of the epochs
-    width: int  # channels of the network's first level
-
-    def __post_init__(self) -> None:
-        check_number("baselines.dvp.epochs", self.epochs, 1)
-        check_number("baselines.dvp.width", self.width, 1)
-        check_number("baselines.dvp.lr", self.lr, 0, above=True)
-        check_number("baselines.dvp.lambda_perceptual", self.lambda_perceptual, 0)
 
     def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         from tempcons.baselines.dvp import DeepVideoPrior, fit_video_prior

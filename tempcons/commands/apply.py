@@ -7,12 +7,12 @@ import sys
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from tempcons.allocator import keep_freed_memory
 from tempcons.errors import ConfigError
 from tempcons.filters.batch import Applied, apply_to_all
 from tempcons.filters.catalogue import find_filter, names_filter, ready_made
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
+from tempcons.runtime.allocator import keep_freed_memory
 
 DESCRIPTION = """Put filters on videos, photos and folders of them, at about the speed of a transcode.
 

@@ -22,11 +22,11 @@ from tempcons.frames import Frames, StreamedFrames
 from tempcons.metrics import identity
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.table import cells, print_table
+from tempcons.preflight import prepare_run
 from tempcons.report.full_frames import PER_FRAME, compare_full_frames
 from tempcons.report.page import Video, templates
 from tempcons.report.report import FULL_COLUMNS, draw_chart, made_of
 from tempcons.results import Aligned, Clip
-from tempcons.runtime import prepare_run
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 
 log = logging.getLogger(__name__)

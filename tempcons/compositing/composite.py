@@ -10,7 +10,7 @@ from tempcons.cache import make_key
 from tempcons.compositing.layers import Layer, Painter
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.results import Clip, Span
-from tempcons.threads import in_threads
+from tempcons.runtime.threads import in_threads
 
 
 def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: Span) -> Clip:

@@ -24,7 +24,7 @@ from tempcons.compositing.regions import region_of
 from tempcons.compositing.smoothing import GAPS, Drawn, crop_motion, smooth_along_motion
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, spread
-from tempcons.threads import ahead, in_threads
+from tempcons.runtime.threads import ahead, in_threads
 
 LIGHT = 12.0  # blur
 NOISE = 4.0  # levels of the generator's noise

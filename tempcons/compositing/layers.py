@@ -29,10 +29,10 @@ from tempcons.compositing.viewport import estimate_softness
 from tempcons.context import Context
 from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
-from tempcons.progress import track
 from tempcons.results import Clip, Edited, Rendering
-from tempcons.streams import opencv_in_one_thread
-from tempcons.threads import ahead
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.runtime.threads import ahead
 from tempcons.video.buffer import RgbBuffer
 
 BAKED = 6  # keyframes of a scene at most that go into a surface or an accessory

@@ -21,7 +21,7 @@ from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, spread
 from tempcons.results import Aligned
-from tempcons.threads import ahead
+from tempcons.runtime.threads import ahead
 
 COLOUR_FRAMES = 16  # of the clip, to fit the colours of a style
 

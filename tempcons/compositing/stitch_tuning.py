@@ -23,8 +23,8 @@ from tempcons.faces.crop import crop_to_source
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
-from tempcons.progress import track
 from tempcons.results import Clip, Domain, Rendering
+from tempcons.runtime.progress import track
 from tempcons.training.settings import TrainerConfig, autocast
 from tempcons.weights.assets import load_state, save_state
 

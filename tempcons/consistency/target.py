@@ -19,9 +19,9 @@ from tempcons.context import Context
 from tempcons.family import Family
 from tempcons.frames import Frames, write_frames
 from tempcons.networks.flow import FlowNetwork
-from tempcons.progress import track
 from tempcons.results import Edited
-from tempcons.threads import in_threads
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import in_threads
 from tempcons.warp import at_size
 
 STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # of Adam, for so few steps

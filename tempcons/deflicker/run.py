@@ -10,15 +10,15 @@ import numpy as np
 from tempcons.cache import Cache, write_json
 from tempcons.config import OutputConfig
 from tempcons.deflicker.steps import Steadied, make_steady
-from tempcons.latest import point_latest
 from tempcons.metrics.ewarp import share
 from tempcons.metrics.full_frames import FaceMetrics, Metrics
 from tempcons.metrics.table import print_table
 from tempcons.networks.flow import DISFlow
-from tempcons.progress import track
+from tempcons.preflight import check_folder
 from tempcons.report.page import Video, templates, write_copy
 from tempcons.report.report import environment, table
-from tempcons.runtime import check_folder
+from tempcons.runtime.latest import point_latest
+from tempcons.runtime.progress import track
 from tempcons.video.depth import onto_source
 from tempcons.video.output import is_deep
 from tempcons.video.write import write_video

@@ -19,8 +19,8 @@ from tempcons.deflicker.signatures import SEARCHED, common_area, cropped, cuts_o
 from tempcons.errors import InputError
 from tempcons.frames import Frames, write_frames
 from tempcons.metrics.evaluate import reduced_size
-from tempcons.progress import track
 from tempcons.results import Clip
+from tempcons.runtime.progress import track
 from tempcons.video.bars import Area
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.cuts import find_cuts

@@ -9,14 +9,14 @@ from typing import Any, Literal
 
 import yaml
 
-from tempcons.cli import CONF
 from tempcons.compositing.settings import SurfaceConfig
-from tempcons.edit_names import Request, resolve
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.clip import require_package
-from tempcons.prompts import check_length
-from tempcons.quoting import is_description
 from tempcons.results import Domain, Part, Span
+from tempcons.settings.cli import CONF
+from tempcons.settings.edit_names import Request, resolve
+from tempcons.settings.prompts import check_length
+from tempcons.settings.quoting import is_description
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
 

@@ -15,11 +15,11 @@ from functools import cache
 import torch
 from torch import Tensor
 
-from tempcons.edit_names import has_negation
 from tempcons.editing.config import WORDS, EditConfig
 from tempcons.family import Records
 from tempcons.networks.siglip import LENGTH, UNKNOWN, segment, text_features, tokenize
-from tempcons.prompts import check_characters, check_length, unknown_to_tokenizer
+from tempcons.settings.edit_names import has_negation
+from tempcons.settings.prompts import check_characters, check_length, unknown_to_tokenizer
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 from tempcons.weights.fetch import fetch_packaged

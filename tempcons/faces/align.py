@@ -18,9 +18,9 @@ from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import steady_quads
 from tempcons.faces.track import smooth
 from tempcons.frames import Frames, write_frames
-from tempcons.progress import track
 from tempcons.results import Aligned, Clip
-from tempcons.threads import in_threads
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import in_threads
 
 log = logging.getLogger(__name__)
 

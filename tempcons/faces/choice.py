@@ -16,9 +16,9 @@ from tempcons.faces.settings import AlignConfig
 from tempcons.faces.swaps import FacePictures, find_swaps
 from tempcons.faces.track import Detection, Track, box_text, choose, link, prominence
 from tempcons.family import Family
-from tempcons.progress import track
 from tempcons.results import Clip
-from tempcons.threads import ahead
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import ahead
 from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)

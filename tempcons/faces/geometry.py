@@ -22,9 +22,9 @@ from tempcons.faces.head_tracking import HeadTracker, Sighting, find_mesh, sight
 from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.parsing import MASK_PX
 from tempcons.frames import Positions
-from tempcons.progress import track
 from tempcons.results import Aligned, Clip, key_of_some
-from tempcons.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset

@@ -16,8 +16,8 @@ import torch
 from tempcons.faces.crop import rot90
 from tempcons.faces.track import Detection, follow
 from tempcons.frames import Frames
-from tempcons.progress import track
-from tempcons.threads import in_threads
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import in_threads
 from tempcons.video.cuts import LIKELY, new_share, thumbnail
 
 log = logging.getLogger(__name__)

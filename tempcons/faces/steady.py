@@ -18,7 +18,7 @@ from tempcons.faces.crop import corners, face_axes, source_to_crop, transform
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 from tempcons.results import Clip
-from tempcons.threads import in_threads
+from tempcons.runtime.threads import in_threads
 
 GRID = 256  # px: side at which flow is measured
 EVERY = 11  # pixel of the face is fitted

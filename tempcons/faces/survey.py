@@ -14,9 +14,9 @@ from tempcons.faces.following import Follower, PersonChoice
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.head_tracking import trained_parser
-from tempcons.progress import track
 from tempcons.results import Clip
-from tempcons.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 from tempcons.video.output import planar_frames
 from tempcons.weights import registry

@@ -15,7 +15,7 @@ from tempcons.faces.head_tracking import Parser, trained_parser
 from tempcons.filters.filter import Filter, Frame, paint_frames
 from tempcons.filters.settings import ApplySettings
 from tempcons.results import Clip
-from tempcons.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 from tempcons.weights.fetch import fetch_packaged

@@ -30,7 +30,7 @@ from tempcons.inversion.settings import JointConfig, steps_for
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.threads import sum_in_threads
+from tempcons.runtime.threads import sum_in_threads
 from tempcons.training.fit import LAST, fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner

@@ -8,7 +8,7 @@ from torch import Tensor
 from tempcons.family import Family
 from tempcons.frames import Frames
 from tempcons.inversion.settings import ProjectionConfig
-from tempcons.progress import track
+from tempcons.runtime.progress import track
 from tempcons.warp import at_size
 
 

@@ -23,9 +23,9 @@ from tempcons.frames import Frames
 from tempcons.metrics.ewarp import MeanOver, e_warp, e_warp_lai2018, mean_motion, mean_of, share
 from tempcons.metrics.quality import Distance, sharpness
 from tempcons.networks.flow import FlowNetwork
-from tempcons.progress import track
 from tempcons.results import Edited
-from tempcons.threads import in_threads
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import in_threads
 from tempcons.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD, visible_xu
 
 if TYPE_CHECKING:  # measuring other tools' videos needs no family

@@ -16,7 +16,7 @@ from torch import Tensor
 
 from tempcons.errors import check_images
 from tempcons.frames import to_frames
-from tempcons.streams import opencv_in_one_thread
+from tempcons.runtime.streams import opencv_in_one_thread
 
 
 class FlowNetwork(Protocol):

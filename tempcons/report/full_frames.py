@@ -12,11 +12,11 @@ from tempcons.faces.geometry import Geometry
 from tempcons.frames import around
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
-from tempcons.progress import track
 from tempcons.report.page import write_copy
 from tempcons.report.report import StepResults
 from tempcons.results import Clip
-from tempcons.threads import ahead
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import ahead
 
 COMPARED = 48  # frames at most
 PER_FRAME = "per_frame.csv"  # next to the copies: a row for each video and frame with a face

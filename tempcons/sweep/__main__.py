@@ -1,62 +1,7 @@
-"""Read a sweep: ``python -m tempcons.sweep status|table|paper|plot|report DIR``."""
+"""``python -m tempcons.sweep``, the same as ``tempcons sweep``."""
 
-import argparse
+import runpy
 import sys
-from collections.abc import Sequence
-from pathlib import Path
 
-from tempcons import old_names
-from tempcons.cli import report_errors
-from tempcons.sweep.results import command_line, count, read_jobs, read_metrics
-from tempcons.sweep.tables import FORMATS, jobs_table, paper_table, to_text
-
-ABOUT = """Read the folder of a sweep.
-
-status  which jobs are done, failed or missing
-table   settings and metrics of the finished jobs
-paper   every method by edit, or one of the paper's tables with its own numbers
-plot    write DIR/NAME.png: the metrics over the swept settings
-report  write DIR/report.html: plot, table and videos of all jobs"""
-
-
-def main(arguments: Sequence[str]) -> None:
-    parser = argparse.ArgumentParser(
-        "python -m tempcons.sweep", description=ABOUT, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument("command", choices=("status", "table", "paper", "plot", "report"))
-    parser.add_argument("folder", type=Path, metavar="DIR", help="the sweep's folder")
-    parser.add_argument("--format", default="md", choices=FORMATS, help="of table and paper")
-    parser.add_argument("--out", type=Path, metavar="FOLDER", help="for the plot, or table or paper in all formats")
-    parser.add_argument("--table", choices=("1", "2", "3"), help="of the paper")
-    options = parser.parse_args([old_names.SWEEP.get(argument, argument) for argument in arguments])
-    with report_errors():
-        jobs = read_jobs(options.folder)
-        if options.command == "status":
-            print(jobs.reset_index().to_string(index=False, na_rep="-"))
-        elif options.command == "report":
-            # Not at the top: it brings torch, which the others do without.
-            from tempcons.sweep.page import write_sweep_page
-
-            print(f"report: {write_sweep_page(options.folder)}")
-        elif options.command == "plot":
-            from tempcons.sweep.plot import write_plot  # brings matplotlib
-
-            path = (options.out or options.folder) / f"{options.folder.resolve().name}.png"
-            print(f"plot: {write_plot(jobs_table(jobs, read_metrics(options.folder)), path)}")
-        else:
-            metrics = read_metrics(options.folder)
-            table = jobs_table(jobs, metrics) if options.command == "table" else paper_table(metrics, options.table)
-            command = command_line(options.folder)
-            if options.out is None:
-                print(to_text(table, options.format, command), end="")
-            else:
-                options.out.mkdir(parents=True, exist_ok=True)
-                for kind in FORMATS:
-                    path = options.out / f"{options.folder.resolve().name}.{kind}"
-                    path.write_text(to_text(table, kind, command), encoding="utf-8")
-                    print(path)
-        print(count(jobs), file=sys.stderr)
-
-
-if __name__ == "__main__":
-    main(sys.argv[1:])
+sys.argv[1:1] = ["sweep"]
+runpy.run_module("tempcons", run_name="__main__")

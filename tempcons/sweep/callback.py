@@ -9,8 +9,8 @@ from typing import Any
 from hydra.experimental.callback import Callback
 from omegaconf import DictConfig
 
-from tempcons.cli import report_errors
 from tempcons.errors import ConfigError, InputError
+from tempcons.settings.cli import report_errors
 from tempcons.sweep.gpu import FOR_JOBS, visible_gpus
 
 

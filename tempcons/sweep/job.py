@@ -11,9 +11,9 @@ from filelock import FileLock
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key, write_json
-from tempcons.cli import CONF
 from tempcons.errors import ConfigError, TempconsError, near_names
-from tempcons.old_names import ENDS
+from tempcons.settings.cli import CONF
+from tempcons.settings.old_names import ENDS
 from tempcons.sweep import names  # noqa: F401  registers the resolvers that conf/ uses
 from tempcons.sweep.gpu import one_gpu
 

@@ -11,8 +11,8 @@ from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key
-from tempcons.cli import edits, program
-from tempcons.quoting import FILES
+from tempcons.settings.cli import edits, program
+from tempcons.settings.quoting import FILES
 
 # Groups of settings that change no result.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")

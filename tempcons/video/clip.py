@@ -15,8 +15,8 @@ import numpy as np
 from tempcons.cache import Cache, hash_file
 from tempcons.errors import ConfigError, InputError, WeightsError, check_number, id_ranges
 from tempcons.frames import PACKED_ABOVE, PACKED_SHARE, Frames, StreamedFrames, write_frames
-from tempcons.progress import track
 from tempcons.results import Clip, seconds_of
+from tempcons.runtime.progress import track
 from tempcons.video.animation import is_animation
 from tempcons.video.companions import check_subtitles
 from tempcons.video.decord_reader import read_decord, why_not_decord

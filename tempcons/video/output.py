@@ -11,9 +11,9 @@ import numpy as np
 
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames, StreamedFrames
-from tempcons.progress import track
 from tempcons.results import Clip
-from tempcons.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
 from tempcons.video.depth import add_change, onto_source, source_depth, with_channels
 from tempcons.video.encode import COMMENT, VideoSettings

@@ -8,7 +8,7 @@ from torch import Tensor
 
 from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
-from tempcons.threads import in_threads
+from tempcons.runtime.threads import in_threads
 
 MOST_AT_ONCE, BYTES_PER_PX = 32, 2048  # images on a GPU; twice what a generator needs to draw them
 

@@ -1,5 +1,7 @@
-"""``python -m tempcons.weights`` runs :mod:`tempcons.weights_command`."""
+"""``python -m tempcons.weights``, the same as ``tempcons weights``."""
 
 import runpy
+import sys
 
-runpy.run_module("tempcons.weights_command", run_name="__main__")
+sys.argv[1:1] = ["weights"]
+runpy.run_module("tempcons", run_name="__main__")

@@ -6,11 +6,8 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from tiny import ROOT
-
-sys.path.append(str(ROOT / "tests" / "report"))
-
 from chromium import Chromium
+from tiny import ROOT
 
 QUICK = ["phase=direct", "inversion=encoder", "logger.wandb=disabled"]
 

@@ -19,7 +19,7 @@ from tempcons.app.opening import part_settings
 from tempcons.app.person import at_place
 from tempcons.app.sliders import sliders
 from tempcons.app.words import in_plain_words
-from tempcons.time_left import INVERSION, Estimate, making
+from tempcons.runtime.time_left import INVERSION, Estimate, making
 
 pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 

@@ -9,7 +9,7 @@ import pytest
 from command_line import exit_code
 from PIL import Image
 
-from tempcons.metrics import __main__ as command
+from tempcons.commands import metrics as command
 from tempcons.metrics.table import cell
 from tempcons.video.write import VideoSettings, write_video
 

@@ -11,9 +11,9 @@ import pytest
 from sweeps import write_job, write_sweep
 
 from tempcons.cache import write_json
+from tempcons.commands.sweep import main
 from tempcons.errors import InputError
 from tempcons.sweep import results
-from tempcons.sweep.__main__ import main
 from tempcons.sweep.page import front, write_sweep_page
 from tempcons.sweep.plot import plot_settings
 from tempcons.sweep.results import count, read_jobs, read_metrics

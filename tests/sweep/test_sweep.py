@@ -25,7 +25,7 @@ from tempcons.sweep.names import combine, job_key, jobs_of, sweep_folder
 from tempcons.sweep.results import count, read_jobs
 
 ROOT = Path(__file__).parent.parent.parent
-APP = ROOT / "tests" / "sweep_app.py"
+APP = ROOT / "tests" / "helpers" / "sweep_app.py"
 PLUGINS = {"joblib": "joblib", "submitit_local": "submitit", "ray": "ray"}
 LOCAL_RAY = ["hydra.launcher.ray.init.address=local", "+hydra.launcher.ray.init.num_cpus=2"]
 
@@ -38,7 +38,7 @@ def compose(*overrides: str) -> Any:
 
 def start(root: Path, *arguments: str, **environment: str) -> subprocess.Popen[str]:
     """A sweep of the stand-in, in a process group of its own."""
-    paths = os.pathsep.join([str(ROOT), str(ROOT / "tests")])
+    paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers")])
     return subprocess.Popen(
         [sys.executable, str(APP), "-m", f"output.root={root}", "sweep.name=s", "trainer=cpu", *arguments],
         env=os.environ | {"OMP_NUM_THREADS": "1", "RAY_AUTH_MODE": "disabled", "PYTHONPATH": paths} | environment,

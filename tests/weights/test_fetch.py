@@ -17,11 +17,11 @@ from command_line import exit_code
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import OmegaConf
 from safetensors.torch import load_file
+from snapshots import tiny_generator
 from tiny import random_alexnet
-from weights.snapshots import tiny_generator
 
-from tempcons import weights_command as command
 from tempcons.cache import hash_file
+from tempcons.commands import weights as command
 from tempcons.errors import WeightsError
 from tempcons.weights import layouts, registry
 from tempcons.weights.convert import keep_convolutions

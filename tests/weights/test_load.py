@@ -9,9 +9,9 @@ import numpy as np
 import pytest
 import torch
 from safetensors.torch import save_file
+from snapshots import install_names, tiny_generator, write_module, write_snapshot
 from torch import Tensor, nn
 from torchvision.models.optical_flow import raft_small
-from weights.snapshots import install_names, tiny_generator, write_module, write_snapshot
 
 from tempcons.errors import WeightsError
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder

@@ -13,7 +13,7 @@ import numpy as np
 import pytest
 import torch
 from safetensors.torch import save_file
-from weights.snapshots import Persistent, install_names, tiny_generator, write_module, write_snapshot
+from snapshots import Persistent, install_names, tiny_generator, write_module, write_snapshot
 
 from tempcons.errors import WeightsError
 from tempcons.weights import registry

@@ -12,6 +12,10 @@ footer: |
   ${program:} paint talk.mp4 painted.png        what you painted on it, in the whole video
   ${program:} steady original.mp4 edited.mp4    take the flicker out of a video that another tool edited
   ${program:} compare source.mp4 a.mp4 b.mp4    score the videos of any tools on the face
+  ${program:} metrics result.mp4                E_warp, LPIPS and sharpness of any videos
+  ${program:} app                               the page in your browser
+  ${program:} sweep table FOLDER                status, tables and report of a sweep
+  ${program:} weights list                      list, fetch and verify the networks
   ${program:} doctor                            try each stage on this machine, for a bug report
 template: |
   ${hydra.help.header}

@@ -1,0 +1,16 @@
+"""Finished stages on disk, and the keys by which they are found again."""
+
+from tempcons.cache.stages import CHECKPOINT, MANIFEST, Cache, find_damage, hash_array, hash_file, locked, make_key
+from tempcons.runtime.json_file import write_json
+
+__all__ = [
+    "CHECKPOINT",
+    "MANIFEST",
+    "Cache",
+    "find_damage",
+    "hash_array",
+    "hash_file",
+    "locked",
+    "make_key",
+    "write_json",
+]

@@ -1,0 +1,1 @@
+"""Support at run time: threads, memory, progress."""

@@ -1,0 +1,165 @@
+"""Names of earlier releases that still work, and their names of today."""
+
+import re
+import sys
+from collections.abc import Iterable
+from importlib import import_module
+from importlib.abc import Loader
+from importlib.machinery import ModuleSpec, SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+import yaml
+
+# Settings, as patterns for how they begin.
+SETTINGS = {
+    r"anchors\.window": "anchor_window",
+    "compare=false": "~compare",
+    r"edit\.embedded\.strength": "edit.strength",
+    r"edit\.embedded\.": "edit.mobile.",
+    r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no edit's file has it now
+    r"family\.flow\.asset": "family.flow.weights",
+    "hardware": "trainer",
+    r"inversion\.pivotal\.lambda_perceptual": "inversion.pivotal.lambda_lpips",
+}
+# Settings that are constants now, or that nothing depends on any more; and a download.
+GONE = re.compile(
+    r"""align\.(detector|min_face_px)
+    |edit\.(refine|embedded\.(draws|teach)|(embedded|mobile|ffhq)\.(expression|moves|tuning))
+    |face-parsing
+    |family\.(alpha_interp|crop_|encoders|flow\.(preset|upscale)|truncation)
+    |inversion\.(growth|codes\.(batch|growth|schedule)|noise\.(beta|growth|schedule))
+    |inversion\.pivotal\.(beta|first_layer|growth|kernel_lr|lambda_sharp|modulation_rate|schedule)
+    |speed
+    |trainer\.(compile|side_process|strategy)""",
+    re.VERBOSE,
+)
+# Choices by setting; among several too, as in edit=happy,angry or edit.stack=[happy:0.5,beard].
+CHOICES = {
+    "compare": {"true": "paper"},
+    "edit": {"age": "older", "happy": "smile", "latent_transformer_smiling": "latent_transformer_smile"},
+    "family": {"embedded": "mobile", "embedded_raft": "mobile", "mobile_raft": "mobile"},
+    "inversion": {"refined": "encoder"},
+    "inversion.pivot": {"refined": "encoder"},
+    "phase": {"stitch": "full"},
+    "trainer": {"80gb": "24gb", "auto": "default"},
+}
+ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # no word of a text
+# On the default family, the method that learns noise was called pivotal tuning, as the one of family=ffhq is.
+LEARNED_NOISE = {
+    "inversion=pti(_ffhq)?": "inversion=joint",
+    r"inversion\.pivotal\.(noise_|(?=finest_|lambda_l2|lambda_lpips|steps))": "inversion.noise.",
+    r"inversion\.pivotal\.": "",
+}
+PIVOTAL_TUNING = {"inversion=pti_ffhq": "inversion=pti", r"inversion\.pivotal\.(codes|finest|noise)_": ""}
+OFFICIAL = re.compile("family=.*ffhq|experiment=.*ravdess")  # arguments that choose family=ffhq
+# Looks that the default family has lost, and the nearest that it has.
+LOOKS = {"nada_disney_princess": "nada_pixar", "nada_elf": "nada_pixar", "nada_zombie": "nada_sketch"}
+# Arguments of python -m tempcons.sweep.
+SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
+# Files that said how a job of a sweep ended; status.json now.
+ENDS = {"done.json": "done", "failed.json": "failed"}
+# Modules that notebooks import.
+MODULES = ("tempcons.schema", "tempcons.sweep.folder", "tempcons.sweep.pareto", "tempcons.sweep.table")
+# Modules that have moved, or whose work another does now; both without "tempcons.".
+MOVED = {
+    "allocator": "runtime.allocator",
+    "cli": "settings.cli",
+    "compositing.arms": "compositing.glasses_model",
+    "compositing.between": "compositing.propagation",
+    "compositing.full_frames": "compositing.layers",
+    "compositing.in_front": "faces.parsing",
+    "compositing.lips": "compositing.displacement",
+    "compositing.one_pair": "compositing.accessory",
+    "compositing.placement": "compositing.glasses_fit",
+    "compositing.temples": "compositing.glasses_removal",
+    "old_names": "settings.old_names",
+    "people_settings": "settings.people",
+    "progress": "runtime.progress",
+    "quoting": "settings.quoting",
+    "settings_files": "settings.files",
+    "step_code": "cache.code_hash",
+    "threads": "runtime.threads",
+    "time_left": "runtime.time_left",
+    "weights_command": "commands.weights",
+}
+# Modules that are gone, and what does their work.
+SUCCESSORS = {"tempcons.editing.teach": "tempcons.editing.kept_noise"}
+
+
+class _Alias(Loader):
+    """Imports a module of ``MOVED`` as the very module of today."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        sys.modules[module.__name__] = import_module(f"tempcons.{MOVED[module.__name__.removeprefix('tempcons.')]}")
+
+
+def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+    """Where Python finds the modules of ``MOVED`` and ``MODULES``; tempcons/__init__.py makes it ask here."""
+    if name in SUCCESSORS:
+        raise ModuleNotFoundError(f"{name} is gone; {SUCCESSORS[name]} came instead", name=name)
+    if name.startswith("tempcons.") and name.removeprefix("tempcons.") in MOVED:
+        return ModuleSpec(name, _Alias())
+    code = str(Path(__file__).parents[1] / "sweep" / "old_notebooks.py")
+    return ModuleSpec(name, SourceFileLoader(name, code)) if name in MODULES else None
+
+
+def is_gone(argument: str) -> bool:
+    """Whether a setting, or ``setting=value``, no longer has an effect."""
+    return GONE.match(argument.lstrip("+")) is not None
+
+
+def without_gone(settings: dict[str, Any], group: str = "") -> dict[str, Any]:
+    """Settings, also of files of earlier releases, without those that changed nothing; a line on stderr names them."""
+    kept = {}
+    for name, value in settings.items():
+        if is_gone(f"{group}{name}"):
+            print(f"{group}{name} changes nothing now", file=sys.stderr)
+        else:
+            kept[name] = without_gone(value, f"{group}{name}.") if isinstance(value, dict) else value
+    return kept
+
+
+def renew(arguments: Iterable[str]) -> list[str]:
+    """``setting=value`` by their names of today; a line on stderr says what has changed."""
+    found, arguments = [], list(arguments)
+    renamed = SETTINGS | (PIVOTAL_TUNING if any(map(OFFICIAL.match, arguments)) else LEARNED_NOISE)
+    for typed in arguments:
+        argument = _renew(typed, renamed)
+        if argument != typed:
+            print(f"{typed} is {argument} now" if argument else f"{typed} changes nothing now", file=sys.stderr)
+        found += [argument] if argument else []
+    return found
+
+
+def _renew(argument: str, renamed: dict[str, str]) -> str:
+    """One argument by its name of today; empty if it no longer has an effect."""
+    if is_gone(argument):
+        return ""
+    for old, new in renamed.items():
+        if found := re.match(rf"(\+*){old}", argument):
+            added = "++" if found[1] else ""  # what had to be added may be there now
+            argument = added + new + argument[found.end() :] if new else ""
+    name, equals, value = argument.partition("=")
+    choices = CHOICES.get(name.removesuffix(".stack"), {})
+    value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
+    return "" if is_gone(name) else name + equals + value
+
+
+def nearest_look(edit: dict[str, Any], family: str) -> dict[str, Any]:
+    """Settings of an edit; of a look that the family has lost, those of the nearest, and a line on stderr says so."""
+    name = edit.get("name")
+    if name not in LOOKS or family in edit:
+        return edit
+    print(f"edit={name} needs family=ffhq now; edit={LOOKS[name]} takes its place", file=sys.stderr)
+    return {**edit, "stack": [LOOKS[name]]}
+
+
+def nearest_inversion(inversion: dict[str, Any], family: str, files: Path) -> dict[str, Any]:
+    """Settings of an inversion; of pivotal tuning, which only family=ffhq has, those of the default in ``files``."""
+    if family == "ffhq" or inversion.get("name") != "pti":
+        return inversion
+    print("inversion=pti needs family=ffhq now; inversion=joint takes its place", file=sys.stderr)
+    found: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text(encoding="utf-8"))
+    return found

@@ -1,0 +1,76 @@
+"""What notebooks of an earlier release call, by its names; importing one of ``old_names.MODULES`` runs this file."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+import hydra
+import pandas as pd
+from omegaconf import DictConfig
+
+from tempcons import config
+from tempcons.settings.old_names import renew
+from tempcons.sweep import results
+from tempcons.sweep.page import draw_pareto, front
+from tempcons.sweep.tables import jobs_table, readable, to_text
+
+if __name__ == "tempcons.schema":  # the notebook that imports it gives old settings to Hydra itself
+    compose = hydra.compose
+    hydra.compose = lambda config_name, overrides=(), **options: compose(config_name, renew(overrides), **options)
+
+
+def parse(composed: DictConfig) -> config.Config:
+    composed.metrics.controls = True  # always measured then
+    found = config.parse(composed)
+    object.__setattr__(found, "hyper", found.recipe)
+    return found
+
+
+@dataclass(frozen=True)
+class Job:
+    """A row of :func:`tempcons.sweep.results.read_jobs`."""
+
+    folder: Path
+    key: str
+    state: str
+    row: pd.Series
+
+    def label(self, names: Sequence[str]) -> str:
+        return results.describe(self.row.reindex(["state", "error", *names]))
+
+
+def read_sweep(folder: Path) -> list[Job]:
+    return [Job(folder, str(key), row.state, row) for key, row in results.read_jobs(folder).iterrows()]
+
+
+def table(jobs: Sequence[Job]) -> pd.DataFrame:
+    return pd.DataFrame([job.row for job in jobs]).rename_axis("job")
+
+
+def count(jobs: Sequence[Job]) -> str:
+    return results.count(table(jobs))
+
+
+def swept(jobs: Sequence[Job]) -> list[str]:
+    return list(table(jobs).columns.drop(["state", "error"]))
+
+
+def require_whole(jobs: Sequence[Job]) -> list[Job]:
+    results.read_metrics(jobs[0].folder)  # says so where none is finished
+    return [job for job in jobs if job.state == "done"]
+
+
+def markdown(finished: Sequence[Job]) -> str:
+    folder = finished[0].folder
+    return to_text(jobs_table(table(finished), results.read_metrics(folder)), "md", results.command_line(folder))
+
+
+def draw(finished: Sequence[Job], path: Path) -> list[tuple]:
+    metrics = results.read_metrics(finished[0].folder)
+    metrics = metrics[metrics.job.isin([job.key for job in finished])]
+    draw_pareto(metrics).savefig(path)
+    fronts = [front(jobs) for _, jobs in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
+    columns = ["edit", "settings", "e_warp", "distance", "sharpness"]
+    return list(readable(pd.concat(fronts)[columns]).itertuples(index=False, name="Point"))

@@ -1,0 +1,87 @@
+"""A changed line of a step, or of what it imports, makes the step anew."""
+
+import shutil
+
+import pytest
+from small_family import small_context
+from tiny import ROOT, tiny_edited, tiny_recipe
+
+from tempcons.cache import code_hash as step_code
+from tempcons.consistency.latent_phase import refine_latents
+
+LOSSES = "consistency/losses.py"
+
+
+@pytest.fixture
+def package(tmp_path, monkeypatch):
+    """A copy of the package, from which the code of steps is read."""
+    copy = shutil.copytree(ROOT / "tempcons", tmp_path / "copy" / "tempcons")
+    monkeypatch.setattr(step_code, "ROOT", copy.parent)
+    step_code._read.cache_clear()
+    yield copy
+    step_code._read.cache_clear()
+
+
+def change(path, old: str, new: str) -> None:
+    """As an editor does, before the next run."""
+    text = path.read_text(encoding="utf-8")
+    assert old in text
+    path.write_text(text.replace(old, new, 1), encoding="utf-8")
+    step_code._read.cache_clear()
+
+
+def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
+    def reused() -> bool:
+        context = small_context(tmp_path / "cache")
+        refine_latents(tiny_edited(), None, tiny_recipe(), context)
+        return context.cache.records[0]["reused"]
+
+    assert [reused(), reused()] == [False, True]
+    change(package / LOSSES, '"""', '"""Another docstring. ')
+    change(package / LOSSES, "\n\n\n", "\n\n\n# a comment\n\n")
+    assert reused()
+    change(package / LOSSES, "return ", "return 2 * ")
+    assert [reused(), reused()] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("file", "step", "counts"),
+    [
+        ("inversion/pivotal.py", "inversion.invert", True),
+        ("networks/mobile_stylegan.py", "inversion.invert", True),  # reaches it as an argument
+        ("baselines/dvp.py", "baselines.methods", True),  # imported in a function
+        ("report/report.py", "inversion.invert", False),
+        (LOSSES, "inversion.invert", False),
+        ("errors.py", "inversion.invert", False),
+        ("compositing/detail.py", "consistency.generator_phase", False),
+    ],
+)
+def test_a_step_depends_on_what_it_imports(package, file, step, counts):
+    before = step_code.step_code(f"tempcons.{step}")
+    with (package / file).open("a", encoding="utf-8") as module:
+        module.write("\nmore = 1\n")
+    step_code._read.cache_clear()
+    assert (step_code.step_code(f"tempcons.{step}") != before) == counts
+
+
+@pytest.mark.parametrize("step", ["faces.align", "inversion.invert"])
+def test_no_line_of_compositing_invalidates_the_inversion(package, step):
+    before = step_code.step_code(f"tempcons.{step}")
+    for file in [*(package / "compositing").glob("*.py"), package / "faces" / "mesh_tracking.py"]:
+        change(file, "", "more = 1\n")
+    assert step_code.step_code(f"tempcons.{step}") == before
+
+
+def test_every_way_to_import_counts(package):
+    (package / "mine").mkdir()
+    (package / "mine" / "__init__.py").write_text("from .loss import loss", encoding="utf-8")
+    (package / "mine" / "loss.py").write_text("loss = 1", encoding="utf-8")
+    step = package / "consistency" / "step.py"
+    keys = set()
+    for line in ("from tempcons.mine import loss", "import tempcons.mine.loss as l", "from ..mine import loss"):
+        step.write_text(line, encoding="utf-8")
+        for value in "12":
+            (package / "mine" / "loss.py").write_text(f"loss = {value}", encoding="utf-8")
+            step_code._read.cache_clear()
+            keys.add(step_code.step_code("tempcons.consistency.step"))
+    assert len(keys) == 6

@@ -1,0 +1,69 @@
+"""The experiments: what they run, and that the paper's tables are read from them."""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import hydra
+import pytest
+
+from tempcons.commands.sweep import main
+from tempcons.config import parse
+from tempcons.sweep.names import combine, jobs_of
+
+ROOT = Path(__file__).parents[2]
+NAMES = sorted(path.stem for path in (ROOT / "conf" / "experiment").glob("*.yaml"))
+RAVDESS = ["[table1,ravdess]", "[table2,ravdess]", "[table3,ravdess]"]
+
+
+def jobs(experiment: str) -> list[tuple[str, ...]]:
+    """The arguments of every job."""
+    with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
+        given = [f"experiment={experiment}", "hydra.mode=MULTIRUN"]
+        config = hydra.compose("config", given, return_hydra_config=True)
+        return jobs_of(combine(config.hydra.sweeper.params, config.hydra.overrides.task))
+
+
+@pytest.mark.parametrize("experiment", [*NAMES, *RAVDESS])
+def test_the_first_and_the_last_job_are_accepted(experiment):
+    for job in {jobs(experiment)[0], jobs(experiment)[-1]}:
+        own = ["inversion=restyle_psp"] if "ravdess" in experiment and "edit=nada" in " ".join(job) else []
+        with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
+            config = parse(hydra.compose("config", [*job, *own]))
+        assert config.sweep.name and (config.family.name == "ffhq") == ("ravdess" in experiment)
+
+
+@pytest.mark.parametrize(("experiment", "count"), [("table1", 5), ("table3", 8), ("[table1,ravdess]", 100)])
+def test_number_of_jobs(experiment, count):
+    assert len(jobs(experiment)) == count
+
+
+def test_every_ablation_is_run_and_changes_the_settings():
+    planned = jobs("calibration")
+    assert len(planned) == len(list((ROOT / "conf" / "ablation").glob("*.yaml")))
+    with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
+        configs = [parse(hydra.compose("config", list(job))) for job in planned]
+    assert len({(config.recipe, config.family.flow) for config in configs}) == len(configs)
+
+
+def test_ravdess_clips_have_names_that_exist():
+    paths = {argument.split("=")[1] for job in jobs("ravdess") for argument in job if "clip.path" in argument}
+    assert len(paths) == 20
+    for path in paths:
+        # Audio and video, speech; emotion, intensity, statement, repetition, actor.
+        found = re.fullmatch(r"data/ravdess/Actor_(\d\d)/01-01-(0[1-8])-(0[12])-0[12]-0[12]-(\d\d)\.mp4", path)
+        assert found and found[1] == found[4]
+        assert found[2] != "01" or found[3] == "01"  # there is no strong neutral
+
+
+@pytest.mark.slow
+def test_one_command_runs_table_3_and_one_reads_it(tmp_path, capsys):
+    app = [sys.executable, str(ROOT / "tests" / "helpers" / "sweep_app.py"), "-m", "experiment=table3", "alpha=0.1"]
+    paths = os.environ | {"PYTHONPATH": f"{ROOT}:{ROOT / 'tests'}"}
+    subprocess.run([*app, f"output.root={tmp_path}"], env=paths, check=True, capture_output=True)
+    main(["paper", f"{tmp_path}/sweeps/table3", "--table", "3"])
+    shown = capsys.readouterr().out
+    for part in ("latent", "0.0064", "0.0057", "flow_warped_mean", "experiment=table3"):
+        assert part in shown

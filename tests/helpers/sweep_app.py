@@ -1,0 +1,66 @@
+"""``train.py`` with a stand-in for the pipeline, whose metrics follow from the settings at once.
+
+Every run of a job adds its process number to ran.txt. ``SWEEP_APP_STOP_AT`` names an alpha whose jobs
+wait to be killed when they run for the first time.
+"""
+
+import os
+import time
+from pathlib import Path
+from typing import Any
+
+import hydra
+from hydra.core.hydra_config import HydraConfig
+from omegaconf import DictConfig
+
+from tempcons.cache import write_json
+from tempcons.errors import ConfigError
+from tempcons.sweep import job
+
+CONF = Path(__file__).parents[2] / "conf"
+
+
+def metrics(e_warp: float, distance: float) -> dict[str, Any]:
+    """One entry of metrics.json."""
+    own = {"e_warp": e_warp, "e_long": 2 * e_warp, "distance": distance, "sharpness": 0.95, "motion": 1.0}
+    return {**own, "second_flow": {"other": {"e_warp": 3 * e_warp}}}
+
+
+def write_results(folder: Path, lambda_r: float, alpha: float, phase: str = "both") -> dict[str, float]:
+    """What a run leaves for tables; more regularisation keeps the edit, larger steps remove flicker."""
+    result = metrics(1e-4 * (1 + lambda_r) / (1 + 10 * alpha), alpha / (1 + lambda_r))
+    phases = {"direct": {}, "latent": {"phase1": result}, "generator": {"phase2": result}}
+    controls = {"smoothed_codes": metrics(5e-4, 0.1), "flow_warped_mean": metrics(4e-4, 0.05)}
+    own = phases.get(phase, {"phase1": metrics(6e-4, 0.1), "phase2": result})
+    write_json(
+        folder / "metrics.json",
+        {"direct": metrics(9e-4, 0.0), **own, "controls": controls, "conditions": {"flow": "dis"}},
+    )
+    write_json(folder / "manifest.json", {"settings": {"seed": 0}})
+    return {name: value for name, value in result.items() if isinstance(value, float)}
+
+
+def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
+    """Like the pipeline, without its work."""
+    is_first = not (folder / "ran.txt").exists()
+    with (folder / "ran.txt").open("a", encoding="utf-8") as file:
+        file.write(f"{os.getpid()}\n")
+    if config.alpha < 0:
+        raise ConfigError("config", f"alpha = {config.alpha}", "0 or more")
+    if config.alpha > 1:
+        raise ValueError("a fault of the program")
+    if is_first and str(config.alpha) == os.environ.get("SWEEP_APP_STOP_AT"):
+        (folder / "waiting").touch()
+        time.sleep(600)
+    return write_results(folder, config.lambda_r, config.alpha, config.phase)
+
+
+@hydra.main(version_base=None, config_path=str(CONF), config_name="config")
+def train(config: DictConfig) -> job.Objectives | None:
+    """As in train.py."""
+    job.run = stand_in
+    return job.run_job(config, Path(HydraConfig.get().runtime.output_dir))
+
+
+if __name__ == "__main__":
+    train()
