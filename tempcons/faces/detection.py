@@ -78,7 +78,7 @@ def _decode(anchor: int, logit: float, offsets: np.ndarray) -> Detection:
 
 
 def _merged(faces: list[Detection]) -> list[Detection]:
-    """Weighted non-maximum suppression: the mean of each group of overlapping faces."""
+    """Weighted non-maximum suppression: the mean of each group of overlapping faces, the surest first."""
     rest, merged = sorted(faces, key=lambda face: -face.score), []
     while rest:
         best, overlaps = rest[0], [rest[0].overlap(face.box) for face in rest[1:]]

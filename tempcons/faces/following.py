@@ -160,10 +160,14 @@ class Follower:
         """Faces that no track follows and that the mesh network confirms, the most prominent first."""
 
         def confirmed(faces: list[Detection]) -> list[tuple[Detection, Sighting]]:
-            free = [face for face in faces if not any(track.holds(face) for track in self._tracks)]
-            free.sort(key=lambda face: -face.side * face.score)
-            sightings = ((face, find_mesh(frame, face.points)) for face in free)
-            return [(face, sighting) for face, sighting in sightings if sighting.presence > PRESENT]
+            known, new = [track.last for track in self._tracks], []
+            for face in (face for face in faces if not any(track.holds(face) for track in self._tracks)):
+                sighting = find_mesh(frame, face.points)
+                # A box around a part of a face leads to the same mesh as the surer box before it.
+                if sighting.presence > PRESENT and not any(map(sighting.is_at, known)):
+                    known.append(sighting)
+                    new.append((face, sighting))
+            return sorted(new, key=lambda one: -one[0].side * one[0].score)
 
         if self._tracks or self._vain_searches % THOROUGH:
             return confirmed(detect(frame, quarters=self._quarters))

@@ -80,6 +80,11 @@ class Sighting:
     presence: float  # the network's probability that there is a face
     image: HeadImage
 
+    def is_at(self, other: Sighting) -> bool:
+        """Whether two meshes of one frame are less than an eye distance apart, and so of one face."""
+        offset = (self.measurement.points - other.measurement.points)[:, :2].mean(0)
+        return bool(np.linalg.norm(offset) < load_template().pose_of(other.measurement.points).scale)
+
 
 Parser = Callable[[Sighting, np.ndarray, np.ndarray], np.ndarray]
 """From a sighting, its head quad (4, 2) and the crop there (MASK_PX, MASK_PX, 3) uint8 to (MASK_PX, MASK_PX, 4) float32
