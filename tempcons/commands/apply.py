@@ -10,7 +10,7 @@ from pathlib import Path
 from tempcons.allocator import keep_freed_memory
 from tempcons.errors import ConfigError
 from tempcons.filters.batch import Applied, apply_to_all
-from tempcons.filters.catalogue import find_filter, names_filter, ready_made
+from tempcons.filters.catalogue import READY_MADE, find_filter, names_filter
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
 
@@ -30,11 +30,12 @@ def main(arguments: Sequence[str]) -> None:
         TempconsError: a wrong filter or setting.
     """
     settings_help = "\n".join(f"  {name:22}{expected}" for name, (_, expected) in SETTINGS.items())
+    filters_help = "\n".join(f"  {name:22}{description}" for name, description in READY_MADE.items())
     parser = argparse.ArgumentParser(
         "tempcons apply",
         usage="tempcons apply FILTER... CLIP... [NAME=VALUE]...",
         description=DESCRIPTION,
-        epilog=f"ready-made filters: {', '.join(ready_made())}\n\nsettings, as in a run:\n{settings_help}",
+        epilog=f"ready-made filters:\n{filters_help}\n\nsettings, as in a run:\n{settings_help}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)

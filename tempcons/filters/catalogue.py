@@ -1,36 +1,129 @@
 """Filters by what users write: the name of one that comes with the package, or a file."""
 
+import difflib
 import os
+import re
+import shlex
 from pathlib import Path
 
+import numpy as np
+import yaml
+from PIL import ImageColor
+
+from tempcons.compositing.lipstick import Lipstick
+from tempcons.compositing.smooth_skin import SmoothSkin
+from tempcons.edit_names import Request, resolve
 from tempcons.errors import ConfigError, near_names
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter
 
-READY_MADE = Path(__file__).parents[1] / "assets" / "filters"
-
-
-def ready_made() -> list[str]:
-    """Names of the filters that come with the package."""
-    return sorted(path.stem for path in READY_MADE.glob(f"*{SUFFIX}"))
+FOLDER = Path(__file__).parents[1] / "assets" / "filters"
+# All but the last two are files there.
+READY_MADE = {
+    "beard": "a full, dark beard",
+    "goatee": "a beard around the mouth and on the chin",
+    "moustache": "on the upper lip alone",
+    "stubble": "a beard of a few days",
+    "older": "wrinkles and folds",
+    "smile": "raised corners of the mouth, and cheeks",
+    "glasses": "plain black rims",
+    "round_glasses": "thin bronze rims",
+    "square_glasses": "thick brown rims",
+    "narrow_glasses": "thin steel rims",
+    "sunglasses": "dark lenses in black rims",
+    "lipstick": "red, or any colour: lipstick:crimson, lipstick:#a01030",
+    "smooth": "skin with fewer blemishes and fine wrinkles",
+}
+ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
+DEFAULT_SHADE = "#b02038"
+SHADES = {"nude": "#c08070", "rose": "#c85a70", "berry": "#8e2450", "wine": "#701c2c"}  # which CSS doesn't name
+OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
+MISSPELT = 0.8  # similarity from which a word that is no file was meant as a filter's name
 
 
 def names_filter(text: str) -> bool:
-    """Whether an argument means a filter rather than a clip."""
-    return text.endswith(SUFFIX) or (text in ready_made() and not os.path.exists(text))
+    """Whether an argument means a filter rather than a clip, also if it is misspelt or names a run's edit."""
+    if text.endswith(SUFFIX):
+        return True
+    name = text.partition(":")[0]
+    if os.path.exists(os.path.expanduser(text)) or not re.fullmatch(r"[\w -]+", name):
+        return False
+    return bool(difflib.get_close_matches(name.lower(), [*READY_MADE, *ALIASES], cutoff=MISSPELT) or _edit_of(name))
 
 
 def find_filter(text: str) -> Filter:
     """A ready-made filter, a file, or that of a run's folder.
 
     Raises:
-        TempconsError: no such filter, or its file can't be used.
+        TempconsError: no such filter or colour, an edit that has no filter, or a file that can't be used.
     """
-    if text in ready_made():
-        return load_filter(READY_MADE / f"{text}{SUFFIX}")
-    path = Path(os.path.expanduser(text))
+    given, colon, colour = text.partition(":")
+    name = re.sub(r"[ -]", "_", given.lower())
+    name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
+    if name in READY_MADE and not text.endswith(SUFFIX):
+        return _ready_made(name, colour if colon else None)
     if os.path.isdir(path):
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    raise ConfigError("filter", f"no filter or file called {text!r}", near_names(text, ready_made()))
+    if (edit := _edit_of(text)) is None:
+        raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, READY_MADE))
+    if edit.sign > 0 and (name := ALIASES.get(edit.edit, edit.edit)) in READY_MADE:
+        return _ready_made(name, None)
+    raise _needs_run(text, edit)
+
+
+def parse_colour(text: str) -> np.ndarray:
+    """(3,) sRGB in [0, 1] of one of ``SHADES``, or of a colour as in CSS, whose "#" may be left out.
+
+    Raises:
+        ConfigError: it is no opaque colour.
+    """
+    name = re.sub(r"[ _-](?=[a-z])", "", text.lower())
+    try:
+        values = ImageColor.getrgb(f"#{name}" if re.fullmatch("[0-9a-f]{6}", name) else SHADES.get(name, name))
+    except ValueError:
+        values = None
+    if values is None or len(values) != 3 or max(values) > 255:
+        close = difflib.get_close_matches(name, [*SHADES, *ImageColor.colormap], n=1) or ["crimson"]
+        hint = f"give a name or six hex digits, such as lipstick:{close[0]} or lipstick:#a01030"
+        raise ConfigError("filter", f"{text!r} is no colour for lipstick", hint)
+    return np.array(values) / 255
+
+
+def _ready_made(name: str, colour: str | None) -> Filter:
+    if name == "lipstick":
+        layer = Lipstick(parse_colour(DEFAULT_SHADE if colour is None else colour))
+        return Filter(name if colour is None else f"{name}:{colour}", (layer,), OPEN_LICENCES, True)
+    if colour is not None:
+        hint = "only lipstick takes a colour; a strength is set as in strength=0.5"
+        raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
+    if name == "smooth":
+        return Filter(name, (SmoothSkin(),), OPEN_LICENCES, True)
+    return load_filter(FOLDER / f"{name}{SUFFIX}")
+
+
+def _edit_files() -> dict[str, Path]:
+    from tempcons.cli import CONF  # imports Hydra, which a right name doesn't wait for
+
+    return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
+
+
+def _edit_of(text: str) -> Request | None:
+    """The one edit of a run that a text names, also in everyday words."""
+    names = _edit_files()
+    requests = [Request(text)] if text in names else resolve(text, names) or []
+    return requests[0] if len(requests) == 1 and requests[0].edit in names else None
+
+
+def _needs_run(text: str, edit: Request) -> ConfigError:
+    """The error for an edit without a ready-made filter."""
+    settings = yaml.safe_load(_edit_files()[edit.edit].read_text(encoding="utf-8"))
+    layer = settings.get("layer", "replacement")
+    run = f"tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
+    if (layer if edit.sign > 0 else settings.get("reversed_layer", layer)) == "replacement":
+        return ConfigError(
+            "filter", f"{text!r} can't be a filter: the generator renders it for each clip", f"run {run}"
+        )
+    hint = f"make it once with {run}, then apply that run's filter{SUFFIX}"
+    return ConfigError("filter", f"there is no ready-made filter for {text!r}", hint)

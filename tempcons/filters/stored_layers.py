@@ -10,7 +10,9 @@ import numpy as np
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement
 from tempcons.compositing.glasses_model import LensShape
+from tempcons.compositing.lipstick import Lipstick
 from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.smooth_skin import SmoothSkin
 from tempcons.compositing.surface import CHART, Surface
 from tempcons.faces import mesh
 
@@ -18,6 +20,7 @@ Arrays = Mapping[str, np.ndarray]
 
 BRIGHTEST = 64.0  # of ``Surface.brighten``
 MAX_KEYFRAMES = 64
+STRENGTHS = 1e-6, 100.0
 PNG_START = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # of 8-bit RGB of this size
 LENS_RANGE = LensShape(0.05, -0.3, 0.1, 0.1, 1.5, 1.5, -0.3, 0.005), LensShape(0.4, 0.4, 0.7, 0.6, 8, 8, 0.3, 0.2)
 
@@ -74,6 +77,22 @@ def _decode_glasses(arrays: Arrays) -> Glasses:
     return Glasses.of(lens, checked(arrays, "colour", (3,), -1, 10), checked(arrays, "transmission", (3,), 0, 1))
 
 
+def _encode_lipstick(lipstick: Lipstick) -> Arrays:
+    return {"colour": lipstick.colour, "coats": np.array([lipstick.coats])}
+
+
+def _decode_lipstick(arrays: Arrays) -> Lipstick:
+    return Lipstick(checked(arrays, "colour", (3,), 0, 1), checked(arrays, "coats", (1,), *STRENGTHS).item())
+
+
+def _encode_smooth_skin(skin: SmoothSkin) -> Arrays:
+    return {"strength": np.array([skin.strength])}
+
+
+def _decode_smooth_skin(arrays: Arrays) -> SmoothSkin:
+    return SmoothSkin(checked(arrays, "strength", (1,), *STRENGTHS).item())
+
+
 class Codec(NamedTuple):
     """How one class of layer is stored."""
 
@@ -85,6 +104,8 @@ class Codec(NamedTuple):
 KINDS = {
     "surface": Codec(Surface, _encode_surface, _decode_surface),
     "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
+    "lipstick": Codec(Lipstick, _encode_lipstick, _decode_lipstick),
+    "smooth_skin": Codec(SmoothSkin, _encode_smooth_skin, _decode_smooth_skin),
 }
 
 

@@ -1,0 +1,96 @@
+"""Generated people without and with an edit, unwrapped onto the UV chart: what ``bake_filters`` is made from."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+import torch
+from torch import Tensor
+
+from experiments.generated_faces import load_base
+from tempcons.compositing.filters import blur, resized
+from tempcons.compositing.surface import CHART, DARK, chart_points, visible_skin
+from tempcons.faces.crop import source_to_crop
+from tempcons.faces.head_tracking import find_mesh
+from tempcons.faces.mesh_tracking import head_crop, head_quad, map_mesh
+from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
+from tempcons.faces.raster import rasterise, signed_areas
+from tempcons.faces.template import load_template, with_rings
+from tempcons.networks.readouts import Readouts
+from tempcons.video.buffer import RgbBuffer
+from tempcons.weights.assets import load_asset
+
+RENDER_PX, IMAGE_PX, PROBE_PX = 1024, 640, 256  # the second has a little more detail than the chart
+TRUNCATION = 0.5
+POSE_ROWS, POSE_SAMPLES = 4, 60  # rows of a code that turn the head; faces that the direction is estimated from
+LANDMARKS = np.array([[0.377, 0.469], [0.623, 0.469], [0.5, 0.61], [0.4, 0.725], [0.6, 0.725]])  # in FFHQ's crop
+
+
+class View(NamedTuple):
+    """One image on the chart."""
+
+    colours: np.ndarray  # (CHART, CHART, 3) log intensity
+    skin: np.ndarray  # (CHART, CHART) in [0, 1]: not under the hair of the head
+    facing: np.ndarray  # (CHART, CHART) how large each texel is seen; 1 in a frontal view
+    points: np.ndarray  # (468, 3) its mesh
+
+
+class People:
+    """The generator's people by seed, without glasses or beard."""
+
+    def __init__(self) -> None:
+        (self.generator, self.mean), self.small = load_base(RENDER_PX), load_base(PROBE_PX)[0]
+        self.directions = load_asset("directions").tensors
+        self.bare = [Readouts(**load_asset(name).tensors) for name in ("glasses", "beard")]
+        self.chart = rasterise(chart_points(), load_template().triangles, (CHART, CHART))
+        codes = torch.cat([self._sample(seed) for seed in range(POSE_SAMPLES)])
+        yaws = torch.tensor([self._yaw(code[None]) for code in codes])
+        self.turn = torch.tensordot(yaws - yaws.mean(), codes, dims=1) / (POSE_SAMPLES * yaws.var())
+        self.turn[POSE_ROWS:] = 0
+
+    def views(self, seed: int, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]) -> list[View]:
+        """A person, and the same with each edit.
+
+        Args:
+            yaw: sine of the angle that the head is turned to.
+            start, edits: strengths of directions; the first makes the unedited face.
+        """
+        code = self._sample(seed) + self._change(start)
+        for _ in range(2):
+            code = code + (yaw - self._yaw(code)) * self.turn
+        for readouts in self.bare:
+            code = readouts(code)
+        return [self._unwrap(self.generator.synthesis(code + self._change(edit))) for edit in ({}, *edits)]
+
+    def _sample(self, seed: int) -> Tensor:
+        z = torch.randn(1, self.generator.z_dim, generator=torch.Generator().manual_seed(seed))
+        code = torch.lerp(self.mean, self.generator.style(z), TRUNCATION)
+        return code[:, None].repeat(1, self.generator.n_latent, 1)
+
+    def _change(self, strengths: dict[str, float]) -> Tensor:
+        return sum((strength * self.directions[name] for name, strength in strengths.items()), torch.zeros(1))
+
+    def _yaw(self, code: Tensor) -> float:
+        return float(load_template().pose_of(_image_and_mesh(self.small.synthesis(code))[1]).view[0])
+
+    def _unwrap(self, rendered: Tensor) -> View:
+        template, (image, points) = load_template(), _image_and_mesh(rendered)
+
+        def unwrap(picture: np.ndarray, own: np.ndarray) -> np.ndarray:
+            x, y = cv2.split(self.chart.interpolate(with_rings(own)[:, :2]))
+            return cv2.remap(picture, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE).clip(0)
+
+        quad = head_quad(points)
+        masks = Masks(*cv2.split(parse(load_parser(), resized(head_crop(image, quad), MASK_PX))))
+        skin = unwrap(visible_skin(masks), map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
+        seen, frontal = (signed_areas(with_rings(one), template.triangles) for one in (points, template.shape))
+        facing = self.chart.per_triangle((seen / template.pose_of(points).scale ** 2 / frontal.clip(1e-4)).clip(0, 2))
+        return View(np.log(unwrap(image.astype(np.float32), points) + DARK), skin, blur(facing, 8), points)
+
+
+def _image_and_mesh(rendered: Tensor) -> tuple[np.ndarray, np.ndarray]:
+    """(IMAGE_PX, IMAGE_PX, 3) uint8 and the mesh (468, 3) of the generator's output (1, 3, S, S)."""
+    pixels = resized(127.5 * (rendered[0].permute(1, 2, 0).numpy() + 1), IMAGE_PX).clip(0, 255).round().astype(np.uint8)
+    points = find_mesh(RgbBuffer(pixels), IMAGE_PX * LANDMARKS).measurement.points
+    return pixels, points
