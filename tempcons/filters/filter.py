@@ -6,6 +6,7 @@ from typing import TypeVar
 
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.surface import Surface
 from tempcons.errors import ConfigError
 from tempcons.faces.following import TrackedHead
 from tempcons.video.buffer import FrameBuffer
@@ -30,17 +31,24 @@ class Filter:
 def stack(filters: Sequence[Filter]) -> Filter:
     """One or more filters as one, in their order, but with glasses on top.
 
+    Those that change the face's shape come after those that don't, whose paint then moves with it.
+
     Raises:
         ConfigError: no filter, or more than one pair of glasses.
     """
     if not filters:
         raise ConfigError("filter", "no filter is given", "name one, such as beard")
-    layers = sorted((layer for one in filters for layer in one.layers), key=lambda layer: isinstance(layer, Glasses))
+    layers = [layer for one in sorted(filters, key=_changes_shape) for layer in one.layers]
+    layers.sort(key=lambda layer: isinstance(layer, Glasses))
     name = "+".join(one.name for one in filters)
     if sum(isinstance(layer, Glasses) for layer in layers) > 1:
         raise ConfigError("filter", f"{name} has more than one pair of glasses", "choose one")
     licences = {source: licence for one in filters for source, licence in one.licences.items()}
     return Filter(name, tuple(layers), licences, all(one.commercial_use for one in filters))
+
+
+def _changes_shape(filter_: Filter) -> bool:
+    return any(isinstance(layer, Surface) and layer.displacement.offsets.any() for layer in filter_.layers)
 
 
 def paint_frames(
