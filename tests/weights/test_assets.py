@@ -18,7 +18,7 @@ MEGABYTES = 45
 
 
 def test_all_together_are_light():
-    assert sum(path.stat().st_size for path in ASSETS.iterdir()) < MEGABYTES * 1e6
+    assert sum(path.stat().st_size for path in ASSETS.rglob("*")) < MEGABYTES * 1e6
 
 
 @pytest.mark.parametrize("name", list_assets())
