@@ -19,13 +19,14 @@ defaults:
   - trainer: default
   - logger: wandb
   - experiment: null
+  - ablation: null
   - optional local: default
   - override hydra/help: tempcons
 
 # direct: the edit frame by frame; latent: phase 1; generator: phase 2 alone; both; full: both, and full frames with sound
 phase: full
 seed: 0
-# render the edit on every frame; else on keyframes alone (docs/layers.md)
+# render the edit on every frame; else on keyframes alone (docs/layers.md). A recipe may set it.
 every_frame: false
 # a clip of more than twice as many frames has its edit made on so many, and applied to all as a filter; null: made on all
 excerpt_frames: 72

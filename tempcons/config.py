@@ -9,7 +9,6 @@ from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.baselines.methods import Baseline, parse_baselines
-from tempcons.cli import CONF
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
@@ -18,8 +17,9 @@ from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
-from tempcons.old_names import nearest_inversion, nearest_look, without_gone
-from tempcons.people_settings import each_person
+from tempcons.settings.cli import CONF
+from tempcons.settings.old_names import nearest_inversion, nearest_look, without_gone
+from tempcons.settings.people import each_person
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
@@ -108,10 +108,9 @@ class Config:
 
     @property
     def draws_every_frame(self) -> bool:
-        """Whether the edit is drawn on every frame: it is asked for, published methods do, or a look redraws all."""
-        published = "tempcons" not in self.recipe.recipe
+        """Whether the edit is rendered on every frame: it is set, methods are compared, or a style repaints all."""
         has_layers = self.phase == "full" or self.draft
-        compared = not has_layers or published or self.compare or self.baselines
+        compared = not has_layers or self.compare or self.baselines
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
@@ -151,6 +150,8 @@ def _parse(composed: dict[str, Any]) -> Config:
     composed = composed | recipes_for(edit, composed) | {"inversion": inversion}
     values = {name: value for name, value in composed.items() if name not in (*RECIPE, "people")} | {"edit": edit}
     values["recipe"] = build(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
+    if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
+        values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
     values["baselines"] = parse_baselines(values.get("baselines", {}), build)
     return build(Config, {**values, "composed": composed}, "")
 

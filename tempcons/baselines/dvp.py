@@ -6,7 +6,7 @@ import torch
 from torch import Tensor, nn
 from torch.utils.data import DataLoader
 
-from tempcons.baselines.methods import DeepVideoPriorBaseline
+from tempcons.baselines.dvp_settings import PriorSettings
 from tempcons.frames import Frames, write_frames
 from tempcons.metrics.quality import Distance
 from tempcons.networks.video_prior import VideoPriorNet
@@ -26,10 +26,11 @@ class DeepVideoPrior(PartialCheckpointModule):
 
     trained = ("network",)
 
-    def __init__(self, distance: Distance, seed: int, settings: DeepVideoPriorBaseline) -> None:
+    def __init__(self, distance: Distance, seed: int, settings: PriorSettings) -> None:
         super().__init__()
         self.distance, self.settings = distance, settings
         self.network: nn.Module = VideoPriorNet(width=settings.width, seed=seed)
+        self.network.to(memory_format=torch.channels_last)  # a fifth faster on a CPU
 
     def forward(self, images: Tensor) -> Tensor:
         """Consistent images (B, 3, H, W) of the original ones; both in [-1, 1]."""

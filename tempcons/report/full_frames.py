@@ -5,19 +5,21 @@ from pathlib import Path
 from typing import Any
 
 import numpy as np
+import pandas as pd
 
 from tempcons.context import Context
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import around
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
-from tempcons.progress import track
 from tempcons.report.page import write_copy
 from tempcons.report.report import StepResults
 from tempcons.results import Clip
-from tempcons.threads import ahead
+from tempcons.runtime.progress import track
+from tempcons.runtime.threads import ahead
 
 COMPARED = 48  # frames at most
+PER_FRAME = "per_frame.csv"  # next to the copies: a row for each video and frame with a face
 
 
 def compare_whole(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
@@ -69,6 +71,10 @@ def compare_full_frames(
             write_copy(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
             found[name] = metrics.compute()
         scores = scorer.compute()
+        rows = [
+            pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
+        ]
+        pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
         return {name: metrics | scores[name].summary for name, metrics in relative_to_source(found).items()}
 
     key = {"clip": clip.key, "geometry": geometry.key, **depends, **family.cache_key("measuring_flow")}
