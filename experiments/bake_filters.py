@@ -17,7 +17,6 @@ import torch
 
 from experiments.generated_faces import LICENCE
 from experiments.generated_views import People, View
-from tempcons.allocator import keep_freed_memory
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement, fit_displacement
 from tempcons.compositing.filters import blur, disc, gray, ramp
@@ -29,6 +28,7 @@ from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
+from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.arrays import asset_licence
 
 Pair = tuple[View, View]  # without and with an edit

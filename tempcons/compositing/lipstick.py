@@ -17,6 +17,7 @@ from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.head_tracking import HeadImage
+from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import FrameBuffer
 
@@ -24,12 +25,13 @@ log = logging.getLogger(__name__)
 
 COVERAGE = 0.8  # of one coat
 SKIN_HUE = np.array([1.27, 0.92, 0.81])  # of skin in white light over its mean; much the same for dark and light skin
-CAST = 0.6  # exponent: how much of a face's difference from that hue is taken for the light's
+CAST = 0.8  # exponent: how much of a face's difference from that hue is taken for the light's
 SKIN_ALBEDO = 0.4, 0.8  # least and most intensity of a face over that of white in the same light
 LIT = 0.8  # light on the lips over that on the brightest thing around the head
 LUMA = np.array([0.299, 0.587, 0.114])
 MARGIN, REACH = 0.16, 0.03  # of the skin that the lips are compared with; blur within which colours move their edge
-GRAIN, EDGE = 0.01, 0.27  # blur of the colours against noise; half the edge's width, of a blurred mask's range
+GRAIN = 0.01  # blur of the colours, against noise
+INSIDE, EDGE = 0.62, 0.3  # value of a blurred mask at the edge, as overpainting shows most; half the edge's width
 SHAPE = 0.05  # blur that parts shading from creases
 SHADING, CREASES = 0.9, 1.4  # their exponents: some shading is the lips' pigment, and a strong colour hides creases
 GLOSS, HIGHLIGHT = 0.9, (0.0, 0.3)  # weight of highlights; relative excess of brightness over which they turn white
@@ -74,6 +76,8 @@ class Lipstick:
         brightness = gray(source) + DARK
         mean = _mean(brightness, lips).item() + 1e-3
         smooth = (blur(brightness * lips, SHAPE * scale) + 0.01 * mean) / (blur(lips, SHAPE * scale) + 0.01)
+        # What is brighter at the edge is skin or teeth, and no highlight.
+        brightness -= (brightness - smooth).clip(0) * (1 - ramp(blur(lips, REACH * scale / 2), (0.7, 1.0)))
         creases, white = brightness / smooth, (self.white * head.light).astype(np.float32)
         diffuse = (smooth / mean) ** SHADING * np.minimum(creases, 1 + HIGHLIGHT[1] / 2) ** CREASES
         specular = GLOSS * (brightness - smooth) * ramp(creases - 1, HIGHLIGHT)
@@ -93,11 +97,16 @@ def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
     visible = view.from_crop(visible_skin(head.masks), head.quad)
     colours = np.log(blur(image, max(GRAIN * scale, 0.5)) + DARK)
     core, skin = visible * ramp(mouth - 2 * opening, (0.5, 0.9)), visible * (1 - ramp(mouth, (0.02, 0.2)))
-    evidence = np.tanh(_log_odds(colours, core, skin) / 3)
-    inside = ramp(mouth + 0.3 * evidence, (0.55 - EDGE, 0.55 + EDGE))
+    evidence = blur(np.tanh(_log_odds(colours, core, skin) / 3), REACH * scale / 2)
+    # A blur blunts the corners; there, lip colours within the mesh's contour count as well.
+    mouth = np.maximum(mouth, blur(outer, REACH * scale / 2) * ramp(evidence, (0.0, 0.8)))
+    inside = ramp(mouth + 0.3 * evidence, (INSIDE - EDGE, INSIDE + EDGE))
     redness = colours[..., 0] - colours[..., 1]
-    paler = _mean(redness, core).item() - redness
-    teeth = ramp(paler, TEETH) * ramp(opening, (0.05, 0.2))
+    # In profile the mesh's lips may lie anywhere on the teeth; the real ones are no less red than the skin.
+    red, green, _ = np.log(head.light + DARK).tolist()
+    paler = max(_mean(redness, core).item(), red - green) - redness
+    is_turned = float(ramp(np.abs(head.pose.view[0]), TURNED))
+    teeth = ramp(paler, TEETH) * np.maximum(ramp(opening, (0.05, 0.2)), is_turned)
     return visible * inside * (1 - ramp(opening, (0.35, 0.7))) * (1 - teeth) * (1 - ramp(paler, FOREIGN))
 
 

@@ -81,7 +81,7 @@ class SmoothSkin:
         is_plain *= 1 - beard * ramp(strands / noise, STRANDS)
         weight = np.float32(amount * min(REMOVED * self.strength, 1)) * skin * is_plain
         change = cv2.scaleAdd(pores, -PORES_KEPT, detail)
-        change *= cv2.merge([grid.upsample(weight)] * 3)
+        change = cv2.multiply(change, cv2.merge([grid.upsample(weight)] * 3))
         frame.write(view.slices, before, cv2.subtract(source, change, dtype=cv2.CV_8U))
 
 

@@ -12,10 +12,10 @@ from PIL import ImageColor
 
 from tempcons.compositing.lipstick import Lipstick
 from tempcons.compositing.smooth_skin import SmoothSkin
-from tempcons.edit_names import Request, resolve
 from tempcons.errors import ConfigError, near_names
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter
+from tempcons.settings.edit_names import Request, resolve
 
 FOLDER = Path(__file__).parents[1] / "assets" / "filters"
 # All but the last two are files there.
@@ -36,7 +36,7 @@ READY_MADE = {
 }
 ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
 DEFAULT_SHADE = "#b02038"
-SHADES = {"nude": "#c08070", "rose": "#c85a70", "berry": "#8e2450", "wine": "#701c2c"}  # which CSS doesn't name
+SHADES = {"nude": "#ba7870", "rose": "#c85a70", "berry": "#8c2444", "wine": "#701c2c"}  # which CSS doesn't name
 OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
 MISSPELT = 0.8  # similarity from which a word that is no file was meant as a filter's name
 
@@ -104,7 +104,7 @@ def _ready_made(name: str, colour: str | None) -> Filter:
 
 
 def _edit_files() -> dict[str, Path]:
-    from tempcons.cli import CONF  # imports Hydra, which a right name doesn't wait for
+    from tempcons.settings.cli import CONF  # imports Hydra, which a right name doesn't wait for
 
     return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
 
