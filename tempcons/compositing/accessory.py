@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, is_monochrome, ramp
+from tempcons.compositing.filters import blur, coarse_blur, is_monochrome, ramp
 from tempcons.compositing.glasses_model import MIRROR, GlassesModel, LensShape
 from tempcons.compositing.surface import COVERS
 from tempcons.compositing.viewport import EXPOSURE_S, SHARPEST_PX, Viewport, camera_blur, estimate_softness
@@ -115,7 +115,7 @@ class Glasses:
         opacity = cv2.extractChannel(rims, 3)
         blocked = np.maximum(opacity, lens * np.float32(1 - self.transmission.mean()))
         dropped = cv2.warpAffine(blocked, np.array([[1, 0, 0], [0, 1, SHADOW_DROP * pose.scale]]), view.size[::-1])
-        lit = 1 - SHADOW * grid.upsample(scene.skin) * blur(dropped, SHADOW_BLUR * pose.scale)
+        lit = 1 - SHADOW * grid.upsample(scene.skin) * coarse_blur(dropped, SHADOW_BLUR * pose.scale)
         image = cv2.multiply(before, cv2.merge([lit] * 3), dtype=cv2.CV_32F)
         black, white = head.light * self.black, head.light * self.white
         tint = np.column_stack([np.diag(self.transmission), black * (1 - self.transmission)])

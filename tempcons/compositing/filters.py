@@ -37,6 +37,11 @@ def blur(image: np.ndarray, sigma: float) -> np.ndarray:
     """Gaussian blur; a wide one on a smaller grid."""
     if sigma <= 8:
         return cv2.GaussianBlur(image, (0, 0), sigma)
+    return coarse_blur(image, sigma)
+
+
+def coarse_blur(image: np.ndarray, sigma: float) -> np.ndarray:
+    """Gaussian blur at a quarter of the resolution: fast, and never narrower than about 2 px."""
     small = image
     for _ in range(2):  # each the mean of 2 x 2 pixels, and much faster than one of 4 x 4
         small = cv2.resize(small, (-(-small.shape[1] // 2), -(-small.shape[0] // 2)))

@@ -15,7 +15,7 @@ import numpy as np
 from safetensors.numpy import load, save
 
 from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.filters import blur, disc, gray, is_monochrome, ramp
+from tempcons.compositing.filters import blur, coarse_blur, disc, gray, is_monochrome, ramp
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -153,7 +153,7 @@ class Surface:
             for texture in self.textures(texels)
         )
         source = cv2.cvtColor(source, cv2.COLOR_RGB2RGBA)
-        light = cv2.convertScaleAbs(blur(source, LIGHT_BLUR / texels), beta=DARK)
+        light = cv2.convertScaleAbs(coarse_blur(source, LIGHT_BLUR / texels), beta=DARK)
         after = cv2.add(_times(source, ~darken), _times(light, brighten, self.peak))
         frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))
 

@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import islice
 
 import cv2
 import numpy as np
 
 from tempcons.faces import mesh, parsing
-from tempcons.faces.crop import transform
+from tempcons.faces.crop import crop_to_source, side_px, transform
 from tempcons.faces.head import Head
 from tempcons.faces.mesh_tracking import (
     ABSENT,
@@ -24,7 +25,6 @@ from tempcons.faces.mesh_tracking import (
     LOST,
     Measurement,
     MeshSmoother,
-    flow_image,
     head_crop,
     head_quad,
     map_mesh,
@@ -44,7 +44,7 @@ SIMILAR = 0.12  # difference of log colours up to which a place shows the same t
 
 @dataclass(frozen=True)
 class HeadImage:
-    """The surroundings of a head, reduced by a whole factor to about the resolution of a head crop."""
+    """The surroundings of a head, at the resolution of a head crop or less."""
 
     pixels: np.ndarray  # (h, w, 3) uint8
     window: Window  # of the frame
@@ -54,15 +54,21 @@ class HeadImage:
     def around(cls, frame: FrameBuffer, points: np.ndarray) -> HeadImage:
         """Of a mesh (468, 3) in a frame; beyond the frame's edge, the nearest part of it."""
         pose, size = load_template().pose_of(points), np.array(frame.size[::-1])
-        step = int(np.clip(round(2 * CROP_HALF_SIDE * pose.scale / CROP_PX + 0.1), 1, size.min()))
+        reduction = max(2 * CROP_HALF_SIDE * pose.scale / CROP_PX, 1.0)
+        step = int(np.clip(reduction + 0.4, 1, size.min()))
         centre = pose.to_image(CROP_CENTRE)[:2]
         low = ((centre - REACH * pose.scale) // step * step).clip(0, size - step).astype(int)
         high = np.ceil(centre + REACH * pose.scale).clip(low + step, size).astype(int)
         (left, top), (right, bottom) = low.tolist(), high.tolist()
         window = slice(top, bottom), slice(left, right)
-        return cls(frame.read(window, step), window, np.column_stack([step * np.eye(2), low + (step - 1) / 2]))
+        pixels, rest = frame.read(window, step), reduction / step
+        if rest > 1 and min(pixels.shape[:2]) > rest:  # 1.6 at most, which bilinear sampling does without aliasing
+            pixels = cv2.resize(pixels, None, fx=1 / rest, fy=1 / rest)
+        else:
+            reduction = step
+        return cls(pixels, window, np.column_stack([reduction * np.eye(2), low + (reduction - 1) / 2]))
 
-    @property
+    @cached_property
     def from_frame(self) -> np.ndarray:
         """(2, 3) the inverse of ``to_frame``."""
         return cv2.invertAffineTransform(self.to_frame)
@@ -70,6 +76,23 @@ class HeadImage:
     def crop(self, quad: np.ndarray) -> np.ndarray:
         """(CROP_PX, CROP_PX, 3) uint8 at a quad (4, 2) of the frame."""
         return head_crop(self.pixels, transform(self.from_frame, quad))
+
+    def mask_crop(self, quad: np.ndarray) -> np.ndarray:
+        """(MASK_PX, MASK_PX, 3) uint8: :meth:`crop` at the size of the masks."""
+        factor = int(np.clip(round(side_px(quad) / self.to_frame[0, 0] / MASK_PX), 1, min(2, *self.pixels.shape[:2])))
+        small = cv2.resize(self.pixels, None, fx=1 / factor, fy=1 / factor)
+        matrix = crop_to_source((transform(self.from_frame, quad) + 0.5) / factor - 0.5, MASK_PX)
+        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        return cv2.warpAffine(small, matrix, (MASK_PX, MASK_PX), flags=flags, borderMode=cv2.BORDER_REFLECT)
+
+    @cached_property
+    def _gray(self) -> np.ndarray:
+        return cv2.cvtColor(self.pixels, cv2.COLOR_RGB2GRAY)
+
+    def flow_crop(self, quad: np.ndarray) -> np.ndarray:
+        """(CROP_PX, CROP_PX) uint8: :meth:`crop` in gray for optical flow, equally bright in any light."""
+        gray = head_crop(self._gray, transform(self.from_frame, quad))
+        return cv2.convertScaleAbs(gray, alpha=110 / (cv2.mean(gray)[0] + 1))
 
 
 @dataclass(frozen=True)
@@ -165,18 +188,20 @@ class HeadTracker:
     def add(self, sighting: Sighting) -> list[Head]:
         """Take the next frame; returns the head of the one ``lag`` frames before it, if there is one."""
         quad = head_quad(sighting.measurement.points)
-        large = sighting.image.crop(quad)
-        crop = cv2.resize(large, (MASK_PX, MASK_PX), interpolation=cv2.INTER_AREA)
+        crop = sighting.image.mask_crop(quad)
         masks = self.parser(sighting, quad, crop)
         measurement = turn_into_silhouette(sighting.measurement, (masks[..., 0] + masks[..., 1]).clip(0, 1))
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)
-        new, step = _Observation(measurement, quad, light, flow_image(large), _log_colours(crop), masks, *sums), None
+        new, step = (
+            _Observation(measurement, quad, light, sighting.image.flow_crop(quad), _log_colours(crop), masks, *sums),
+            None,
+        )
         if self._recent:
             old = self._recent[-1]
             shifted = old.quad + (measurement.points - old.measurement.points)[:, :2].mean(0)
-            images = old.gray, flow_image(sighting.image.crop(shifted))
+            images = old.gray, sighting.image.flow_crop(shifted)
             step = track_step(images, (old.quad, shifted), old.measurement, measurement, old.masks[..., 0])
         for old in self._recent:
             _share_masks(old, new)

@@ -104,12 +104,6 @@ def turn_into_silhouette(measurement: Measurement, head: np.ndarray) -> Measurem
     return measurement._replace(points=(points - pivot) @ cv2.Rodrigues(angle * axis)[0].T + pivot)
 
 
-def flow_image(crop: np.ndarray) -> np.ndarray:
-    """(CROP_PX, CROP_PX) uint8 of a head crop, equally bright in any light."""
-    gray = cv2.cvtColor(crop, cv2.COLOR_RGB2GRAY)
-    return cv2.convertScaleAbs(gray, alpha=110 / (cv2.mean(gray)[0] + 1))
-
-
 def track_step(
     images: tuple[np.ndarray, np.ndarray],
     quads: tuple[np.ndarray, np.ndarray],
@@ -120,7 +114,7 @@ def track_step(
     """How the mesh moves between two frames: with the flow where that is reliable, else rigidly with the head.
 
     Args:
-        images: the :func:`flow_image` of both.
+        images: (CROP_PX, CROP_PX) uint8 head crops of both.
         quads: (4, 2) of these; they differ by a shift alone.
         face: (S, S) in [0, 1]: where the face is uncovered, on the first.
     """

@@ -101,7 +101,7 @@ def to_tflite(state: Mapping[str, np.ndarray]) -> bytes:
         return graph.conv(x, weight, bias - gain * mean, Activation.RELU)
 
     image = graph.tensor([1, SIZE, SIZE, 3])
-    x, taps = conv(image, "trunk.0.0", Activation.RELU6, 2), []
+    x, taps = conv(image, "trunk.0.0", Activation.RELU6, 2), list[int]()
     for number in range(1, TAPS[-1] + 1):
         block = f"trunk.{number}"
         y = conv(x, f"{block}.expand", Activation.RELU6) if f"{block}.expand.weight" in state else x
