@@ -1,6 +1,6 @@
-"""Measure ``tempcons steady`` next to other ways to take the flicker out of an edit (the table in docs/steady.md).
+"""Compare ``tempcons steady`` with other deflickering methods (the table in docs/steady.md).
 
-"colour" is how far the mean colours of 12 x 8 regions are from the edit's, in levels of 255.
+"colour" is the distance of the mean colours of 12 x 8 regions from the edit's, as an intensity (0 to 255).
 
 python -m experiments.compare_deflicker original.mp4 edited.mp4 --frames 60
 """
@@ -21,8 +21,8 @@ from tempcons.baselines.dvp import DeepVideoPrior, fit_video_prior
 from tempcons.baselines.methods import DeepVideoPriorBaseline
 from tempcons.cache import Cache
 from tempcons.deflicker.pair import resized
-from tempcons.deflicker.run import whole_frames
-from tempcons.deflicker.steps import make_steady
+from tempcons.deflicker.run import full_frame_metrics
+from tempcons.deflicker.steps import remove_flicker
 from tempcons.family import load_lpips
 from tempcons.frames import Frames
 from tempcons.metrics.evaluate import reduced_size
@@ -32,14 +32,14 @@ from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video
 
-# Name, options, and how many frames it leaves out at each end.
+# FFmpeg's filter name, its options, and the number of frames that it drops at each end.
 FILTERS = {"ffmpeg deflicker": ("deflicker", "", 0), "ffmpeg tmedian": ("tmedian", "radius=2", 2)}
 COLUMNS = ("e_warp", "e_long", "sharpness", "colour")
-REGIONS = (12, 8)  # across and down
+REGIONS = (12, 8)  # columns, rows
 
 
-def filtered(frames: np.ndarray, name: str, options: str, margin: int) -> Iterator[np.ndarray]:
-    """(T, H, W, 3) uint8 frames after one of FFmpeg's filters."""
+def apply_ffmpeg_filter(frames: np.ndarray, name: str, options: str, margin: int) -> Iterator[np.ndarray]:
+    """Apply one of FFmpeg's filters to (T, H, W, 3) uint8 frames."""
     graph = av.filter.Graph()
     height, width = frames.shape[1:3]
     layout = av.VideoFormat("yuv444p", width, height)
@@ -51,18 +51,18 @@ def filtered(frames: np.ndarray, name: str, options: str, margin: int) -> Iterat
         graph.push(frame)
     graph.push(None)
     for _ in frames:
-        found = graph.pull()
-        assert isinstance(found, av.VideoFrame)
-        yield found.to_ndarray(format="rgb24")
+        output = graph.pull()
+        assert isinstance(output, av.VideoFrame)
+        yield output.to_ndarray(format="rgb24")
 
 
 def region_colours(frames: np.ndarray) -> np.ndarray:
-    """(8, 12, 3): the mean colour of each region of a video, in levels."""
+    """Return the mean colour (8, 12, 3) of each region of a video, from 0 to 255."""
     return np.mean([cv2.resize(frame, REGIONS, interpolation=cv2.INTER_AREA).astype(float) for frame in frames], 0)
 
 
-def by_video_prior(edited: np.ndarray, original: np.ndarray, folder: Path) -> np.ndarray:
-    """(T, H, W, 3) uint8 frames after Deep Video Prior, with the settings of ``baselines=[dvp]``."""
+def apply_video_prior(edited: np.ndarray, original: np.ndarray, folder: Path) -> np.ndarray:
+    """Apply Deep Video Prior to (T, H, W, 3) uint8 frames, with the settings of ``baselines=[dvp]``."""
     config = compose("baselines=[dvp]")
     settings = config.baselines["dvp"]
     assert isinstance(settings, DeepVideoPriorBaseline)
@@ -72,39 +72,39 @@ def by_video_prior(edited: np.ndarray, original: np.ndarray, folder: Path) -> np
 
 
 def main() -> None:
-    """Print a table of the original, the edit, and what each method makes of it."""
+    """Print a table of metrics for the original, the edit, and each method's result."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("original")
     parser.add_argument("edited")
-    parser.add_argument("--frames", type=int, default=60, help="the first ones")
-    parser.add_argument("--size", type=int, help="longer side in px at most, at which all are compared")
-    parser.add_argument("--dvp", action="store_true", help="Deep Video Prior too: at 320 px a quarter minute a frame")
-    given = parser.parse_args()
+    parser.add_argument("--frames", type=int, default=60, help="number of frames, from the start")
+    parser.add_argument("--size", type=int, help="downscale to this longer side, in pixels")
+    parser.add_argument("--dvp", action="store_true", help="also run Deep Video Prior (15 s per frame at 320 px)")
+    args = parser.parse_args()
     with tempfile.TemporaryDirectory() as scratch:
         cache = Cache(Path(scratch))
         for name in ("original", "edited"):
-            clip = read_clip(ClipConfig(getattr(given, name), num_frames=given.frames), cache)
-            small = (resized(frame, reduced_size(clip.frames.size, given.size)) for frame in clip.frames.stream())
+            clip = read_clip(ClipConfig(getattr(args, name), num_frames=args.frames), cache)
+            small = (resized(frame, reduced_size(clip.frames.size, args.size)) for frame in clip.frames.stream())
             write_video(Path(scratch) / f"{name}.mkv", small, VideoSettings(clip.fps, lossless=True))
-        made = make_steady(f"{scratch}/edited.mkv", f"{scratch}/original.mkv", cache)
-        pair = made.pair
+        result = remove_flicker(f"{scratch}/edited.mkv", f"{scratch}/original.mkv", cache)
+        pair = result.pair
         original = np.stack([pair.source(position, pair.edited.size) for position in range(len(pair.edited))])
         videos = {"original": original, "edited": pair.edited.take(slice(None))}
         for name, filter_ in FILTERS.items():
-            videos[name] = np.stack(list(filtered(videos["edited"], *filter_)))
-        if given.dvp:
-            videos["deep video prior"] = by_video_prior(videos["edited"], original, Path(scratch))
-        videos["tempcons steady"] = np.stack(list(made.stream()))
+            videos[name] = np.stack(list(apply_ffmpeg_filter(videos["edited"], *filter_)))
+        if args.dvp:
+            videos["deep video prior"] = apply_video_prior(videos["edited"], original, Path(scratch))
+        videos["tempcons steady"] = np.stack(list(result.stream()))
         rows = {}
         for name, frames in videos.items():
-            metrics = whole_frames(made)
+            metrics = full_frame_metrics(result)
             for _ in metrics.watch(frames):
                 pass
             change = np.abs(region_colours(frames) - region_colours(videos["edited"]))
             rows[name] = {**metrics.compute(), "colour": float(change.mean())}
-    sharp = rows["edited"]["sharpness"]
-    rows = {name: {**row, "sharpness": share(row["sharpness"], sharp)} for name, row in rows.items()}
-    print_table(Path(given.edited).name, rows, COLUMNS, baseline="original")
+    edit_sharpness = rows["edited"]["sharpness"]
+    rows = {name: {**row, "sharpness": share(row["sharpness"], edit_sharpness)} for name, row in rows.items()}
+    print_table(Path(args.edited).name, rows, COLUMNS, baseline="original")
 
 
 if __name__ == "__main__":

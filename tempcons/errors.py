@@ -13,7 +13,7 @@ if TYPE_CHECKING:  # the command line's checks come before the seconds that impo
 
 
 class TempconsError(Exception):
-    """An error that the user can fix: it names the stage, what was found, and what to do.
+    """An error that the user can fix: it names the stage, the problem, and the remedy.
 
     ``train.py`` and the command-line tools print it as one message and exit with code 1.
     """
@@ -31,7 +31,7 @@ class InputError(TempconsError):
 
 
 class ConfigError(TempconsError):
-    """Settings that are wrong or don't go together."""
+    """Settings that are invalid or conflict with each other."""
 
 
 class WeightsError(TempconsError):
@@ -39,24 +39,24 @@ class WeightsError(TempconsError):
 
 
 class NotCachedError(Exception):
-    """A dry run came to a step that isn't in the cache."""
+    """A dry run reached a stage that isn't in the cache."""
 
 
 def near_names(name: str, known: Iterable[str]) -> str:
-    """'did you mean a, b?' for a misspelt name, or the list of all names."""
+    """Return the hint 'did you mean a, b?' for a misspelt name, or the list of all names if none is close."""
     names = sorted(set(known))
     close = difflib.get_close_matches(name, names, n=3, cutoff=0.5)
     return f"did you mean {', '.join(close)}?" if close else f"known: {', '.join(names)}"
 
 
 def id_ranges(ids: Iterable[int]) -> str:
-    """'41-44, 50' for [41, 42, 43, 44, 50]."""
+    """Format ids as ranges: [41, 42, 43, 44, 50] gives '41-44, 50'."""
     runs = [[i for _, i in run] for _, run in groupby(enumerate(ids), lambda pair: pair[1] - pair[0])]
     return ", ".join(f"{run[0]}-{run[-1]}" if len(run) > 1 else str(run[0]) for run in runs)
 
 
 def check_number(name: str, value: float | None, low: float = -math.inf, above: bool = False) -> None:
-    """Raise ConfigError unless a setting is None, or finite and at least ``low``, or above it, which is 0 then."""
+    """Raise ConfigError unless a setting is None, or finite and >= ``low``. ``above`` means > ``low``, for low = 0."""
     if value is None:
         return
     if not math.isfinite(value):

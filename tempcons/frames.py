@@ -1,4 +1,4 @@
-"""Frames on disk, read as images in [-1, 1]: memory-mapped arrays, or a lossless video where they are large."""
+"""Frames on disk, stored as memory-mapped arrays or, if large, as lossless video; read as images in [-1, 1]."""
 
 from __future__ import annotations
 
@@ -23,16 +23,16 @@ from tempcons.errors import InputError
 if TYPE_CHECKING:  # filters read and write frames without torch
     from torch import Tensor
 
-PACKED = ".nut"
-PACKED_ABOVE = 2e9  # bytes of all frames; decoding them takes longer than reading
-PACKED_LONGER = 320  # frames, of any size
-PACKED_SHARE = 0.5  # of the frames' size, at most for most cameras
-PACKED_RATE = 25  # any
+PACKED = ".nut"  # suffix of packed frames, which are a lossless video
+PACKED_ABOVE = 2e9  # total bytes above which frames are packed; decoding is slower than reading an array
+PACKED_LONGER = 320  # number of frames above which they are packed, whatever their size
+PACKED_SIZE_RATIO = 0.5  # packed size over raw size; an upper bound for most cameras
+PACKED_RATE = 25  # arbitrary frame rate
 Positions = Sequence[int] | np.ndarray
 
 
 def to_images(frames: np.ndarray) -> Tensor:
-    """(B, H, W, 3) or (H, W, 3) uint8 RGB to (B, 3, H, W) float32 in [-1, 1]."""
+    """Convert (B, H, W, 3) or (H, W, 3) uint8 RGB to (B, 3, H, W) float32 in [-1, 1]."""
     import torch
 
     batch = frames if frames.ndim == 4 else frames[None]
@@ -41,23 +41,23 @@ def to_images(frames: np.ndarray) -> Tensor:
 
 
 def to_frames(images: Tensor) -> np.ndarray:
-    """(B, 3, H, W) in [-1, 1] (clamped) to (B, H, W, 3) uint8 RGB, rounded to nearest."""
+    """Convert (B, 3, H, W) images to (B, H, W, 3) uint8 RGB, clamping to [-1, 1] and rounding to nearest."""
     scaled = images.detach().clamp(-1, 1).add(1).mul(127.5).round_()
     return scaled.byte().permute(0, 2, 3, 1).cpu().contiguous().numpy()
 
 
 class StreamedFrames:
-    """(T, H, W, 3) uint8 frames that are decoded when they are read; the last one is held.
+    """(T, H, W, 3) uint8 frames that are decoded on demand. The most recent frame is cached.
 
-    Frames read one after another are decoded once; any others cost a seek. Several threads may read, and so
-    may a forked process, which opens a decoder of its own.
+    Sequential reads decode each frame once; other reads cost a seek. Several threads may read, and so may a forked
+    process, which opens its own decoder.
 
     Args:
         shape: (T, H, W).
-        decode: the frames from a position on, as the decoder gives them.
-        show: one of these as pixels, which those that are skipped needn't be.
-        filename: from which :meth:`Frames.open` gives the same, if there is one.
-        skipped: frames at most that are decoded in place of a seek.
+        decode: yields the decoded frames from a position on.
+        convert: converts a decoded frame to pixels. It is not called for skipped frames.
+        filename: the file from which :meth:`Frames.open` gives the same frames, if there is one.
+        max_skip: the largest number of frames that are decoded instead of seeking.
     """
 
     dtype, ndim = np.dtype(np.uint8), 4
@@ -66,39 +66,39 @@ class StreamedFrames:
         self,
         shape: Sequence[int],
         decode: Callable[[int], Iterator[Any]],
-        show: Callable[[Any], np.ndarray] = np.asarray,
+        convert: Callable[[Any], np.ndarray] = np.asarray,
         filename: Path | None = None,
-        skipped: int = 8,
+        max_skip: int = 8,
     ) -> None:
-        self.shape, self.decode, self.show, self.filename = (*shape, 3), decode, show, filename
-        self.skipped = skipped
-        self._held: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, pixels, the frames that follow
+        self.shape, self.decode, self.convert, self.filename = (*shape, 3), decode, convert, filename
+        self.max_skip = max_skip
+        self._cursor: tuple[int, np.ndarray, Iterator[Any]] | None = None  # position, its pixels, the decoder
         self._lock = Lock()
         _streams.add(self)
 
     def __len__(self) -> int:
         return self.shape[0]
 
-    def anew(self) -> StreamedFrames:
-        """The same frames, with a decoder of their own."""
-        return StreamedFrames(self.shape[:3], self.decode, self.show, self.filename, self.skipped)
+    def with_new_decoder(self) -> StreamedFrames:
+        """Return the same frames with an independent decoder."""
+        return StreamedFrames(self.shape[:3], self.decode, self.convert, self.filename, self.max_skip)
 
     def __getitem__(self, positions: int | list[int]) -> np.ndarray:
         if isinstance(positions, int):
-            return self._at(positions)
-        frames = [self._at(position) for position in positions]
+            return self._read(positions)
+        frames = [self._read(position) for position in positions]
         return np.stack(frames) if frames else np.empty((0, *self.shape[1:]), np.uint8)
 
-    def _at(self, position: int) -> np.ndarray:
+    def _read(self, position: int) -> np.ndarray:
         with self._lock:
-            held, self._held = self._held, None  # a decoder that fails has ended
-            if held is not None and 0 <= position - held[0] <= self.skipped:
-                at, pixels, frames = held
+            cursor, self._cursor = self._cursor, None  # a decoder that raises can't be reused
+            if cursor is not None and 0 <= position - cursor[0] <= self.max_skip:
+                current, pixels, frames = cursor
             else:
-                at, frames = position - 1, self.decode(position)
-            if at < position:
-                pixels = self.show(next(islice(frames, position - at - 1, None)))
-            self._held = position, pixels, frames
+                current, frames = position - 1, self.decode(position)
+            if current < position:
+                pixels = self.convert(next(islice(frames, position - current - 1, None)))
+            self._cursor = position, pixels, frames
             return pixels
 
 
@@ -109,12 +109,12 @@ _inherited_decoders: list[object] = []
 def _abandon_decoders() -> None:
     """Keep a forked process, such as a data loader's worker, from using or closing its parent's decoders.
 
-    A fork copies a decoder without its threads, so both would wait for them forever.
+    A fork copies a decoder without its threads, so using or closing it would wait for them forever.
     """
     for stream in _streams:
-        _inherited_decoders.append(stream._held)
-        stream._held, stream._lock = None, Lock()
-    gc.freeze()  # the collector would close those that the parent has dropped but not yet collected
+        _inherited_decoders.append(stream._cursor)
+        stream._cursor, stream._lock = None, Lock()
+    gc.freeze()  # else the collector would close decoders that the parent has dropped but not yet collected
 
 
 if hasattr(os, "register_at_fork"):  # Windows doesn't fork
@@ -122,20 +122,22 @@ if hasattr(os, "register_at_fork"):  # Windows doesn't fork
 
 
 def unpack(path: Path) -> StreamedFrames:
-    """The frames of a file written by :func:`pack`."""
+    """Open a file written by :func:`pack`."""
     with av.open(str(path)) as container:
         shape = [int(side) for side in container.metadata["title"].split("x")]
 
     def decode(position: int) -> Iterator[av.VideoFrame]:
         with av.open(str(path)) as container:
             container.seek(position * av.time_base // PACKED_RATE)
-            yield from (one for one in container.decode(video=0) if round((one.time or 0) * PACKED_RATE) >= position)
+            yield from (
+                frame for frame in container.decode(video=0) if round((frame.time or 0) * PACKED_RATE) >= position
+            )
 
     return StreamedFrames(shape, decode, lambda frame: frame.to_ndarray(format="rgb24"), path)
 
 
 class Frames:
-    """T uint8 RGB frames (T, H, W, 3), usually memory-mapped from a ``.npy`` file, or packed where they are large."""
+    """T uint8 RGB frames (T, H, W, 3), memory-mapped from a ``.npy`` file, decoded from a video, or in memory."""
 
     def __init__(self, array: np.ndarray | StreamedFrames, positions: Positions | None = None) -> None:
         if array.ndim != 4 or array.shape[-1] != 3 or array.dtype != np.uint8:
@@ -145,13 +147,13 @@ class Frames:
 
     @classmethod
     def open(cls, path: Path, positions: Positions | None = None) -> Frames:
-        """Memory-map frames written by :func:`write_frames`, or unpack them as they are read."""
+        """Open frames written by :func:`write_frames`: memory-mapped, or decoded on demand if they are packed."""
         if (packed := path.with_suffix(PACKED)).exists():
             return cls(unpack(packed), positions)
         return cls(np.load(path, mmap_mode="r", allow_pickle=False), positions)
 
     def __reduce__(self) -> tuple:
-        """Frames of a file are sent to other processes as its path, others as they are."""
+        """Pickle file-backed frames as their path, and all others by value."""
         path = getattr(self.array, "filename", None)
         if path is None:
             return Frames, (self.array, self.positions)
@@ -161,7 +163,7 @@ class Frames:
         return len(self.positions)
 
     def only(self, positions: Positions) -> Frames:
-        """Some of the frames, without copying them."""
+        """Return a view of the frames at these positions, without copying them."""
         return Frames(self.array, self.positions[positions])
 
     @property
@@ -170,7 +172,7 @@ class Frames:
         return self.array.shape[1], self.array.shape[2]
 
     def take(self, index: int | slice | Sequence[int]) -> np.ndarray:
-        """Copy some frames (B, H, W, 3), or one (H, W, 3).
+        """Return a copy of several frames (B, H, W, 3), or of one (H, W, 3).
 
         The mapped pages are released at once, so memory doesn't grow while a long clip is read.
         """
@@ -181,12 +183,14 @@ class Frames:
         return frames
 
     def stream(self) -> Iterator[np.ndarray]:
-        """Copies of the frames (H, W, 3), one after another; other readers don't make a decoder seek."""
-        own = Frames(self.array.anew(), self.positions) if isinstance(self.array, StreamedFrames) else self
-        return (own.take(position) for position in range(len(self)))
+        """Yield copies of the frames (H, W, 3) in order, with a separate decoder that other readers can't disturb."""
+        reader = (
+            Frames(self.array.with_new_decoder(), self.positions) if isinstance(self.array, StreamedFrames) else self
+        )
+        return (reader.take(position) for position in range(len(self)))
 
     def images(self, index: int | slice | Sequence[int] | None = None) -> Tensor:
-        """Frames as (B, 3, H, W) float32 in [-1, 1]; all of them without ``index``."""
+        """Return frames as (B, 3, H, W) float32 in [-1, 1]; all of them if ``index`` is None."""
         return to_images(self.take(slice(None) if index is None else index))
 
     @property
@@ -202,7 +206,7 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
     """Write a ``.npy`` of (T, H, W) RGB frames batch by batch; memory doesn't grow with T.
 
     Args:
-        path: file to write, to give to :meth:`Frames.open`; callers write into a folder that is renamed when complete.
+        path: the file to write, for :meth:`Frames.open`. Callers write into a folder that is renamed when complete.
         shape: (T, H, W).
         batches: (B, 3, H, W) images in [-1, 1] or (B, H, W, 3) uint8 frames.
 
@@ -213,7 +217,7 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
     count = 0
     is_large = 3 * math.prod(shape) > PACKED_ABOVE or shape[0] > PACKED_LONGER
     try:
-        with pack(path.with_suffix(PACKED), shape) if is_large else _plain(path, shape) as write:
+        with pack(path.with_suffix(PACKED), shape) if is_large else _npy_writer(path, shape) as write:
             for batch in batches:
                 frames = batch if isinstance(batch, np.ndarray) else to_frames(batch)
                 if frames.dtype != np.uint8 or frames.shape[1:] != (*shape[1:], 3):
@@ -228,8 +232,8 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
 
 
 @contextmanager
-def _plain(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
-    """A function that adds frames to a new ``.npy``; not memory-mapped: there, a full disk kills the process."""
+def _npy_writer(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
+    """Yield a function that appends frames to a new ``.npy``. With a memory map, a full disk would kill the process."""
     with path.open("wb") as file:
         header = {"descr": "|u1", "fortran_order": False, "shape": (*shape, 3)}
         np.lib.format.write_array_header_1_0(file, header)
@@ -238,7 +242,7 @@ def _plain(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.nda
 
 @contextmanager
 def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
-    """A function that adds (B, H, W, 3) uint8 frames to a new file of (T, H, W) ones."""
+    """Yield a function that appends (B, H, W, 3) uint8 frames to a new lossless video of shape (T, H, W)."""
     with av.open(str(path), "w", format="nut") as container:
         container.metadata["title"] = "x".join(map(str, shape))
         stream = container.add_stream("utvideo", rate=PACKED_RATE, options={"pred": "median"})
@@ -255,11 +259,11 @@ def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarr
 
 
 def spread(count: int, wanted: int) -> list[int]:
-    """Positions spread evenly over a clip of ``count`` frames: as many as are wanted, or all."""
+    """Return ``wanted`` evenly spaced positions in a clip of ``count`` frames, or all if it has fewer."""
     return np.unique(np.linspace(0, count - 1, wanted).round().astype(int)).tolist()
 
 
 def around(middle: int, count: int, wanted: int) -> range:
-    """Successive positions around one of a clip of ``count`` frames: as many as are wanted, or all."""
+    """Return ``wanted`` consecutive positions around ``middle`` in a clip of ``count`` frames, or all if fewer."""
     first = max(0, min(middle - wanted // 2, count - wanted))
     return range(first, min(first + wanted, count))

@@ -1,16 +1,16 @@
-"""Backward warping by optical flow: the one convention of the project.
+"""Backward warping by optical flow, in the convention that the whole project uses.
 
 Convention:
     - flow is (B, 2, H, W), in pixels of its own grid, x first; F_{a->b} lives on the grid of a: the
       point p of a is at p + F_{a->b}(p) in b;
     - warp(I_b, F_{a->b})(p) = I_b(p + F_{a->b}(p)): b's image on a's grid;
-    - pixel centres are at whole numbers, so the image spans [0, W-1] x [0, H-1] (what PyTorch calls
+    - pixel centres are at integers, so the image spans [0, W-1] x [0, H-1] (what PyTorch calls
       align_corners=True); bilinear; zeros outside, or the border repeated;
     - zero flow is the identity, and a whole-pixel shift is exact, to the last bit.
 
-Normalising positions by W - 1, as ``grid_sample(align_corners=True)`` and ``kornia.remap`` need it, rounds them,
-so that zero flow changes the image. On a grid whose sides are powers of two it is exact. So the image is padded
-with zeros to such sides, which changes nothing else, since outside is zero anyway.
+Normalising positions by W - 1, as ``grid_sample(align_corners=True)`` and ``kornia.remap`` require, rounds them,
+so that even zero flow changes the image. Normalising is exact on a grid whose sides are powers of two, so the image
+is zero-padded to such a size. This has no other effect, since everything outside the image is zero anyway.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ def pixel_grid(height: int, width: int, like: Tensor) -> Tensor:
 
 
 def inside(flow: Tensor) -> Tensor:
-    """Where p + F(p) falls on the image: (B, 1, H, W), 1 inside [0, W-1] x [0, H-1], else 0."""
+    """Return a (B, 1, H, W) mask that is 1 where p + F(p) lies inside [0, W-1] x [0, H-1], else 0."""
     height, width = flow.shape[-2:]
     x, y = (pixel_grid(height, width, flow) + flow.detach()).split(1, dim=1)
     within = (x >= 0) & (x <= width - 1) & (y >= 0) & (y <= height - 1)
@@ -52,18 +52,18 @@ def inside(flow: Tensor) -> Tensor:
 
 
 def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tensor, Tensor]:
-    """Bring ``image`` (of b) onto the grid of a: warped(p) = image(p + F_{a->b}(p)).
+    """Warp ``image``, which shows frame b, onto the grid of frame a: warped(p) = image(p + F_{a->b}(p)).
 
     Args:
         image: (B, C, H, W), any range.
         flow: (B, 2, H, W) F_{a->b} in pixels, x first. Gradients reach both arguments.
-        padding: what lies outside: zeros, or the nearest border pixel.
+        padding: the values outside the image: zeros, or the nearest border pixel.
 
     Returns:
         (B, C, H, W) warped image and (B, 1, H, W) validity mask (1 inside, 0 outside, no gradient).
 
     Raises:
-        ValueError: shapes that don't fit together.
+        ValueError: the shapes don't match.
     """
     batch, _, height, width = image.shape
     check_shape(flow, (batch, 2, height, width), "flow")
@@ -71,32 +71,32 @@ def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tenso
     if padding == "border":
         limits = flow.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1)
         position = position.clamp(flow.new_zeros(1), limits)
-    return _look_up(image, _normalised(position)), inside(flow)
+    return _sample(image, _normalise_positions(position)), inside(flow)
 
 
 @dataclass(frozen=True)
 class FixedWarp:
-    """A warp along flow that stays the same, for many images: see :func:`warp`."""
+    """A warp along a fixed flow, precomputed for reuse on many images. See :func:`warp`."""
 
-    positions: Tensor  # (B, H, W, 2) where to look, in the units of ``grid_sample``
+    positions: Tensor  # (B, H, W, 2) sampling positions, in the units of ``grid_sample``
     valid: Tensor  # (B, 1, H, W) validity mask
-    mode: Mode = "bilinear"  # how values between pixels are found; "bicubic" blurs less, and repeats the border outside
+    mode: Mode = "bilinear"  # interpolation; "bicubic" blurs less, and pads by repeating the border
 
     @classmethod
     def along(cls, flow: Tensor, mode: Mode = "bilinear") -> FixedWarp:
-        """Along ``flow`` (B, 2, H, W) in pixels, x first, which gets no gradient."""
+        """Precompute the warp along ``flow`` (B, 2, H, W) in pixels, x first. No gradient reaches the flow."""
         flow, (height, width) = flow.detach(), flow.shape[-2:]
-        return cls(_normalised(pixel_grid(height, width, flow) + flow).contiguous(), inside(flow), mode)
+        return cls(_normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), inside(flow), mode)
 
     def __call__(self, image: Tensor) -> Tensor:
-        """(B, C, H, W) images of b on the grid of a, zeros outside if bilinear; gradients reach the images.
+        """Warp (B, C, H, W) images of b onto the grid of a (zeros outside if bilinear). Gradients reach the images.
 
         Raises:
-            ValueError: images of another number or size than the flow.
+            ValueError: the batch size or image size differs from the flow's.
         """
         batch, height, width, _ = self.positions.shape
         check_shape(image, (batch, None, height, width), "image")
-        return _look_up(image, self.positions, self.mode)
+        return _sample(image, self.positions, self.mode)
 
 
 def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
@@ -105,12 +105,12 @@ def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     F_ba counts as zero outside b. Differentiable; the gradient at zero error is zero.
     Source: Xu et al. 2022, Section 3.2 (there with flows written as maps).
     """
-    back, _ = warp(flow_ba, flow_ab)
-    return length(flow_ab + back)
+    backward, _ = warp(flow_ba, flow_ab)
+    return length(flow_ab + backward)
 
 
 def length(flow: Tensor) -> Tensor:
-    """(B, 1, H, W) lengths of a flow (B, 2, H, W)."""
+    """Return the magnitude (B, 1, H, W) of a flow (B, 2, H, W)."""
     return torch.linalg.vector_norm(flow.permute(0, 2, 3, 1).contiguous(), dim=3)[:, None]  # the last axis is faster
 
 
@@ -121,8 +121,8 @@ def visible_xu(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     Sundaram et al. 2010). No gradient.
     """
     with torch.no_grad():
-        back, valid = warp(flow_ba, flow_ab)
-        return (_excess(flow_ab, back) < 0).to(flow_ab.dtype) * valid
+        backward, valid = warp(flow_ba, flow_ab)
+        return (_round_trip_excess(flow_ab, backward) < 0).to(flow_ab.dtype) * valid
 
 
 def visible_lai(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
@@ -132,40 +132,40 @@ def visible_lai(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     No gradient.
     """
     with torch.no_grad():
-        back, _ = warp(flow_ba, flow_ab, padding="border")
-        occluded = _excess(flow_ab, back) > 0
+        backward, _ = warp(flow_ba, flow_ab, padding="border")
+        occluded = _round_trip_excess(flow_ab, backward) > 0
         return (~(occluded | motion_boundary(flow_ab))).to(flow_ab.dtype)
 
 
 def motion_boundary(flow: Tensor) -> Tensor:
-    """Where flow changes abruptly: |grad u|^2 + |grad v|^2 > 0.01 |f|^2 + 0.002 (bool, (B, 1, H, W)).
+    """Mark where the flow changes abruptly: |grad u|^2 + |grad v|^2 > 0.01 |f|^2 + 0.002, as (B, 1, H, W) bool.
 
     Gradients are differences to the right and to the lower neighbour, zero in the last column and row.
     Source: Lai et al. 2018 (after Sundaram et al. 2010).
     """
     right = F.pad(flow[..., :, :-1] - flow[..., :, 1:], (0, 1))
     below = F.pad(flow[..., :-1, :] - flow[..., 1:, :], (0, 0, 0, 1))
-    steepness = (right.square() + below.square()).sum(1, keepdim=True)
-    return steepness > BOUNDARY_RELATIVE * _squared_length(flow) + BOUNDARY_ABSOLUTE
+    gradient_energy = (right.square() + below.square()).sum(1, keepdim=True)
+    return gradient_energy > BOUNDARY_RELATIVE * _squared_length(flow) + BOUNDARY_ABSOLUTE
 
 
-def _normalised(position: Tensor) -> Tensor:
-    """Positions (B, 2, H, W) in pixels as (B, H, W, 2) in [-1, 1] of the padded image."""
+def _normalise_positions(position: Tensor) -> Tensor:
+    """Convert positions (B, 2, H, W) in pixels to (B, H, W, 2) in [-1, 1] of the padded image."""
     height, width = position.shape[-2:]
-    scale = position.new_tensor([2 / _power_of_two(width), 2 / _power_of_two(height)]).view(1, 2, 1, 1)
+    scale = position.new_tensor([2 / _next_power_of_two(width), 2 / _next_power_of_two(height)]).view(1, 2, 1, 1)
     return ((position + 0.5) * scale - 1).permute(0, 2, 3, 1)
 
 
-def _look_up(image: Tensor, grid: Tensor, mode: Mode = "bilinear") -> Tensor:
-    """Values at normalised positions (B, H, W, 2); outside zeros, or the border where bicubic."""
+def _sample(image: Tensor, grid: Tensor, mode: Mode = "bilinear") -> Tensor:
+    """Sample at normalised positions (B, H, W, 2), padding with zeros (bilinear) or the border (bicubic)."""
     height, width = image.shape[-2:]
-    right, below = _power_of_two(width) - width, _power_of_two(height) - height
+    right, below = _next_power_of_two(width) - width, _next_power_of_two(height) - height
     fill, padding = ("constant", "zeros") if mode == "bilinear" else ("replicate", "border")
     padded = F.pad(image, (0, right, 0, below), fill) if right or below else image
     return F.grid_sample(padded, grid.to(image.dtype), mode, padding, align_corners=False)
 
 
-def _power_of_two(side: int) -> int:
+def _next_power_of_two(side: int) -> int:
     return 1 << (side - 1).bit_length()
 
 
@@ -173,15 +173,15 @@ def _squared_length(flow: Tensor) -> Tensor:
     return flow.square().sum(1, keepdim=True)
 
 
-def _excess(flow_ab: Tensor, back: Tensor) -> Tensor:
-    """By how much |f + b|^2 exceeds what the forward-backward check allows."""
-    allowed = RELATIVE_THRESHOLD * (_squared_length(flow_ab) + _squared_length(back)) + ABSOLUTE_THRESHOLD_PX2
-    return _squared_length(flow_ab + back) - allowed
+def _round_trip_excess(flow_ab: Tensor, backward: Tensor) -> Tensor:
+    """Return by how much |f + b|^2 exceeds the threshold of the forward-backward check."""
+    allowed = RELATIVE_THRESHOLD * (_squared_length(flow_ab) + _squared_length(backward)) + ABSOLUTE_THRESHOLD_PX2
+    return _squared_length(flow_ab + backward) - allowed
 
 
 def at_size(images: Tensor, size: int) -> Tensor:
-    """(B, C, H, W) square images at a smaller side, averaged over areas; as they are where they have it."""
+    """Downscale square images (B, C, H, W) to a side of ``size`` by area averaging. They are never upscaled."""
     factor = size / images.shape[-1]
-    if factor < 1 and images.shape[-1] % size == 0:  # the same, several times as fast
+    if factor < 1 and images.shape[-1] % size == 0:  # same result, several times faster
         return F.avg_pool2d(images, images.shape[-1] // size)
     return images if factor >= 1 else rescale(images, factor, interpolation="area")

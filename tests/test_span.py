@@ -1,4 +1,4 @@
-"""When an edit shows."""
+"""The time range in which an edit is visible."""
 
 import numpy as np
 import pytest
@@ -9,17 +9,17 @@ from tempcons.results import Span
 TIMES = np.arange(7.0)
 
 
-def test_without_times_all_of_the_change_shows():
+def test_edit_has_full_weight_without_a_time_range():
     assert Span().shares(TIMES).tolist() == [1] * 7
 
 
-def test_the_change_comes_and_goes_within_its_times():
+def test_edit_fades_in_and_out_within_its_time_range():
     assert Span(1, 5, 2).shares(TIMES).tolist() == [0, 0, 0.5, 1, 0.5, 0, 0]
     assert Span(None, 4, 2).shares(TIMES).tolist() == [1, 1, 1, 0.5, 0, 0, 0]
     assert Span(2, 4, 0).shares(TIMES).tolist() == [0, 0, 1, 1, 0, 0, 0]
 
 
-def test_an_edit_that_never_shows_is_refused():
+def test_edit_that_is_never_visible_is_rejected():
     with pytest.raises(ConfigError, match="must end after"):
         Span(3, 3)
     with pytest.raises(ConfigError, match=r"0\.00 s to 6\.00 s"):

@@ -1,4 +1,4 @@
-"""One warp: identity, whole-pixel shifts, validity, gradients, visibility."""
+"""Warping: identity, whole-pixel shifts, validity, gradients and visibility."""
 
 import pytest
 import torch
@@ -58,15 +58,15 @@ def test_gradients(padding):
     assert torch.autograd.gradcheck(round_trip_error, (flow, back))
 
 
-def test_a_fixed_warp_is_the_warp():
+def test_fixed_warp_equals_warp():
     flow, image = 4 * torch.randn(2, 2, 11, 14), torch.randn(2, 3, 11, 14, requires_grad=True)
     fixed, (warped, valid) = FixedWarp.along(flow), warp(image, flow)
     assert torch.equal(fixed(image), warped) and torch.equal(fixed.valid, valid)
-    gradients = [torch.autograd.grad(made.square().sum(), image)[0] for made in (warped, fixed(image))]
+    gradients = [torch.autograd.grad(output.square().sum(), image)[0] for output in (warped, fixed(image))]
     assert torch.equal(*gradients)
 
 
-def test_shapes_that_do_not_fit_are_refused():
+def test_mismatched_shapes_are_rejected():
     with pytest.raises(ValueError, match="flow must be"):
         warp(torch.zeros(1, 3, 8, 8), torch.zeros(1, 2, 8, 9))
     with pytest.raises(ValueError, match="image must be"):
@@ -75,7 +75,7 @@ def test_shapes_that_do_not_fit_are_refused():
 
 def test_round_trip_error():
     forward, backward = constant_flow(1, 0, (1, 4)), constant_flow(-1, 0.5, (1, 4))
-    # The last pixel leaves the image, where the way back counts as zero: |(1, 0)| = 1.
+    # The last pixel leaves the image, where the backward flow counts as zero: |(1, 0)| = 1.
     assert round_trip_error(forward, backward).flatten().tolist() == pytest.approx([0.5, 0.5, 0.5, 1])
     still = torch.zeros(1, 2, 4, 4, requires_grad=True)
     round_trip_error(still, -still).sum().backward()

@@ -1,4 +1,4 @@
-"""``tempcons steady``: take the flicker out of any tool's edit."""
+"""``tempcons steady``: remove the flicker from any tool's edit."""
 
 import argparse
 import logging
@@ -6,22 +6,22 @@ from collections.abc import Sequence
 
 from tempcons import api
 
-STEADY = """Take the flicker out of a video that any tool has edited frame by frame.
+STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
 
-tempcons steady original.mp4 edited.mp4    along the motion of the original
-tempcons steady edited.mp4                 without an original, along that of the edit itself
+tempcons steady original.mp4 edited.mp4    follow the motion of the original
+tempcons steady edited.mp4                 without an original, follow the motion of the edit
 
-Either may be a folder of images. The result has the edit's size, times and sound;
-if the edit is a folder, the times and sound of the original.
-output.root=FOLDER says where results go, output.cache=FOLDER where finished steps are kept."""
+Either video may be a folder of images. The result has the edit's size, timestamps and audio;
+if the edit is a folder, it has the timestamps and audio of the original.
+output.root=FOLDER sets where results go, output.cache=FOLDER where finished stages are cached."""
 
 
 def main(arguments: Sequence[str]) -> None:
     """``tempcons steady``: see :func:`tempcons.api.steady`."""
-    form = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=form)
-    parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edited one, or that alone")
-    given = parser.parse_args(arguments)
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=formatter)
+    parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edit, or only the edit")
+    args = parser.parse_args(arguments)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    result = api.steady(*given.videos)
+    result = api.steady(*args.videos)
     print(f"video: {result.video}\nreport: {result.report}")

@@ -1,7 +1,7 @@
-"""Temporally consistent colours, solved at a small size along the flow of the original.
+"""Solve for temporally consistent colours at low resolution, along the optical flow of the original.
 
-Some frames, the keys, get the colours that the frames around them agree on; these are made the same along the flow over
-long ranges. The frames between take their colours from the keys before and after them.
+Each keyframe gets the robust mean colours of its neighbours. The keyframes are then made consistent with each other
+over long ranges, and their colours are propagated to the frames between them.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,152 +18,165 @@ from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow, FlowNetwork
 from tempcons.warp import Mode
 
-EVERY = 8  # frames from one key to the next
-GAPS = (1, 2, 4)  # between keys that are compared
-WINDOW, KNOWN = 32, 8  # keys solved at once, and how many of them the window before has solved
-KEY_PULL, KEY_STEPS = 0.05, 60
-ROUNDS, WRONG = 3, 0.25  # of the robust mean; what counts as an outlier, on [-1, 1]
-SLOW_PX = 2.0  # what is finer keeps the frame's own detail
-PART = 32  # frames
-STEPS, PULL = 5, 0.5
-LEAST_WEIGHT = 1e-3
-UNSURE = 0.02  # weight of the keys below which a frame mostly keeps what it shows
-FILL_PX = 16  # from how far a place that no key shows takes its change of colour
+KEYFRAME_INTERVAL = 8  # frames
+KEYFRAME_GAPS = (1, 2, 4)  # distances, in keyframes, of the pairs that are compared
+WINDOW, OVERLAP = 32, 8  # keyframes solved at once; how many of them the previous window has already solved
+KEYFRAME_DATA_WEIGHT, KEYFRAME_STEPS = 0.05, 60
+ROBUST_ITERATIONS, OUTLIER_SCALE = 3, 0.25  # of the robust mean; the scale is a difference of images in [-1, 1]
+COLOUR_SIGMA_PX = 2.0  # detail finer than this is left as it is in the frame
+CHUNK_FRAMES = 32
+STEPS, DATA_WEIGHT = 5, 0.5
+MIN_WEIGHT = 1e-3
+PRIOR_WEIGHT = 0.02  # where the keyframes' weight is lower, a frame mostly keeps its own colours
+FILL_PX = 16  # a pixel that no keyframe covers takes its correction from this far around
 
-KEY_FLOW, FLOW = DISFlow(upscale=1), DISFlow()
+KEYFRAME_FLOW, FLOW = DISFlow(upscale=1), DISFlow()
 
 
 @dataclass(frozen=True)
 class Guide:
-    """What tells flicker from change: the frames on which flow is estimated, and the layers of the edit's overlays."""
+    """The reference that separates flicker from real change: frames to estimate flow on, and the edit's overlays."""
 
     frames: Frames
     overlays: Frames
 
     def images(self, positions: Sequence[int] | slice) -> Tensor:
-        """(B, 6, h, w) in [-1, 1]: the channels of both."""
+        """Return the channels of the frames and of the overlays as (B, 6, h, w) in [-1, 1]."""
         return torch.cat([self.frames.images(positions), self.overlays.images(positions)], 1)
 
 
-def key_colours(edited: Frames, guide: Guide, scenes: Sequence[range]) -> Iterator[Tensor]:
-    """(1, 3, h, w) colours of one key after another, window by window; a window begins where the last one ended."""
-    keys = [(position, scene) for scene in scenes for position in scene[::EVERY]]
-    agreed: list[Tensor] = []
+def keyframe_colours(edited: Frames, guide: Guide, scenes: Sequence[range]) -> Iterator[Tensor]:
+    """Yield the (1, 3, h, w) colours of each keyframe. They are solved in overlapping windows."""
+    keyframes = [(position, scene) for scene in scenes for position in scene[::KEYFRAME_INTERVAL]]
+    means: list[Tensor] = []
     known: Tensor | None = None
-    for start in range(0, len(keys), WINDOW - KNOWN):
-        window = keys[start : start + WINDOW]
-        agreed = agreed[WINDOW - KNOWN :]
-        agreed += [agreed_colours(edited, guide, *key) for key in window[len(agreed) :]]
-        pairs = [(i, i + gap) for i in range(len(window)) for gap in GAPS if i + gap < len(window)]
+    for start in range(0, len(keyframes), WINDOW - OVERLAP):
+        window = keyframes[start : start + WINDOW]
+        means = means[WINDOW - OVERLAP :]
+        means += [robust_mean_colours(edited, guide, *keyframe) for keyframe in window[len(means) :]]
+        pairs = [(i, i + gap) for i in range(len(window)) for gap in KEYFRAME_GAPS if i + gap < len(window)]
         same_scene = [(i, j) for i, j in pairs if window[i][1] == window[j][1]]
-        found = torch.cat(agreed)
+        colours = torch.cat(means)
         if same_scene:
             images = guide.images([position for position, _ in window])
-            compared = along(images, same_scene, KEY_FLOW, "bilinear")
-            found = steady_video(found, compared, KEY_STEPS, KEY_PULL, known=known)
-        yield from found[0 if known is None else len(known) :].split(1)
-        known = found[WINDOW - KNOWN :]
-        if start + WINDOW >= len(keys):
+            keyframe_pairs = flow_pairs(images, same_scene, KEYFRAME_FLOW, "bilinear")
+            colours = steady_video(colours, keyframe_pairs, KEYFRAME_STEPS, KEYFRAME_DATA_WEIGHT, known=known)
+        yield from colours[0 if known is None else len(known) :].split(1)
+        known = colours[WINDOW - OVERLAP :]
+        if start + WINDOW >= len(keyframes):
             return
 
 
-def along(
+def flow_pairs(
     images: Tensor,
     pairs: Sequence[tuple[int, int]],
     flow: FlowNetwork,
     mode: Mode = "bicubic",
-    shares: Sequence[float] | None = None,
+    pair_weights: Sequence[float] | None = None,
 ) -> PairsAlongFlow:
-    """Pairs of a guide's images (T, 6, h, w)."""
-    # Changes are averaged over the channels; with the factor, the overlays' add to those of the frames.
-    return PairsAlongFlow(images[:, :3], 2**0.5 * images, pairs, flow, mode, shares)
+    """Link pairs of a guide's images (T, 6, h, w) by optical flow."""
+    # Differences are averaged over all six channels. The factor turns that into the sum for frames and overlays.
+    return PairsAlongFlow(images[:, :3], 2**0.5 * images, pairs, flow, mode, pair_weights)
 
 
-def agreed_colours(edited: Frames, guide: Guide, key: int, scene: range) -> Tensor:
-    """(1, 3, h, w): the robust mean of a key and the frames around it, warped onto it."""
-    around = range(max(scene.start, key - EVERY + 1), min(scene.stop, key + EVERY))
-    others = [position for position in around if position != key]
-    own = edited.images([key])
+def robust_mean_colours(edited: Frames, guide: Guide, keyframe: int, scene: range) -> Tensor:
+    """Return the robust mean (1, 3, h, w) of a keyframe and its neighbours, warped onto it."""
+    neighbourhood = range(
+        max(scene.start, keyframe - KEYFRAME_INTERVAL + 1), min(scene.stop, keyframe + KEYFRAME_INTERVAL)
+    )
+    others = [position for position in neighbourhood if position != keyframe]
+    image = edited.images([keyframe])
     if not others:
-        return own
-    pairs = along(guide.images([key, *others]), [(0, i) for i in range(1, len(others) + 1)], KEY_FLOW)
-    moved = torch.cat([own, pairs.to_first(edited.images(others))])
-    seen = torch.cat([torch.ones_like(own[:, :1]), pairs.weight_first.square()])
-    found = weighted_median(moved, seen)
-    for _ in range(ROUNDS):
-        weight = seen * (trust(moved, found) + LEAST_WEIGHT)
-        found = (weight * moved).sum(0, keepdim=True) / weight.sum(0, keepdim=True)
-    return found
+        return image
+    pairs = flow_pairs(guide.images([keyframe, *others]), [(0, i) for i in range(1, len(others) + 1)], KEYFRAME_FLOW)
+    warped = torch.cat([image, pairs.to_first(edited.images(others))])
+    visibility = torch.cat([torch.ones_like(image[:, :1]), pairs.weight_first.square()])
+    estimate = weighted_median(warped, visibility)
+    for _ in range(ROBUST_ITERATIONS):
+        weight = visibility * (inlier_weights(warped, estimate) + MIN_WEIGHT)
+        estimate = (weight * warped).sum(0, keepdim=True) / weight.sum(0, keepdim=True)
+    return estimate
 
 
 def weighted_median(frames: Tensor, weights: Tensor) -> Tensor:
-    """(1, 3, h, w) of frames (T, 3, h, w) with weights (T, 1, h, w): a frame that shows something else has no vote."""
+    """Return the per-pixel weighted median (1, 3, h, w) of frames (T, 3, h, w) with weights (T, 1, h, w)."""
     values, order = frames.sort(0)
     below = weights.expand_as(frames).gather(0, order).cumsum(0)
     return values.gather(0, (below < below[-1:] / 2).sum(0, keepdim=True))
 
 
-def trust(frames: Tensor, expected: Tensor) -> Tensor:
-    """(T, 1, h, w) in [0, 1]: robust weights, low where a frame differs much from ``expected``."""
-    difference = blur((frames - expected).square().mean(1, keepdim=True), SLOW_PX)
-    return torch.exp(-(difference / WRONG**2).square())
+def inlier_weights(frames: Tensor, expected: Tensor) -> Tensor:
+    """Return robust weights (T, 1, h, w) in [0, 1], which are low where a frame differs much from ``expected``."""
+    difference = blur((frames - expected).square().mean(1, keepdim=True), COLOUR_SIGMA_PX)
+    return torch.exp(-(difference / OUTLIER_SCALE**2).square())
 
 
 def blur(images: Tensor, sigma: float) -> Tensor:
-    """Gaussian, of a standard deviation in px."""
+    """Apply a Gaussian blur with a standard deviation in pixels."""
     size = 2 * round(3 * sigma) + 1
     return gaussian_blur2d(images, (size, size), (sigma, sigma))
 
 
 def wide_blur(images: Tensor) -> Tensor:
-    """The mean of images (T, C, h, w) over about ``FILL_PX`` around each pixel."""
+    """Average images (T, C, h, w) over about ``FILL_PX`` around each pixel."""
     coarse = F.avg_pool2d(F.avg_pool2d(images, FILL_PX, ceil_mode=True), 3, 1, 1, count_include_pad=False)
     return F.interpolate(coarse, images.shape[-2:], mode="bilinear")
 
 
-def changes(edited: Frames, guide: Guide, scenes: Sequence[range], keys: np.ndarray) -> Iterator[np.ndarray]:
-    """(B, h, w, 4) float16, frame after frame: the change towards ``keys`` (K, 3, h, w), and how far it is trusted."""
+def colour_corrections(
+    edited: Frames, guide: Guide, scenes: Sequence[range], keyframes: np.ndarray
+) -> Iterator[np.ndarray]:
+    """Yield (B, h, w, 4) float16 chunks: the correction towards ``keyframes`` (K, 3, h, w), and a confidence."""
     first = 0
     for scene in scenes:
-        for start in range(scene.start, scene.stop, PART):
-            stop = min(start + PART, scene.stop)
-            # What is further away than the number of steps has no influence.
-            part = range(max(scene.start, start - STEPS), min(scene.stop, stop + STEPS))
-            found = _changes(edited, guide, part, scene, keys[first : first + len(scene[::EVERY])])
-            yield found[start - part.start : stop - part.start].permute(0, 2, 3, 1).half().numpy()
-        first += len(scene[::EVERY])
+        for start in range(scene.start, scene.stop, CHUNK_FRAMES):
+            stop = min(start + CHUNK_FRAMES, scene.stop)
+            # Each solver step reaches one frame further, so more distant frames have no influence.
+            chunk = range(max(scene.start, start - STEPS), min(scene.stop, stop + STEPS))
+            corrections = _chunk_corrections(
+                edited, guide, chunk, scene, keyframes[first : first + len(scene[::KEYFRAME_INTERVAL])]
+            )
+            yield corrections[start - chunk.start : stop - chunk.start].permute(0, 2, 3, 1).half().numpy()
+        first += len(scene[::KEYFRAME_INTERVAL])
 
 
-def _changes(edited: Frames, guide: Guide, part: range, scene: range, keys: np.ndarray) -> Tensor:
-    """(T, 4, h, w) of a part of a scene."""
-    direct, images = edited.images(slice(part.start, part.stop)), guide.images(slice(part.start, part.stop))
-    expected, weight = _from_keys(images, guide, part, scene, keys)
+def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range, keyframes: np.ndarray) -> Tensor:
+    """Return the correction and confidence (T, 4, h, w) for a chunk of a scene."""
+    direct, images = edited.images(slice(chunk.start, chunk.stop)), guide.images(slice(chunk.start, chunk.stop))
+    expected, weight = _propagate_keyframes(images, guide, chunk, scene, keyframes)
     change = expected - weight * direct
-    around = wide_blur(change) / (wide_blur(weight) + UNSURE)
-    slow = (blur(change, SLOW_PX) + UNSURE * around) / (blur(weight, SLOW_PX) + UNSURE)
-    video = direct + slow
-    expected = (expected + UNSURE * video) / (weight + UNSURE)
-    trusted = trust(video, expected)
-    video = trusted * video + (1 - trusted) * expected
-    if len(part) > 1:
-        neighbours = along(images, [(i, i + 1) for i in range(len(part) - 1)], FLOW)
-        video = steady_video(video, neighbours, STEPS, PULL)
-    return torch.cat([video - direct, trusted], 1)
+    fill = wide_blur(change) / (wide_blur(weight) + PRIOR_WEIGHT)
+    low_frequency = (blur(change, COLOUR_SIGMA_PX) + PRIOR_WEIGHT * fill) / (
+        blur(weight, COLOUR_SIGMA_PX) + PRIOR_WEIGHT
+    )
+    video = direct + low_frequency
+    expected = (expected + PRIOR_WEIGHT * video) / (weight + PRIOR_WEIGHT)
+    confidence = inlier_weights(video, expected)
+    video = confidence * video + (1 - confidence) * expected
+    if len(chunk) > 1:
+        neighbours = flow_pairs(images, [(i, i + 1) for i in range(len(chunk) - 1)], FLOW)
+        video = steady_video(video, neighbours, STEPS, DATA_WEIGHT)
+    return torch.cat([video - direct, confidence], 1)
 
 
-def _from_keys(images: Tensor, guide: Guide, part: range, scene: range, keys: np.ndarray) -> tuple[Tensor, Tensor]:
-    """The colours of the keys before and after each frame, moved onto it: their sum by weight, and the weight."""
-    positions = scene[::EVERY]
-    first, last = (part.start - scene.start) // EVERY, min((part[-1] - scene.start) // EVERY + 1, len(positions) - 1)
+def _propagate_keyframes(
+    images: Tensor, guide: Guide, chunk: range, scene: range, keyframes: np.ndarray
+) -> tuple[Tensor, Tensor]:
+    """Warp the previous and next keyframe onto each frame; return their weighted sum and the total weight."""
+    positions = scene[::KEYFRAME_INTERVAL]
+    first, last = (
+        (chunk.start - scene.start) // KEYFRAME_INTERVAL,
+        min((chunk[-1] - scene.start) // KEYFRAME_INTERVAL + 1, len(positions) - 1),
+    )
     used = range(first, last + 1)
-    pairs, shares = [], []
-    for i, position in enumerate(part):
-        for j, key in enumerate(used):
-            if (apart := abs(positions[key] - position)) < EVERY:
-                pairs.append((i, len(part) + j))
-                shares.append(1 - apart / EVERY)
-    both = torch.cat([images, guide.images([positions[key] for key in used])])
-    found = along(both, pairs, KEY_FLOW, shares=shares)
-    colours = torch.from_numpy(np.array(keys[first : last + 1], np.float32))
+    pairs, pair_weights = [], []
+    for i, position in enumerate(chunk):
+        for j, keyframe in enumerate(used):
+            if (distance := abs(positions[keyframe] - position)) < KEYFRAME_INTERVAL:
+                pairs.append((i, len(chunk) + j))
+                pair_weights.append(1 - distance / KEYFRAME_INTERVAL)
+    all_images = torch.cat([images, guide.images([positions[keyframe] for keyframe in used])])
+    links = flow_pairs(all_images, pairs, KEYFRAME_FLOW, pair_weights=pair_weights)
+    colours = torch.from_numpy(np.array(keyframes[first : last + 1], np.float32))
     video = torch.cat([torch.zeros_like(images[:, :3]), colours])
-    return found.others(video)[: len(part)], found.weights(len(both))[: len(part)]
+    return links.others(video)[: len(chunk)], links.weights(len(all_images))[: len(chunk)]

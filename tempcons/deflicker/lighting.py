@@ -1,7 +1,7 @@
-"""Changes of brightness that are meant: flashes of the original, fades, and slow changes of light.
+"""Preserve intended changes of brightness: flashes in the original, fades, and slow changes of light.
 
-The solver makes colours constant along the flow, and would remove them too. So scenes are split into segments at a
-flash and at each frame of a fade, and what a segment loses of a slow change is given back as a gain.
+The solver makes colours constant along the flow, which would remove these too. So scenes are split into segments at
+each flash and at each frame of a fade, and a slow change that a segment loses is restored as a gain.
 """
 
 from collections.abc import Iterator, Sequence
@@ -13,26 +13,26 @@ from scipy.ndimage import gaussian_filter1d, median_filter
 from scipy.signal import savgol_filter
 
 from tempcons.compositing.smoothing import DIS, warp_image
-from tempcons.deflicker.pair import Pair, resized, without_light
-from tempcons.deflicker.signatures import cropped, split_at
+from tempcons.deflicker.pair import Pair, normalise_contrast, resized
+from tempcons.deflicker.signatures import crop_small, split_at
 from tempcons.video.bars import Area
 
 # Intensities are from 0 to 255.
-FLASH = 8.0  # the least change of an original's brightness from one frame to the next that is a flash
-LEAST_CHANGE, LEAST_SLOPE = 12.0, 0.4  # of a fade or a slow change in all; of a fade from frame to frame
-LARGEST_DRIFT = 20.0  # without an original, a slow change of less counts as flicker
-SIGNIFICANT = 5.0  # standard deviations of the flicker that a change exceeds
-# Fraction of the way to black or white that an edit's fade goes: alone, and where the original shows no such change.
+MIN_FLASH = 8.0  # smallest jump in the original's brightness between two frames that counts as a flash
+MIN_CHANGE, MIN_SLOPE = 12.0, 0.4  # total change of a fade or slow change; change per frame of a fade
+MAX_DRIFT = 20.0  # without an original, a smaller slow change counts as flicker
+SIGNIFICANT = 5.0  # a change must exceed this many standard deviations of the flicker
+# How far towards black or white a fade of the edit must go: without an original, and if the original has no fade.
 DEPTH_ALONE, DEPTH_AGAINST_ORIGINAL = 0.25, 0.5
 SCALES = (1.0, 4.0, 16.0)  # frames: standard deviations over which slopes are measured
-FADE_END = 0.02  # fraction of a fade that its first and last frame are from the brightness before and after it
-FADE_WINDOW, FADE_GAIN = 9, 1.15  # frames over which a fade's colours are smoothed; the largest gain for that
-SLOW_WINDOW = 25  # frames: what changes within fewer isn't slow
+FADE_END = 0.02  # a fade's first and last frame are within this fraction of the brightness before and after it
+FADE_WINDOW, MAX_FADE_GAIN = 9, 1.15  # frames over which a fade's colours are smoothed; largest gain in doing so
+SLOW_WINDOW = 25  # frames; faster changes don't count as slow
 LUMA = np.array([0.299, 0.587, 0.114])
 
 
 class Brightness:
-    """The mean colours of an edit's frames, or of their originals, inside the bars.
+    """The mean colour of each frame of an edit or of its original, excluding letterbox bars.
 
     Attributes:
         colours: (T, 3) from 0 to 255.
@@ -45,51 +45,51 @@ class Brightness:
         self.luma = self.colours @ LUMA
 
     def flashes(self, scene: range) -> Iterator[int]:
-        """The frames of a scene at which the light changes at once."""
+        """Yield the frames of a scene at which the lighting changes abruptly."""
         steps = np.abs(np.diff(self.luma[scene.start : scene.stop]))
-        candidates = (scene.start + 1 + np.flatnonzero(steps > FLASH)).tolist()
-        return (index for index in candidates if self._is_light(range(index - 1, index + 1)))
+        candidates = (scene.start + 1 + np.flatnonzero(steps > MIN_FLASH)).tolist()
+        return (index for index in candidates if self._is_lighting_change(range(index - 1, index + 1)))
 
     def fades(self, scene: range, depth: float) -> list[range]:
-        """The fades of a scene, each from the last frame before it to the first after it.
+        """Return the fades of a scene, each from the last frame before it to the first frame after it.
 
         Args:
-            depth: the least fraction of the way to black or white.
+            depth: the minimum fraction of the way to black or white.
         """
         luma, fades = self.luma[scene.start : scene.stop], list[range]()
-        noise, trend = flicker_of(luma), median_filter(luma, 5, mode="nearest")
-        for run in (run for scale in SCALES for run in _slopes(trend, scale)):
+        noise, trend = flicker_std(luma), median_filter(luma, 5, mode="nearest")
+        for run in (run for scale in SCALES for run in _monotonic_runs(trend, scale)):
             before, after = trend[[run[0], run[-1]]]
             dark, bright = sorted((before, after))
-            if bright - dark >= max(LEAST_CHANGE, SIGNIFICANT * noise, depth * min(bright, 255 - dark)):
-                first, last = _ends(luma[run], before, after, max(FADE_END * (bright - dark), 2 * noise))
+            if bright - dark >= max(MIN_CHANGE, SIGNIFICANT * noise, depth * min(bright, 255 - dark)):
+                first, last = _ramp_ends(luma[run], before, after, max(FADE_END * (bright - dark), 2 * noise))
                 fade = scene[run.start + first : run.start + last + 1]
-                if fade not in fades and self._is_light(fade):
+                if fade not in fades and self._is_lighting_change(fade):
                     fades.append(fade)
         return fades
 
     def _picture(self, index: int) -> np.ndarray:
         size = self.pair.edited.size
         frame = self.pair.source(index, size) if self.of_original else self.pair.edited.take(index)
-        return cropped(frame, self.area)
+        return crop_small(frame, self.area)
 
-    def _is_light(self, frames: range) -> bool:
-        """Whether most of the change over some frames is one along the flow, and not of what comes into view."""
+    def _is_lighting_change(self, frames: range) -> bool:
+        """Whether most of the change in brightness occurs along the flow, rather than by new content entering."""
         change, size = 0.0, (96, 96)
         for before, after in pairwise(resized(self._picture(index), size) for index in frames):
-            flow = DIS.estimate(*(cv2.cvtColor(without_light(x), cv2.COLOR_RGB2GRAY) for x in (after, before)))
-            places = flow + np.dstack(np.meshgrid(*map(np.arange, size)))
-            inside = ((places > -1) & (places < size)).all(2)
+            flow = DIS.estimate(*(cv2.cvtColor(normalise_contrast(x), cv2.COLOR_RGB2GRAY) for x in (after, before)))
+            coordinates = flow + np.dstack(np.meshgrid(*map(np.arange, size)))
+            inside = ((coordinates > -1) & (coordinates < size)).all(2)
             difference = (after - warp_image(before.astype(np.float32), flow)) @ LUMA
             change += float(difference[inside].mean() if inside.any() else difference.mean())
         return bool(change / (self.luma[frames[-1]] - self.luma[frames[0]] or np.inf) > 0.5)
 
 
 class Lighting:
-    """What is meant of the changes of an edit's brightness.
+    """The intended changes of an edit's brightness.
 
     Attributes:
-        segments: runs of frames that may take colours from each other.
+        segments: ranges of frames within which colours may be mixed.
     """
 
     def __init__(self, pair: Pair, area: Area, scenes: Sequence[range]) -> None:
@@ -105,7 +105,7 @@ class Lighting:
         self.segments = split_at(len(pair.edited), boundaries.union(*(fade[1:] for fade in self.fades)))
 
     def gains(self, changes: np.ndarray) -> np.ndarray:
-        """(T, 3) factors of the solved frames: they smooth the colours of fades, and restore slow changes of light.
+        """Return gains (T, 3) for the solved frames, which smooth the colours of fades and restore slow changes.
 
         Args:
             changes: (T,) by how much the solver has changed each frame's luma, from 0 to 255.
@@ -114,42 +114,42 @@ class Lighting:
         for inner in (fade[1:-1] for fade in self.fades if len(fade) - 2 > FADE_WINDOW / 2):
             colours = self.edit.colours[inner]
             factors = _smoothed(colours, FADE_WINDOW, degree=2) / colours.clip(1)
-            gains[inner] = factors.clip(1 / FADE_GAIN, FADE_GAIN)
+            gains[inner] = factors.clip(1 / MAX_FADE_GAIN, MAX_FADE_GAIN)
         for segment in (segment for segment in self.segments if len(segment) > 2):
             lost = _smoothed(-changes[segment])
-            if self._is_meant(float(np.ptp(lost)), segment):
+            if self._is_intended(float(np.ptp(lost)), segment):
                 gains[segment] = (1 + lost / (self.edit.luma[segment] + changes[segment]).clip(1)).clip(0)[:, None]
         return gains
 
-    def _is_meant(self, change: float, segment: range) -> bool:
-        """Whether a slow change of so much in a segment is one of light: the original has it too, or it is large."""
+    def _is_intended(self, change: float, segment: range) -> bool:
+        """Whether a slow change of this size is intended: the original has it too or, without one, it is large."""
         if self.original is not None:
-            return LEAST_CHANGE <= change < 2 * float(np.ptp(_smoothed(self.original.luma[segment])))
-        return change >= max(LARGEST_DRIFT, SIGNIFICANT * flicker_of(self.edit.luma[segment]))
+            return MIN_CHANGE <= change < 2 * float(np.ptp(_smoothed(self.original.luma[segment])))
+        return change >= max(MAX_DRIFT, SIGNIFICANT * flicker_std(self.edit.luma[segment]))
 
 
-def flicker_of(luma: np.ndarray) -> float:
-    """The standard deviation of the noise in (T,), from the median of second differences, which ramps don't have."""
+def flicker_std(luma: np.ndarray) -> float:
+    """Estimate the standard deviation of the noise in luma (T,) from its second differences, which ignore ramps."""
     return float(np.median(np.abs(np.diff(luma, 2)))) / (0.6745 * 6**0.5) if len(luma) > 2 else 0.0
 
 
 def _smoothed(values: np.ndarray, window: int = SLOW_WINDOW, degree: int = 1) -> np.ndarray:
-    """(T, ...) as local polynomials over an odd window (Savitzky-Golay), which keep a ramp up to its ends."""
+    """Smooth (T, ...) with a Savitzky-Golay filter over an odd window, which preserves a ramp up to its ends."""
     return savgol_filter(values, min(window, len(values) - 1 + len(values) % 2), degree, axis=0)
 
 
-def _slopes(trend: np.ndarray, scale: float) -> Iterator[range]:
-    """The runs of frames in which a trend (T,) rises or falls, at a scale in frames."""
+def _monotonic_runs(trend: np.ndarray, scale: float) -> Iterator[range]:
+    """Yield the ranges in which a trend (T,) rises or falls, after smoothing with ``scale`` frames."""
     slope, start = np.diff(gaussian_filter1d(trend, scale, mode="nearest")), 0
-    for sign, steps in groupby(np.sign(slope) * (np.abs(slope) >= LEAST_SLOPE)):
+    for sign, steps in groupby(np.sign(slope) * (np.abs(slope) >= MIN_SLOPE)):
         stop = start + len(list(steps))
         if sign:
             yield range(start, stop + 1)
         start = stop
 
 
-def _ends(ramp: np.ndarray, before: float, after: float, tolerance: float) -> tuple[int, int]:
-    """The last index at which a ramp (N,) is still at ``before``, and the next at which it has reached ``after``."""
+def _ramp_ends(ramp: np.ndarray, before: float, after: float, tolerance: float) -> tuple[int, int]:
+    """Return the last index at which a ramp (N,) is still at ``before``, and the next at which it reaches ``after``."""
     progress = (ramp - before) * np.sign(after - before)
     first = int(max(np.flatnonzero(progress[:-1] <= tolerance), default=0))
     reached = np.flatnonzero(progress >= abs(after - before) - tolerance)

@@ -1,4 +1,4 @@
-"""The steps that take the flicker out of an edit; finished ones come from the cache."""
+"""The stages of deflickering. Finished stages are loaded from the cache."""
 
 import logging
 from collections.abc import Iterator, Sequence
@@ -9,13 +9,20 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.cache import Cache
-from tempcons.deflicker.colours import EVERY, Guide, changes, key_colours
+from tempcons.deflicker.colours import KEYFRAME_INTERVAL, Guide, colour_corrections, keyframe_colours
 from tempcons.deflicker.detail import Detail
 from tempcons.deflicker.lighting import LUMA, Lighting
 from tempcons.deflicker.match import Alignment, match, times_at
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair, resized
-from tempcons.deflicker.signatures import SEARCHED, common_area, cropped, cuts_of, signatures, split_at
+from tempcons.deflicker.signatures import (
+    ANALYSIS_SIZE,
+    common_area,
+    crop_small,
+    cuts_from_signatures,
+    signatures,
+    split_at,
+)
 from tempcons.errors import InputError
 from tempcons.frames import Frames, write_frames
 from tempcons.metrics.evaluate import reduced_size
@@ -30,62 +37,67 @@ from tempcons.video.write import settings_like
 log = logging.getLogger(__name__)
 
 COMMENT = "Edited video, made steady with tempcons"
-PART = 32  # frames; as many are lost at most when a run is stopped
-LONGEST_PX = 320  # at which colours are made steady
-SPARE_FRAMES = 1  # that an edit may have beyond its original: tools round durations
+CHUNK_FRAMES = 32  # a stopped run loses at most this many frames
+COLOUR_PX = 320  # longer side at which colours are solved
+SPARE_FRAMES = 1  # an edit may exceed its original by this many frames, since tools round durations
 
 
 @dataclass(frozen=True)
-class Steadied:
-    """An edit without its flicker."""
+class DeflickerResult:
+    """A deflickered edit."""
 
     pair: Pair
-    parts: Sequence[Frames]  # T frames, in pieces
+    chunks: Sequence[Frames]  # T frames in all
     scenes: Sequence[range]  # positions of the frames of each scene
-    settings: VideoSettings  # how the video is written: with the times, colour and sound of the edit
-    edit: Clip  # as it was read
+    settings: VideoSettings  # the times, colour tags and audio to write the video with
+    edit: Clip  # the input, with its flicker
 
     def stream(self) -> Iterator[np.ndarray]:
-        """Frames (H, W, 3), one after another."""
-        return chain.from_iterable(part.stream() for part in self.parts)
+        """Yield the frames (H, W, 3) in order."""
+        return chain.from_iterable(chunk.stream() for chunk in self.chunks)
 
 
-def make_steady(edited: str, original: str | None, cache: Cache) -> Steadied:
-    """Read, match, solve the colours, and add the detail; finished steps are taken from the cache.
+def remove_flicker(edited: str, original: str | None, cache: Cache) -> DeflickerResult:
+    """Read and align the videos, solve the colours, and stabilise the detail. Finished stages come from the cache.
 
     Raises:
-        InputError: a video can't be read, or the two don't fit together.
-        KeyboardInterrupt: stopped; the next run resumes from the last finished part.
+        InputError: a video can't be read, or the two don't match.
+        KeyboardInterrupt: the run was stopped; the next one resumes after the last finished chunk.
     """
     edit = read_clip(ClipConfig(edited), cache)
     source = None if original is None else read_clip(ClipConfig(original), cache)
     if edit.has_alpha:
         log.warning("steady: %s is transparent; the result is not, and has grey there", edit.source.name)
     area = common_area(edit.frames, *([] if source is None else [source.frames]))
-    patterns = signatures(edit.frames.stream(), area)
+    edit_signatures = signatures(edit.frames.stream(), area)
     if source is None:
-        pair, settings = Pair(edit.frames, None, np.arange(len(patterns)), follows_edit=True), _own_settings(edit)
-        cuts = cuts_of(patterns)
+        pair, settings = (
+            Pair(edit.frames, None, np.arange(len(edit_signatures)), is_self_guided=True),
+            _edit_settings(edit),
+        )
+        cuts = cuts_from_signatures(edit_signatures)
     else:
-        source_patterns = signatures(source.frames.stream(), area)
-        alignment = match(edit, source, patterns, source_patterns)
-        pair, settings = _pair(edit, source, alignment), _settings(edit, source, alignment)
-        originals = (pair.source(position, SEARCHED) for position in range(len(patterns)))
-        matched = source_patterns[np.rint(pair.positions).astype(np.int64)]
-        cuts = [*cuts_of(patterns), *cuts_of(matched), *find_cuts(originals)]
-    scenes = split_at(len(patterns), cuts)
-    depends = {"edited": edit.key, "original": source and source.key, "positions": pair.positions.tolist()}
-    colours = cache.get("steady_colours", depends, lambda folder: _solve_colours(pair, area, scenes, folder))
-    segments = split_at(len(patterns), cache.info(colours)["segments"])
+        source_signatures = signatures(source.frames.stream(), area)
+        alignment = match(edit, source, edit_signatures, source_signatures)
+        pair, settings = _make_pair(edit, source, alignment), _video_settings(edit, source, alignment)
+        originals = (pair.source(position, ANALYSIS_SIZE) for position in range(len(edit_signatures)))
+        matched = source_signatures[np.rint(pair.positions).astype(np.int64)]
+        cuts = [*cuts_from_signatures(edit_signatures), *cuts_from_signatures(matched), *find_cuts(originals)]
+    scenes = split_at(len(edit_signatures), cuts)
+    dependencies = {"edited": edit.key, "original": source and source.key, "positions": pair.positions.tolist()}
+    colours = cache.get("steady_colours", dependencies, lambda folder: _solve_colours(pair, area, scenes, folder))
+    segments = split_at(len(edit_signatures), cache.info(colours)["segments"])
     detail = Detail(pair, np.load(colours / "changes.npy", mmap_mode="r"), np.load(colours / "gains.npy"), segments)
-    parts = split_at(len(patterns), range(0, len(patterns), PART))
-    folder = cache.get("steady_frames", depends, lambda folder: _write_parts(detail, parts, folder), resumable=True)
-    frames = [Frames.open(folder / str(part.start) / "frames.npy") for part in parts]
-    return Steadied(pair, frames, scenes, replace(settings, comment=COMMENT), edit)
+    chunks = split_at(len(edit_signatures), range(0, len(edit_signatures), CHUNK_FRAMES))
+    folder = cache.get(
+        "steady_frames", dependencies, lambda folder: _write_chunks(detail, chunks, folder), resumable=True
+    )
+    frames = [Frames.open(folder / str(chunk.start) / "frames.npy") for chunk in chunks]
+    return DeflickerResult(pair, frames, scenes, replace(settings, comment=COMMENT), edit)
 
 
-def _pair(edit: Clip, source: Clip, alignment: Alignment) -> Pair:
-    """The frames of both; the edit is its own guide where the original doesn't have the motion of all its frames."""
+def _make_pair(edit: Clip, source: Clip, alignment: Alignment) -> Pair:
+    """Pair the frames of both clips. The edit is its own guide if the original lacks the motion of some frames."""
     count, positions = len(source.frames), alignment.positions
     positions = (positions if alignment.is_interpolated else np.rint(positions)).clip(0, count - 1)
     span = f"frames {positions.min():.0f} to {positions.max():.0f} of the {count} of {source.source.name}"
@@ -99,63 +111,65 @@ def _pair(edit: Clip, source: Clip, alignment: Alignment) -> Pair:
 
 
 def _solve_colours(pair: Pair, area: Area, scenes: Sequence[range], folder: Path) -> dict[str, list[int]]:
-    """Write ``changes.npy`` (T, h, w, 4) and ``gains.npy`` (T, 3) for :class:`Detail`; returns where segments begin."""
-    count, size = len(pair.edited), reduced_size(pair.edited.size, LONGEST_PX)
-    small = {
+    """Write ``changes.npy`` (T, h, w, 4) and ``gains.npy`` (T, 3) for :class:`Detail`; return the segments' starts."""
+    count, size = len(pair.edited), reduced_size(pair.edited.size, COLOUR_PX)
+    downscalers = {
         "edit": lambda position, size: resized(pair.edited.take(position), size),
         "guide": pair.guide,
         "overlays": Overlays(pair).layer,
     }
-    for name, make in small.items():
-        frames = (make(position, size)[None] for position in range(count))
-        write_frames(folder / f"{name}.npy", (count, *size), track(frames, f"reducing the {name}", count))
-    edited, *guiding = (Frames.open(folder / f"{name}.npy") for name in small)
+    for name, downscale in downscalers.items():
+        frames = (downscale(position, size)[None] for position in range(count))
+        write_frames(folder / f"{name}.npy", (count, *size), track(frames, f"downscaling the {name}", count))
+    edited, *guiding = (Frames.open(folder / f"{name}.npy") for name in downscalers)
     guide, lighting = Guide(*guiding), Lighting(pair, area, scenes)
     segments = lighting.segments
-    count_keys = sum(len(segment[::EVERY]) for segment in segments)
-    keys = _new(folder / "keys.npy", (count_keys, 3, *size))
-    for i, key in enumerate(track(key_colours(edited, guide, segments), "finding the colours", count_keys)):
-        keys[i] = key[0]
-    solved, luma = _new(folder / "changes.npy", (count, *size, 4)), list[float]()
-    count_parts = sum(len(segment[::PART]) for segment in segments)
-    for part in track(changes(edited, guide, segments, keys), "steadying the colours", count_parts):
-        solved[len(luma) : len(luma) + len(part)] = part
-        luma += [127.5 * cropped(change[..., :3].astype(np.float32), area).mean((0, 1)) @ LUMA for change in part]
+    num_keyframes = sum(len(segment[::KEYFRAME_INTERVAL]) for segment in segments)
+    keyframes = _create_memmap(folder / "keys.npy", (num_keyframes, 3, *size))
+    for i, keyframe in enumerate(
+        track(keyframe_colours(edited, guide, segments), "solving the keyframes", num_keyframes)
+    ):
+        keyframes[i] = keyframe[0]
+    solved, luma = _create_memmap(folder / "changes.npy", (count, *size, 4)), list[float]()
+    num_chunks = sum(len(segment[::CHUNK_FRAMES]) for segment in segments)
+    for chunk in track(colour_corrections(edited, guide, segments, keyframes), "propagating the colours", num_chunks):
+        solved[len(luma) : len(luma) + len(chunk)] = chunk
+        luma += [127.5 * crop_small(change[..., :3].astype(np.float32), area).mean((0, 1)) @ LUMA for change in chunk]
     solved.flush()
     np.save(folder / "gains.npy", lighting.gains(np.array(luma)))
     return {"segments": [segment.start for segment in segments]}
 
 
-def _new(path: Path, shape: tuple[int, ...]) -> np.memmap:
-    """A float16 array on the disk."""
+def _create_memmap(path: Path, shape: tuple[int, ...]) -> np.memmap:
+    """Create a memory-mapped float16 array."""
     return np.lib.format.open_memmap(path, "w+", np.float16, shape)
 
 
-def _write_parts(detail: Detail, parts: Sequence[range], folder: Path) -> None:
-    """Write the frames, each part into a folder of its own; those that a stopped run has finished stay."""
-    missing = [part for part in parts if not (folder / str(part.start)).exists()]
-    frames = (detail.frame(position)[None] for part in missing for position in part)
-    made = iter(track(frames, "steadying the frames", sum(map(len, missing))))
-    for part in missing:
-        new = folder / "checkpoint"
-        new.mkdir(exist_ok=True)
-        write_frames(new / "frames.npy", (len(part), *detail.size), islice(made, len(part)))
-        new.rename(folder / str(part.start))
+def _write_chunks(detail: Detail, chunks: Sequence[range], folder: Path) -> None:
+    """Write each chunk of frames into its own folder, keeping the chunks that a stopped run has finished."""
+    missing = [chunk for chunk in chunks if not (folder / str(chunk.start)).exists()]
+    frames = (detail.frame(position)[None] for chunk in missing for position in chunk)
+    tracked = iter(track(frames, "stabilising the detail", sum(map(len, missing))))
+    for chunk in missing:
+        partial = folder / "checkpoint"
+        partial.mkdir(exist_ok=True)
+        write_frames(partial / "frames.npy", (len(chunk), *detail.size), islice(tracked, len(chunk)))
+        partial.rename(folder / str(chunk.start))
 
 
-def _own_settings(edit: Clip) -> VideoSettings:
-    """The edit's times, colour and sound."""
+def _edit_settings(edit: Clip) -> VideoSettings:
+    """Return video settings with the edit's times, colour tags and audio."""
     return settings_like(edit.source, edit.fps, edit.timestamps_s)
 
 
-def _settings(edit: Clip, source: Clip, alignment: Alignment) -> VideoSettings:
-    """The edit's times, colour and sound; a folder of images has those of the part of the original that it shows.
+def _video_settings(edit: Clip, source: Clip, alignment: Alignment) -> VideoSettings:
+    """Return the edit's video settings. A folder of images takes those of the matching part of the original.
 
     Raises:
-        InputError: a folder begins before its original, whose sound can't be in step with it then.
+        InputError: a folder begins before its original, so the audio can't be synchronised.
     """
     if not edit.source.is_dir():
-        return _own_settings(edit)
+        return _edit_settings(edit)
     positions = alignment.positions if (np.diff(alignment.positions) > 0).all() else alignment.line
     if positions[0] < -SPARE_FRAMES:
         finding = f"{edit.source.name} begins {int((positions < 0).sum())} frames before {source.source.name}"

@@ -1,4 +1,4 @@
-"""Animated WebP, PNG and AVIF as videos. Pillow reads them; FFmpeg reads GIF."""
+"""Read animated WebP, PNG and AVIF as videos, with Pillow. GIF is read by FFmpeg."""
 
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
@@ -15,7 +15,7 @@ from tempcons.video.scan import is_constant_rate, mean_rate
 from tempcons.video.shown import UPRIGHT, VideoInfo
 
 FORMATS = ("WEBP", "PNG", "AVIF")
-UNTIMED_MS = 100  # for which browsers show a frame that has no duration
+DEFAULT_DURATION_MS = 100  # browsers show a frame without a duration for this long
 
 
 def is_animation(path: Path) -> bool:
@@ -25,12 +25,12 @@ def is_animation(path: Path) -> bool:
     try:
         with open_header(path, FORMATS) as image:
             return bool(getattr(image, "is_animated", False))
-    except DECODER_ERRORS:  # whichever reader takes the file says what is wrong with it
+    except DECODER_ERRORS:  # the reader that takes the file reports the error
         return False
 
 
 def probe_animation(path: Path) -> VideoInfo:
-    """Size and frame times of an animation; it is decoded whole, as each frame brings its own duration.
+    """Return the size and frame times of an animation. All frames are decoded, since each stores its duration.
 
     Raises:
         InputError: it is too large or damaged.
@@ -40,7 +40,7 @@ def probe_animation(path: Path) -> VideoInfo:
         size = image.height, image.width
         check_frame_size(path, *size)
         for _ in _frames(image):
-            durations_ms.append(image.info.get("duration") or UNTIMED_MS)
+            durations_ms.append(image.info.get("duration") or DEFAULT_DURATION_MS)
         has_alpha = image.has_transparency_data
     times = np.cumsum([0, *durations_ms[:-1]]) / 1000
     fps = mean_rate(times, Fraction(max(1, round(1000 / np.mean(durations_ms)))))
@@ -62,7 +62,7 @@ def probe_animation(path: Path) -> VideoInfo:
 
 
 def read_animation(path: Path, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
-    """The frames with these ascending ids as (H, W, 3) uint8 RGB, or (H, W, 4) with alpha.
+    """Yield the frames with these ascending ids as (H, W, 3) uint8 RGB, or (H, W, 4) with alpha.
 
     Raises:
         InputError: it is damaged.
@@ -75,7 +75,7 @@ def read_animation(path: Path, frame_ids: Sequence[int]) -> Iterator[np.ndarray]
 
 
 def _frames(image: Image.Image) -> Iterator[Image.Image]:
-    first = 1 if image.info.get("default_image") else 0  # a PNG's poster for viewers that can't animate
+    first = 1 if image.info.get("default_image") else 0  # skip the poster image of an animated PNG
     for index in range(first, getattr(image, "n_frames", 1)):
         image.seek(index)
         image.load()

@@ -1,4 +1,4 @@
-"""What the numbers of a video's pixels mean, in those of ITU-T H.273."""
+"""Colour metadata of a video: matrix, primaries, transfer function and range, numbered as in ITU-T H.273."""
 
 from dataclasses import dataclass
 
@@ -7,7 +7,7 @@ from av.video.reformatter import ColorRange, ColorTrc, Interpolation
 
 BT709, BT601, BT2020 = 1, 6, 9
 UNSPECIFIED = 2
-# The matrices that FFmpeg converts with -> the weights of red and blue in their luma.
+# Luma weights of red and blue for each matrix that FFmpeg supports.
 LUMA_WEIGHTS = {
     BT709: (0.2126, 0.0722),
     4: (0.30, 0.11),
@@ -20,34 +20,35 @@ HDR = {ColorTrc.SMPTE2084, ColorTrc.ARIB_STD_B67}  # PQ and HLG
 WIDE_GAMUT = {9, 11, 12}  # BT.2020 and P3
 HD_HEIGHT = 720
 
-# FFmpeg's quick default darkens by about one level and blurs the chroma.
+# FFmpeg's fast default conversion darkens by about 1 of 255 and blurs the chroma.
 ACCURATE = Interpolation.BICUBIC | Interpolation.ACCURATE_RND | Interpolation.FULL_CHR_H_INT
 
 
 @dataclass(frozen=True)
 class Colour:
-    """How the values of a video are meant."""
+    """How to interpret the pixel values of a video."""
 
-    space: int = BT601  # the matrix; where the file names none, BT.709 from 720 lines on and BT.601 below
-    primaries: int = UNSPECIFIED  # as the file is tagged, like ``transfer``
+    space: int = BT601  # the YUV matrix; untagged video gets BT.709 from 720 lines on, and BT.601 below
+    primaries: int = UNSPECIFIED  # as tagged in the file, like ``transfer``
     transfer: int = UNSPECIFIED
     full_range: bool = False  # 0..255 instead of 16..235
 
     @property
     def is_hdr(self) -> bool:
-        """Brighter than white."""
+        """Whether the transfer function is PQ or HLG."""
         return self.transfer in HDR
 
     @property
     def is_standard(self) -> bool:
-        """Whether networks, pages and ordinary screens take its RGB as it is; else readers convert it to BT.709."""
+        """Whether the RGB values suit networks and SDR screens as they are. If not, readers convert them to BT.709."""
         return not self.is_hdr and self.primaries not in WIDE_GAMUT
 
 
 SD, HD = Colour(BT601, BT601, BT601), Colour(BT709, BT709, BT709)
 
 
-def colour_of(frame: av.VideoFrame) -> Colour:
+def detect_colour(frame: av.VideoFrame) -> Colour:
+    """Return the colour metadata of a decoded frame, guessing the matrix if it is untagged."""
     by_size = BT709 if min(frame.height, frame.width) >= HD_HEIGHT else BT601
     untagged = BT2020 if frame.color_trc in HDR else by_size
     return Colour(

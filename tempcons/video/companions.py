@@ -1,4 +1,4 @@
-"""Subtitles, chapters and metadata of a source, copied to the edited video."""
+"""Copy the subtitles, chapters and metadata of a source to the edited video."""
 
 import logging
 import math
@@ -15,63 +15,65 @@ from av.subtitles.stream import SubtitleStream
 
 log = logging.getLogger(__name__)
 
-OF_THE_FILE = {"major_brand", "minor_version", "compatible_brands", "encoder", "duration", "timecode"}  # not copied
-LOCATION = ("location", "gps", "xyz")  # in the name of a tag
-SUBTITLES = {"mp4": "mov_text", "mov": "mov_text", "matroska": "ass", "webm": "webvtt"}
-OF_TRACKS = ("language", "title", "handler_name")
-# Languages with two codes, of which FFmpeg writes one alone into a MOV.
-IN_MOV = {"deu": "ger", "fre": "fra", "nld": "dut", "swe": "sve", "ell": "gre", "isl": "ice", "zho": "chi"}
-IN_MOV |= {"cze": "ces", "rum": "ron", "nob": "nor"}
+FILE_FORMAT_TAGS = {"major_brand", "minor_version", "compatible_brands", "encoder", "duration", "timecode"}
+LOCATION_KEYWORDS = ("location", "gps", "xyz")  # a tag whose name contains one of these is a GPS position
+SUBTITLE_CODECS = {"mp4": "mov_text", "mov": "mov_text", "matroska": "ass", "webm": "webvtt"}
+TRACK_TAGS = ("language", "title", "handler_name")
+# These languages have two codes, and FFmpeg writes only one of them into a MOV.
+MOV_LANGUAGE_CODES = {"deu": "ger", "fre": "fra", "nld": "dut", "swe": "sve", "ell": "gre", "isl": "ice", "zho": "chi"}
+MOV_LANGUAGE_CODES |= {"cze": "ces", "rum": "ron", "nob": "nor"}
 
 
 @dataclass(frozen=True)
 class Part:
-    """A video between two times, in seconds from its start."""
+    """A time range of a source video, in seconds from its start."""
 
     source: Path
     start_s: float = 0.0
     end_s: float = math.inf
-    with_location: bool = True  # whether its metadata includes where it was filmed
+    with_location: bool = True  # whether to copy the GPS position with the metadata
 
     def clip(self, start_s: float, end_s: float) -> tuple[float, float] | None:
-        """What the part has of a span of the source, in seconds from the part's start; None: nothing."""
+        """Intersect a time span of the source with this part, in seconds from the part's start; None if it is empty."""
         start_s, end_s = max(start_s, self.start_s) - self.start_s, min(end_s, self.end_s) - self.start_s
         return (start_s, end_s) if start_s < end_s else None
 
 
-def words_of(source: InputContainer, part: Part) -> dict[str, str]:
-    """Title, date and the like. Matroska writes such names in capitals."""
-    named = {name.lower() if name.isupper() else name: value for name, value in source.metadata.items()}
-    location = {name for name in named if not part.with_location and any(word in name.lower() for word in LOCATION)}
+def container_metadata(source: InputContainer, part: Part) -> dict[str, str]:
+    """Return the tags to copy, such as title and date. Matroska's upper-case names are converted to lower case."""
+    tags = {name.lower() if name.isupper() else name: value for name, value in source.metadata.items()}
+    location = {
+        name for name in tags if not part.with_location and any(word in name.lower() for word in LOCATION_KEYWORDS)
+    }
     if location:
         log.info("render: the GPS position of %s is left out; render.keep_location=true keeps it", part.source.name)
-    return {name: value for name, value in named.items() if name not in OF_THE_FILE | location}
+    return {name: value for name, value in tags.items() if name not in FILE_FORMAT_TAGS | location}
 
 
-def copy_words(track: av.stream.Stream, written: av.stream.Stream) -> None:
-    """Give a track the language and the name of another."""
-    words = {name: track.metadata[name] for name in OF_TRACKS if name in track.metadata}
-    if written.container.format.name == "mov" and "language" in words:
-        words["language"] = IN_MOV.get(words["language"], words["language"])
-    written.metadata.update(words)
+def copy_track_metadata(track: av.stream.Stream, output: av.stream.Stream) -> None:
+    """Copy the language and name of a track to an output track."""
+    tags = {name: track.metadata[name] for name in TRACK_TAGS if name in track.metadata}
+    if output.container.format.name == "mov" and "language" in tags:
+        tags["language"] = MOV_LANGUAGE_CODES.get(tags["language"], tags["language"])
+    output.metadata.update(tags)
 
 
-def chapters_of(source: InputContainer, part: Part) -> list[Any]:
-    """The chapters of a part."""
-    found = []
+def clipped_chapters(source: InputContainer, part: Part) -> list[Any]:
+    """Return the chapters that overlap a part, with times relative to its start."""
+    chapters = []
     for chapter in source.chapters():
         tick_s = float(chapter["time_base"] or 1)
         if span := part.clip(chapter["start"] * tick_s, chapter["end"] * tick_s):
-            found.append({**chapter, "start": round(span[0] / tick_s), "end": round(span[1] / tick_s)})
-    return found
+            chapters.append({**chapter, "start": round(span[0] / tick_s), "end": round(span[1] / tick_s)})
+    return chapters
 
 
 def check_subtitles(source: InputContainer, path: Path) -> None:
-    """Name the subtitles that can't come along."""
-    lost = [str(number) for number, track in enumerate(source.streams.subtitles, start=1) if not _is_text(track)]
-    if lost:
-        found = f"subtitles {', '.join(lost)} of {path.name} are pictures, or text that FFmpeg can't read"
-        log.warning("clip: %s; the edited video lacks them", found)
+    """Warn about subtitle tracks that can't be copied."""
+    unreadable = [str(number) for number, track in enumerate(source.streams.subtitles, start=1) if not _is_text(track)]
+    if unreadable:
+        finding = f"subtitles {', '.join(unreadable)} of {path.name} are pictures, or text that FFmpeg can't read"
+        log.warning("clip: %s; the edited video lacks them", finding)
 
 
 def _is_text(track: SubtitleStream) -> bool:
@@ -79,37 +81,37 @@ def _is_text(track: SubtitleStream) -> bool:
 
 
 def subtitle_packets(container: OutputContainer, source: InputContainer, part: Part) -> Iterator[av.Packet]:
-    """Packets of the subtitles of a part, moved to its start."""
+    """Yield the subtitle packets of a part, with times relative to its start."""
     tracks = {track.index: track for track in source.streams.subtitles if _is_text(track)}
-    written = {index: _written(container, track) for index, track in tracks.items()}
+    output = {index: _add_subtitle_track(container, track) for index, track in tracks.items()}
     origin_s = (source.start_time or 0) / av.time_base
     for packet in source.demux(*tracks.values()) if tracks else ():
         if packet.pts is None or not packet.size:
             continue
         start_s = float(packet.pts * packet.time_base) - origin_s
         span = part.clip(start_s, start_s + float((packet.duration or 0) * packet.time_base))
-        with suppress(av.FFmpegError):  # a damaged one
-            if span and (text := _in_the_form_of(written[packet.stream.index], packet)):
-                text.stream, text.time_base = written[packet.stream.index], Fraction(1, 1000)
+        with suppress(av.FFmpegError):  # skip a damaged packet
+            if span and (text := _convert_subtitle(output[packet.stream.index], packet)):
+                text.stream, text.time_base = output[packet.stream.index], Fraction(1, 1000)
                 text.pts = text.dts = round(1000 * span[0])
                 text.duration = round(1000 * (span[1] - span[0]))
                 yield text
 
 
-def _in_the_form_of(written: SubtitleStream, packet: av.Packet) -> av.Packet | None:
-    """A packet with the same text; None where there is none."""
-    if packet.stream.codec.name == written.codec.name:
-        return packet  # FFmpeg would lose where a style ends
+def _convert_subtitle(output: SubtitleStream, packet: av.Packet) -> av.Packet | None:
+    """Convert a subtitle packet to the output track's codec; return None if it has no text."""
+    if packet.stream.codec.name == output.codec.name:
+        return packet  # re-encoding would lose the end of a text style
     subtitle = packet.stream.codec_context.decode2(packet)
-    return written.codec_context.encode_subtitle(subtitle) if subtitle else None
+    return output.codec_context.encode_subtitle(subtitle) if subtitle else None
 
 
-def _written(container: OutputContainer, track: SubtitleStream) -> SubtitleStream:
-    """A track for the same text, in the form that the container has for it."""
-    track.codec_context.open(strict=False)  # which finds its styles
-    written = container.add_stream(SUBTITLES[container.format.name])
-    assert isinstance(written, SubtitleStream)
-    written.codec_context.subtitle_header = track.codec_context.subtitle_header
-    copy_words(track, written)
-    written.disposition = track.disposition
-    return written
+def _add_subtitle_track(container: OutputContainer, track: SubtitleStream) -> SubtitleStream:
+    """Add an output track for the same subtitles, in the codec that the container supports."""
+    track.codec_context.open(strict=False)  # fills in ``subtitle_header``, which holds the text styles
+    output = container.add_stream(SUBTITLE_CODECS[container.format.name])
+    assert isinstance(output, SubtitleStream)
+    output.codec_context.subtitle_header = track.codec_context.subtitle_header
+    copy_track_metadata(track, output)
+    output.disposition = track.disposition
+    return output

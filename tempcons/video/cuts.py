@@ -1,4 +1,4 @@
-"""Scene cuts: where one shot ends and another begins."""
+"""Detect scene cuts, where one shot ends and another begins."""
 
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
@@ -10,43 +10,43 @@ from tempcons.errors import InputError
 from tempcons.video.bars import picture_area
 
 THUMBNAIL = (64, 36)  # width, height
-REACH = np.ones((7, 7), np.uint8)  # px of a thumbnail around a point, which it doesn't leave from frame to frame
-NOISE = 16  # levels
-CERTAIN = 0.5  # share of the picture that changes at any cut
-LIKELY = 0.15  # share that is a cut if it also exceeds the changes around it
-CONTRAST = 4.0  # times the median change around it
+MOTION_KERNEL = np.ones((7, 7), np.uint8)  # how far a thumbnail's pixel may move between frames
+INTENSITY_TOLERANCE = 16  # 0 to 255
+CERTAIN_CUT = 0.5  # a change in this fraction of the picture is always a cut
+LIKELY = 0.15  # a change in this fraction is a cut if it also stands out from the neighbouring changes
+PEAK_RATIO = 4.0  # to stand out, a change must be this many times the median of its neighbours
 NEIGHBOURS = 6  # frames on either side
-FLASH = 3  # frames at most
+MAX_FLASH_FRAMES = 3
 
 
 def find_cuts(frames: Iterable[np.ndarray]) -> list[int]:
     """Find the frames that begin a new scene (never 0).
 
-    At a cut a large share of the picture changes at once, and far more than in the frames around it, so neither fast
-    motion nor a hand-held camera counts as one. Slow fades aren't found, and after a flash the scene continues.
+    At a cut, a large fraction of the picture changes at once, and far more than in the neighbouring frames. So neither
+    fast motion nor a hand-held camera counts as a cut. Slow fades are not detected, and a flash does not end a scene.
 
     Args:
-        frames: (H, W, 3) uint8 RGB, one after another; only one is held at a time.
+        frames: (H, W, 3) uint8 RGB frames. Only one is held in memory at a time.
     """
     changes: list[float] = []
-    at_changes: dict[int, np.ndarray] = {}  # thumbnails before and after large changes
-    for at, (before, after) in enumerate(pairwise(map(thumbnail, frames)), start=1):
+    thumbnails: dict[int, np.ndarray] = {}  # of the frames before and after large changes
+    for index, (before, after) in enumerate(pairwise(map(thumbnail, frames)), start=1):
         changes.append(new_share(before, after))
         if changes[-1] > LIKELY:
-            at_changes |= {at - 1: before, at: after}
+            thumbnails |= {index - 1: before, index: after}
     cuts = [position + 1 for position in range(len(changes)) if is_cut(changes, position)]
     flashes: set[int] = set()
     for start, end in pairwise(cuts):
-        if end - start <= FLASH and new_share(at_changes[start - 1], at_changes[end]) < LIKELY:
+        if end - start <= MAX_FLASH_FRAMES and new_share(thumbnails[start - 1], thumbnails[end]) < LIKELY:
             flashes |= {start, end}
     return [cut for cut in cuts if cut not in flashes]
 
 
 def split_scenes(total: int, cuts: Sequence[int]) -> list[range]:
-    """Positions of the frames of each scene of a clip of ``total`` frames.
+    """Split the positions of a clip of ``total`` frames into one range per scene.
 
     Raises:
-        InputError: scenes of a single frame: nothing in them can be consistent over time.
+        InputError: a scene has a single frame, so it can't be made temporally consistent.
     """
     scenes = [range(first, end) for first, end in pairwise([0, *cuts, total])]
     single = [scene.start for scene in scenes if len(scene) < 2]
@@ -60,28 +60,31 @@ def split_scenes(total: int, cuts: Sequence[int]) -> list[range]:
 
 
 def thumbnail(frame: np.ndarray) -> np.ndarray:
-    """(36, 64, 3) of a frame (H, W, 3)."""
+    """Downscale a frame (H, W, 3) to (36, 64, 3)."""
     return cv2.resize(frame, THUMBNAIL, interpolation=cv2.INTER_AREA)
 
 
 def new_share(before: np.ndarray, after: np.ndarray) -> float:
-    """Share of the pixels of either thumbnail that the other doesn't have nearby, where motion may have taken them.
+    """Return the fraction of pixels in either thumbnail that have no match nearby in the other.
 
-    Letterbox bars that both have don't count: they would hide a cut.
+    Searching nearby tolerates motion. Letterbox bars common to both are excluded, since they would hide a cut.
     """
     area = picture_area(np.stack([before, after]))
     before, after = before[area], after[area]
-    return max(_unlike(before, after), _unlike(after, before))
+    return max(_unmatched_fraction(before, after), _unmatched_fraction(after, before))
 
 
-def _unlike(one: np.ndarray, other: np.ndarray) -> float:
-    darkest, brightest = cv2.erode(one, REACH).astype(int), cv2.dilate(one, REACH).astype(int)
-    return float(((other < darkest - NOISE) | (other > brightest + NOISE)).any(2).mean())
+def _unmatched_fraction(reference: np.ndarray, other: np.ndarray) -> float:
+    darkest, brightest = (
+        cv2.erode(reference, MOTION_KERNEL).astype(int),
+        cv2.dilate(reference, MOTION_KERNEL).astype(int),
+    )
+    return float(((other < darkest - INTENSITY_TOLERANCE) | (other > brightest + INTENSITY_TOLERANCE)).any(2).mean())
 
 
 def is_cut(changes: Sequence[float], position: int) -> bool:
-    """Whether a change is large at all, and among those around it."""
+    """Whether the change at a position is large, both absolutely and relative to its neighbours."""
     before = changes[max(position - NEIGHBOURS, 0) : position]
-    around = [*before, *changes[position + 1 : position + 1 + NEIGHBOURS]]
-    usual = float(np.median(around)) if around else 0.0
-    return changes[position] > CERTAIN or changes[position] > max(LIKELY, CONTRAST * usual)
+    neighbours = [*before, *changes[position + 1 : position + 1 + NEIGHBOURS]]
+    median = float(np.median(neighbours)) if neighbours else 0.0
+    return changes[position] > CERTAIN_CUT or changes[position] > max(LIKELY, PEAK_RATIO * median)

@@ -1,4 +1,4 @@
-"""The decord reader, which gives the same pixels as PyAV, and when not to use it."""
+"""Read videos with decord, with the same pixels as PyAV, and detect the videos that it would get wrong."""
 
 import math
 from collections.abc import Iterator, Sequence
@@ -11,13 +11,13 @@ import numpy as np
 from tempcons.errors import InputError
 from tempcons.video.colour import LUMA_WEIGHTS, Colour
 from tempcons.video.read import decode_frames, open_video
-from tempcons.video.shown import UPRIGHT, VideoInfo, shown_like
-from tempcons.video.tracks import picture_track
+from tempcons.video.shown import UPRIGHT, VideoInfo, frame_converter
+from tempcons.video.tracks import video_track
 
-DECORD_MOST_MB = 256  # of decoded frames
-# Of 255: the most by which the first frame may differ from PyAV's, in its mean and in its mean absolute difference.
+DECORD_MAX_MB = 256  # limit on the size of all decoded frames
+# Largest mean and mean absolute difference (0 to 255) between decord's first frame and PyAV's.
 MAX_BIAS, MAX_DIFFERENCE = 0.1, 0.5
-# Pixel formats that decord converts in fixed point -> rows that share their chroma.
+# Pixel formats that decord converts in fixed point, and their number of rows per chroma sample.
 CHROMA_ROWS = {"yuv420p": 2, "yuvj420p": 2, "yuv422p": 1, "yuvj422p": 1}
 
 
@@ -29,7 +29,7 @@ def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarr
     """
     import decord
 
-    template, show = next(decode_frames(video, [0])), shown_like(video)
+    template, convert = next(decode_frames(video, [0])), frame_converter(video)
     is_truncated = template.format.name in CHROMA_ROWS and not (template.height % 2 or template.width % 2)
     decord.logging.set_level(decord.logging.QUIET)
     try:
@@ -40,16 +40,16 @@ def read_decord(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[np.ndarr
             rgb = reader[frame_id].asnumpy()
             if rgb.shape != (*video.size, 3):
                 raise RuntimeError("its frames don't have the size that is shown")
-            yield show(_to_yuv(rgb, template, video.colour)) if is_truncated else rgb
+            yield convert(_to_yuv(rgb, template, video.colour)) if is_truncated else rgb
     except (RuntimeError, decord.DECORDError) as error:
         raise InputError("clip", f"decord can't read {video.path}", "set clip.reader=pyav") from error
 
 
 def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.VideoFrame:
-    """The decoded frame from which decord made (H, W, 3) uint8 RGB; exact but for clipped colours.
+    """Recover the YUV frame that decord converted to (H, W, 3) uint8 RGB. This is exact except for clipped colours.
 
-    decord hands out RGB alone, from FFmpeg's fast conversion. That repeats the chroma and rounds each term of the
-    matrix down, which darkens by about 1 of 255. It is undone here, so that both readers convert in the same way.
+    decord returns only RGB, from FFmpeg's fast conversion, which repeats the chroma and rounds each term of the
+    matrix down, darkening by about 1 of 255. Undoing it lets both readers use the same accurate conversion.
     """
     red, blue = LUMA_WEIGHTS[colour.space]
     green = 1 - red - blue
@@ -60,8 +60,10 @@ def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.Vide
     pixels = rgb.astype(np.float32)
     blocks = cv2.resize(pixels, (width // 2, height // rows), interpolation=cv2.INTER_AREA)
     to_chroma = np.linalg.inv(np.c_[np.ones(3), from_chroma])[1:]
-    lost = 0.5 * (from_chroma != 0).sum(1)  # by the rounded terms of R, G and B, on average
-    chroma = np.rint(cv2.transform(blocks, np.c_[to_chroma, to_chroma @ lost + 128])).clip(0, 255).astype(np.uint8)
+    rounding_loss = 0.5 * (from_chroma != 0).sum(1)  # mean loss in R, G and B from rounding their terms down
+    chroma = (
+        np.rint(cv2.transform(blocks, np.c_[to_chroma, to_chroma @ rounding_loss + 128])).clip(0, 255).astype(np.uint8)
+    )
     u, v = cv2.split(chroma)
     u_terms, v_terms = np.floor(from_chroma[..., None] * np.arange(-128, 128)).mean(0, np.float32)
     chroma_terms = (u_terms[u] + v_terms[v]).repeat(rows, 0).repeat(2, 1)
@@ -75,39 +77,39 @@ def _to_yuv(rgb: np.ndarray, template: av.VideoFrame, colour: Colour) -> av.Vide
 
 
 def why_not_decord(video: VideoInfo) -> str | None:
-    """Why decord wouldn't give the frames that a player shows; None where it does.
+    """Return the reason why decord's frames would differ from a player's, or None if decord can be used.
 
-    It counts the frames that an edit list hides, gives narrow videos a wrong number of channels, takes large ones
-    without tags for BT.601, leaves fields and HDR as they are, and may hold all frames in memory.
+    decord counts frames that an edit list hides, returns a wrong number of channels for narrow videos, assumes BT.601
+    for large untagged ones, neither deinterlaces nor tone-maps, and may hold all frames in memory.
     """
     if find_spec("decord") is None:
         return "it isn't installed"
     if video.is_animation:
         return "it is an animated image"
     if video.orientation != UPRIGHT:
-        return "the picture is turned or mirrored"
+        return "the picture is rotated or mirrored"
     if video.has_alpha:
         return "it can be transparent"
     if video.changes_size:
-        return "its pictures change their size"
+        return "its frames change their size"
     if not video.colour.is_standard:
-        return "the colours are HDR or of a wide gamut"
+        return "the colours are HDR or wide-gamut"
     if video.depth > 8:
         return f"it has {video.depth} bits per channel"
-    if 3 * len(video) * math.prod(video.size) > DECORD_MOST_MB * 2**20:
-        return f"it may need more than {DECORD_MOST_MB} MB"
+    if 3 * len(video) * math.prod(video.size) > DECORD_MAX_MB * 2**20:
+        return f"it may need more than {DECORD_MAX_MB} MB"
     with open_video(video.path) as container:
         if container.format.name in ("mpeg", "mpegts"):
             return "it fails at the end of MPEG streams"
         if len(container.streams.video) > 1:
-            return "it may take another of the picture tracks"
-        frame = next(container.decode(picture_track(container)))
+            return "it may read another of the video tracks"
+        frame = next(container.decode(video_track(container)))
     if frame.interlaced_frame:
         return "the video is interlaced"
     try:
         first = next(read_decord(video, [0]))
     except InputError as error:
         return str(error.__cause__)
-    difference = first.astype(int) - shown_like(video)(frame)
+    difference = first.astype(int) - frame_converter(video)(frame)
     is_same = abs(difference.mean()) < MAX_BIAS and np.abs(difference).mean() < MAX_DIFFERENCE
-    return None if is_same else "its first frame is not the one shown"
+    return None if is_same else "its first frame differs from PyAV's"

@@ -1,4 +1,4 @@
-"""Put an edit, which is made on opaque 8-bit frames, onto the source's own pixels with their bit depth and alpha."""
+"""Transfer an edit, computed on opaque 8-bit frames, to the source's pixels, keeping their bit depth and alpha."""
 
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -13,20 +13,20 @@ from tempcons.video.transparency import changed_box, on_grey
 
 
 def source_depth(source: Path) -> int:
-    """Bits per channel of a video, a photo, or the first image of a folder."""
+    """Return the bits per channel of a video, a photo, or the first image of a folder."""
     if source.is_dir():
         return max(map(image_depth, image_paths(source)[:1]), default=8)
     return image_depth(source) if is_photo(source) else probe(source, last=0).depth
 
 
 def onto_source(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: bool) -> Iterator[np.ndarray]:
-    """The edited frames of a clip with what its source has beyond 8-bit RGB.
+    """Restore the source's bit depth and alpha in the edited frames of a clip.
 
     Args:
-        frames: (H, W, 3) uint8, one for each of the clip's.
-        clip: as it was read, without the edit.
-        deep: give uint16 instead of uint8.
-        alpha: give (H, W, 4) instead of (H, W, 3); without it, transparent parts stay on grey.
+        frames: (H, W, 3) uint8, one for each frame of the clip.
+        clip: the unedited clip.
+        deep: return uint16 instead of uint8.
+        alpha: return (H, W, 4) instead of (H, W, 3). Otherwise transparent areas stay composited on grey.
     """
     if not deep and not alpha:
         return iter(frames)
@@ -41,7 +41,7 @@ def onto_source(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: boo
 
 
 def with_channels(pixels: np.ndarray, alpha: bool) -> np.ndarray:
-    """(H, W, 4) if ``alpha`` is asked for, else (H, W, 3) on grey; of uint8 or uint16 pixels with or without it."""
+    """Convert uint8 or uint16 RGB or RGBA pixels to (H, W, 4) if ``alpha``, else to (H, W, 3) composited on grey."""
     if not alpha:
         return on_grey(pixels)
     if pixels.shape[2] == 4:
@@ -50,15 +50,15 @@ def with_channels(pixels: np.ndarray, alpha: bool) -> np.ndarray:
 
 
 def add_change(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.ndarray:
-    """``source + (after - before)``; pixels that the edit left alone stay exactly as they are.
+    """Return ``source + (after - before)``. Pixels that the edit didn't touch stay exactly as they are.
 
     Args:
-        source: (H, W, 3) or (H, W, 4), uint8 or uint16; the result is like it.
-        before, after: (H, W, 3) uint8, the source on grey without and with the edit.
+        source: (H, W, 3) or (H, W, 4), uint8 or uint16. The result has the same shape and dtype.
+        before, after: (H, W, 3) uint8, the source composited on grey, without and with the edit.
     """
     result, box, white = source.copy(), changed_box(before, after), np.iinfo(source.dtype).max
     change = (after[box].astype(np.float32) - before[box]) * (white / 255)
-    if source.shape[2] == 4:  # on grey, a change of the colour shows only in proportion to the opacity
+    if source.shape[2] == 4:  # compositing on grey scaled the change by the opacity
         opacity = source[box][..., 3:] / np.float32(white)
         change = np.divide(change, opacity, out=np.zeros_like(change), where=opacity > 0)
     result[box][..., :3] = np.rint(source[box][..., :3] + change).clip(0, white)

@@ -1,4 +1,4 @@
-"""Frames to packets of a video: H.264 or HEVC, or where one sees through them ProRes 4444 and VP9."""
+"""Encode frames into video packets: H.264 or HEVC, or ProRes 4444 and VP9 for transparent video."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -14,12 +14,12 @@ from tempcons.video.buffer import YuvBuffer
 from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
 from tempcons.video.companions import Part
 
-FINE_TICKS = 90_000  # per second, for frames of unequal length
-H264 = {"preset": "faster"}  # two thirds of the default's time, as large, 0.4 dB less
+TICKS_PER_SECOND = 90_000  # time base for variable frame rates
+H264 = {"preset": "faster"}  # two thirds of the default's time, the same size, 0.4 dB less
 DRAFT = {"preset": "ultrafast"}
 HEVC = {"preset": "faster", "x265-params": "log-level=error"}
 VP9 = {"auto-alt-ref": "0", "cpu-used": "4", "row-mt": "1"}  # the first for transparency, the others for speed
-# How numpy frames are laid out, by their channels and bytes per channel.
+# FFmpeg's pixel format for an array, by its number of channels and bytes per channel.
 RGB_FORMATS = {(3, 1): "rgb24", (4, 1): "rgba", (3, 2): "rgb48le", (4, 2): "rgba64le"}
 Pixels = np.ndarray | YuvBuffer
 COMMENT = "Edited video: the face was changed with tempcons"
@@ -30,24 +30,24 @@ class VideoSettings:
     """How a video is written."""
 
     fps: float  # frames per second
-    timestamps_s: np.ndarray | None = None  # of each frame where they are not equally long; the first may be any
-    delay_s: float = 0.0  # from the start of the video to its first frame, where sound starts earlier
-    lossless: bool = False  # exact RGB (H.264 in RGB; not every player shows it) instead of a good copy
-    crf: int = 16  # quality of the good copy; 16 is hard to tell from the original
-    is_draft: bool = False  # H.264 is written fast rather than small
+    timestamps_s: np.ndarray | None = None  # per frame, for a variable frame rate; any offset is removed
+    delay_s: float = 0.0  # time of the first frame, if the audio starts earlier
+    lossless: bool = False  # exact RGB (H.264 in RGB, which not every player supports)
+    crf: int = 16  # quality of lossy encoding; 16 is hard to tell from the original
+    is_draft: bool = False  # favour encoding speed over file size
     colour: Colour | None = None  # matrix, range and tags; None takes BT.709 from 720 lines on, else BT.601
-    source: Part | None = None  # whose sound, subtitles, chapters and title come along
-    comment: str = COMMENT  # what the file says of how it was made
+    source: Part | None = None  # the video to copy audio, subtitles, chapters and title from
+    comment: str = COMMENT  # metadata tag that marks the video as edited
     timecode: str | None = None  # of the first frame
-    deep_as_hevc: bool = False  # 10 bits are written as HEVC instead of H.264: phones play them only in that codec
+    deep_as_hevc: bool = False  # write 10 bits as HEVC instead of H.264, since phones play only the former
 
 
 def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings) -> VideoStream:
-    """A track for frames like the first: (H, W, 3) or transparent (H, W, 4); uint8, or uint16 for 10 bits.
+    """Add a video stream for frames like ``first``: (H, W, 3) or (H, W, 4) with alpha; uint8, or uint16 for 10 bits.
 
-    H.264 and HEVC in 4:2:0, the only form that phones play, have even sides: an odd last row or column is cropped.
+    H.264 and HEVC use 4:2:0, the only format that phones play. It needs even sides: an odd row or column is cropped.
     """
-    codec, pixel_format, options = _codec(container.format.name, first, settings)
+    codec, pixel_format, options = _choose_codec(container.format.name, first, settings)
     shape = first.shape
     rate = Fraction(settings.fps).limit_denominator(1001)
     stream = container.add_stream(codec, rate=rate)
@@ -58,9 +58,9 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
         stream.metadata["timecode"] = settings.timecode
     stream.pix_fmt, stream.options = pixel_format, {**options}
     context = stream.codec_context
-    context.thread_type = "AUTO"  # whole frames side by side; the slices of one wait for each other
-    is_even = settings.timestamps_s is None and not settings.delay_s
-    context.time_base = 1 / rate if is_even else Fraction(1, FINE_TICKS)
+    context.thread_type = "AUTO"  # frame threading; slice threads would wait for each other
+    is_constant_rate = settings.timestamps_s is None and not settings.delay_s
+    context.time_base = 1 / rate if is_constant_rate else Fraction(1, TICKS_PER_SECOND)
     if codec == "libx265":
         context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
     if pixel_format.startswith("yuv"):
@@ -72,9 +72,9 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     return stream
 
 
-def _codec(container: str, first: Pixels, settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
-    """Encoder, pixel format and options."""
-    # With 0, H.264 is lossless, in a profile that phones refuse.
+def _choose_codec(container: str, first: Pixels, settings: VideoSettings) -> tuple[str, str, dict[str, str]]:
+    """Return the encoder, its pixel format and its options."""
+    # CRF 0 makes H.264 lossless, in a profile that phones don't play.
     quality = {"crf": str(max(1, settings.crf))}
     is_deep, has_alpha = first.dtype == np.uint16, first.shape[2] == 4
     if settings.lossless and is_deep:
@@ -90,7 +90,7 @@ def _codec(container: str, first: Pixels, settings: VideoSettings) -> tuple[str,
 
 
 def video_packets(stream: VideoStream, frames: Iterable[Pixels], settings: VideoSettings) -> Iterator[av.Packet]:
-    """Packets of frames that are all like the first, with their times."""
+    """Encode frames of one shape and dtype into timestamped packets."""
     context = stream.codec_context
     times = None if settings.timestamps_s is None else settings.timestamps_s - settings.timestamps_s[0]
     layout = None
@@ -100,22 +100,22 @@ def video_packets(stream: VideoStream, frames: Iterable[Pixels], settings: Video
             raise ValueError(
                 f"frames must be uint8 or uint16 {layout[1]}, all alike; got {pixels.dtype} {pixels.shape}"
             )
-        frame = pixels.frame if isinstance(pixels, YuvBuffer) else _converted(pixels, stream)
+        frame = pixels.frame if isinstance(pixels, YuvBuffer) else _to_av_frame(pixels, stream)
         time_s = count / settings.fps if times is None else float(times[count])
         frame.pts = round((settings.delay_s + time_s) / context.time_base)
         frame.time_base = context.time_base
         yield from stream.encode(frame)
     for packet in stream.encode():
         if times is not None and len(times) > 1:
-            # Counts for the last frame only, which is shown as long as the one before.
+            # Only the last frame's duration takes effect: it lasts as long as the one before.
             packet.duration = round(float(times[-1] - times[-2]) / packet.time_base)
         yield packet
 
 
-def _converted(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
-    """RGB pixels in the size and pixel format of a track."""
-    given, context = RGB_FORMATS[pixels.shape[2], pixels.itemsize], stream.codec_context
-    frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=given)
+def _to_av_frame(pixels: np.ndarray, stream: VideoStream) -> av.VideoFrame:
+    """Convert RGB pixels to the size and pixel format of a stream."""
+    rgb_format, context = RGB_FORMATS[pixels.shape[2], pixels.itemsize], stream.codec_context
+    frame = av.VideoFrame.from_ndarray(np.ascontiguousarray(pixels[: stream.height, : stream.width]), format=rgb_format)
     if not str(stream.pix_fmt).startswith("yuv"):
         return frame
     colour = {"dst_colorspace": context.colorspace, "dst_color_range": context.color_range}

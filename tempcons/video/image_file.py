@@ -1,4 +1,4 @@
-"""One image file: its format, size and bit depth, and its pixels as RGB."""
+"""Read a single image file: its format, size, bit depth and RGB pixels."""
 
 import logging
 import struct
@@ -25,9 +25,9 @@ log = logging.getLogger(__name__)
 DECODER_ERRORS = (OSError, SyntaxError, ValueError, EOFError, RuntimeError, struct.error)
 TIFF_SIGNATURES = (b"II*\0", b"MM\0*", b"II+\0", b"MM\0+")
 HEADER_BYTES = 2**16
-# By EXIF's number less one: swap the axes, mirror x, mirror y.
+# Indexed by the EXIF orientation minus 1. The bits mean: swap the axes, flip x, flip y.
 ORIENTATIONS = [Orientation(*(bit == "1" for bit in bits)) for bits in "000 010 011 001 100 110 111 101".split()]  # noqa: SIM905
-SAME_INTENSITY = 2  # of 255, mean, between two decoders
+DECODER_TOLERANCE = 2  # mean absolute difference (0 to 255) up to which two decoders agree
 
 pillow_heif.register_heif_opener(thumbnails=False, depth_images=False, aux_images=False)
 if Image.MAX_IMAGE_PIXELS is not None:  # Pillow's own limit is below a phone's photos
@@ -36,7 +36,7 @@ _limit_lock = Lock()
 
 
 def open_header(path: Path, formats: Sequence[str] | None = None) -> Image.Image:
-    """``Image.open`` for an image of any size, so that a refusal can name it; no pixels are decoded."""
+    """Call ``Image.open`` without Pillow's size limit, so that errors can state the size. No pixels are decoded."""
     with _limit_lock:
         limit, Image.MAX_IMAGE_PIXELS = Image.MAX_IMAGE_PIXELS, None
         try:
@@ -47,10 +47,10 @@ def open_header(path: Path, formats: Sequence[str] | None = None) -> Image.Image
 
 @contextmanager
 def open_image(path: Path) -> Iterator[Image.Image]:
-    """An image file.
+    """Open an image file, and turn decoder errors into InputError.
 
     Raises:
-        InputError: it is too large, of a kind that can't be read, or turns out to be damaged inside the context.
+        InputError: it is too large, has an unsupported format, or turns out to be damaged inside the context.
     """
     if not path.is_file():
         raise InputError("clip", f"{path} is a folder, a pipe or a broken link", "remove it")
@@ -70,14 +70,14 @@ def open_image(path: Path) -> Iterator[Image.Image]:
 
 
 def image_size(path: Path) -> tuple[int, int]:
-    """(H, W) as shown."""
+    """Return the displayed (H, W), after the EXIF orientation."""
     with open_image(path) as image:
-        # Pillow reports the size of a TIFF as shown already.
+        # Pillow already applies the orientation to a TIFF's size.
         return (UPRIGHT if image.format == "TIFF" else _orientation(image)).size(image.height, image.width)
 
 
 def image_depth(path: Path) -> int:
-    """Bits per channel, from the header."""
+    """Read the bits per channel from the header."""
     with open_image(path) as image:
         if image.mode.startswith("I"):
             return 16
@@ -92,10 +92,10 @@ def image_depth(path: Path) -> int:
 
 
 def read_image(path: Path, deep: bool = False) -> np.ndarray:
-    """(H, W, 3) uint8 RGB, or (H, W, 4) if the image has alpha, turned as its EXIF says.
+    """Read (H, W, 3) uint8 RGB, or (H, W, 4) if the image has alpha, with the EXIF orientation applied.
 
     Args:
-        deep: return uint16, with all the bits that the file has.
+        deep: return uint16, with the file's full bit depth.
 
     Raises:
         InputError: see :func:`open_image`.
@@ -104,7 +104,7 @@ def read_image(path: Path, deep: bool = False) -> np.ndarray:
         nclx = image.info.get("nclx_profile", {})
         if nclx.get("transfer_characteristics") in HDR:
             return tone_map(_read_heif(path), nclx["transfer_characteristics"], nclx["color_primaries"], deep)
-        orientation = UPRIGHT if image.format == "TIFF" else _orientation(image)  # libtiff's readers turn it
+        orientation = UPRIGHT if image.format == "TIFF" else _orientation(image)  # libtiff has already applied it
         ImageOps.exif_transpose(image, in_place=True)
         if image.mode.startswith("I"):  # 16-bit grey, which Pillow would clip at 255
             grey = deep_grey_to_srgb(np.asarray(image).astype(np.uint16), image.info.get("icc_profile"))
@@ -116,7 +116,7 @@ def read_image(path: Path, deep: bool = False) -> np.ndarray:
             precise = _read_heif(path) if image.format == "HEIF" else _read_opencv(path, depth, orientation)
             if precise is not None and _is_same_picture(precise, pixels):
                 return precise
-            log.warning("clip: %s has %d bits per channel, in a form of which only 8 can be read", path.name, depth)
+            log.warning("clip: %s has %d bits per channel, but only 8 can be read in this format", path.name, depth)
         return pixels.astype(np.uint16) * 257
 
 
@@ -131,14 +131,14 @@ def _orientation(image: Image.Image) -> Orientation:
 
 
 def _read_heif(path: Path) -> np.ndarray:
-    """(H, W, 3 or 4) uint16, upright."""
+    """Read a HEIF image as upright (H, W, 3 or 4) uint16."""
     pixels = np.array(pillow_heif.open_heif(path, convert_hdr_to_8bit=False))
     pixels = np.dstack([pixels] * 3) if pixels.ndim == 2 else pixels
     return pixels if pixels.dtype == np.uint16 else pixels.astype(np.uint16) * 257
 
 
 def _read_opencv(path: Path, depth: int, orientation: Orientation) -> np.ndarray | None:
-    """(H, W, 3 or 4) uint16 of a PNG, TIFF or AVIF, of which Pillow reads 8 bits; None if OpenCV can't either."""
+    """Read a PNG, TIFF or AVIF as (H, W, 3 or 4) uint16, where Pillow gives 8 bits; None if OpenCV can't either."""
     pixels = cv2.imdecode(np.fromfile(path, np.uint8), cv2.IMREAD_UNCHANGED)
     if pixels is None or pixels.dtype != np.uint16 or pixels.ndim != 3:
         return None
@@ -148,5 +148,5 @@ def _read_opencv(path: Path, depth: int, orientation: Orientation) -> np.ndarray
 
 
 def _is_same_picture(deep: np.ndarray, pixels: np.ndarray) -> bool:
-    """Whether a second decoder gives the same picture: not so for CMYK, or where it applies no profile."""
-    return deep.shape == pixels.shape and np.abs(deep[::7, ::7] / 257 - pixels[::7, ::7]).mean() < SAME_INTENSITY
+    """Whether OpenCV or libheif agrees with Pillow. They differ for CMYK, and where only Pillow applies a profile."""
+    return deep.shape == pixels.shape and np.abs(deep[::7, ::7] / 257 - pixels[::7, ::7]).mean() < DECODER_TOLERANCE

@@ -1,4 +1,4 @@
-"""Photos, and folders of numbered images: which files they are, their order, and their pixels one after another."""
+"""Recognise photos, and list, validate and read folders of numbered images."""
 
 import os
 import re
@@ -23,16 +23,16 @@ VIDEO_SUFFIXES = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".mts", ".m2t
 VIDEO_SUFFIXES |= {".wmv", ".flv", ".3gp", ".mxf", ".ogv", ".gif", ".mjpg", ".mjpeg"}
 RAW_SUFFIXES = {".dng", ".cr2", ".cr3", ".nef", ".arw", ".raf", ".orf", ".rw2"}
 UNSUPPORTED_SUFFIXES = RAW_SUFFIXES | {".jxl", ".psd", ".exr", ".svg"}
-# Recognised under any name but a video's. Not TIFF: camera raw files pass for one, and would give their preview.
+# Detected by content unless the suffix is a video's. Not TIFF: camera raw files pass for it, and yield their preview.
 RECOGNISED_FORMATS = ("JPEG", "PNG", "WEBP", "AVIF", "HEIF", "GIF", "JPEG2000", "PPM")
-COMPARED_PAIRS = 5  # of neighbours in a folder
-CONTRAST = 48  # standard deviation of the intensities (0 to 255) at which they are compared
+COMPARED_PAIRS = 5  # pairs of neighbouring images that are checked in a folder
+NORMALISED_STD = 48  # standard deviation of the intensities (0 to 255) of compared thumbnails
 
 
 def is_photo(path: Path) -> bool:
     """Whether a file is one still image."""
     suffix = path.suffix.lower()
-    if not path.is_file() or suffix in VIDEO_SUFFIXES - {".gif"}:  # Motion JPEG, for one, begins like a photo
+    if not path.is_file() or suffix in VIDEO_SUFFIXES - {".gif"}:  # Motion JPEG, for example, starts like a photo
         return False
     if suffix in IMAGE_SUFFIXES:
         return not is_animation(path)
@@ -44,19 +44,19 @@ def is_photo(path: Path) -> bool:
 
 
 def check_format(path: Path) -> None:
-    """Raise InputError for a file in an image format that isn't read."""
+    """Raise InputError if a file has an unsupported image format."""
     if path.suffix.lower() in UNSUPPORTED_SUFFIXES and path.is_file():
         kind = "camera raw" if path.suffix.lower() in RAW_SUFFIXES else path.suffix[1:].upper()
         raise InputError("clip", f"{path}: {kind} files aren't read", "export it as JPEG, PNG or TIFF")
 
 
 def natural_key(name: str) -> list[int | str]:
-    """Sort key that puts frame2 before frame10: text and numbers by turns."""
+    """Return a sort key of alternating text and numbers, which puts frame2 before frame10."""
     return [int(part) if part.isdecimal() else part for part in re.split(r"(\d+)", name.lower())]
 
 
 def image_paths(folder: Path) -> list[Path]:
-    """The files of a folder that are named like images, in natural order; none is opened.
+    """List the files of a folder that have an image suffix, in natural order, without opening them.
 
     Raises:
         InputError: the folder has too many files.
@@ -65,7 +65,7 @@ def image_paths(folder: Path) -> list[Path]:
 
 
 def list_images(folder: Path) -> list[Path]:
-    """The frames of a folder in natural order; their headers are checked.
+    """List the frames of a folder in natural order, and validate their headers.
 
     Raises:
         InputError: too many files, videos in place of frames, no images, an unreadable or too large one, or images of
@@ -76,17 +76,17 @@ def list_images(folder: Path) -> list[Path]:
     videos = [path for path in files if path.suffix.lower() in VIDEO_SUFFIXES]
     if videos and len(images) <= len(videos):
         finding = f"{folder} holds videos ({_first_names(videos)}), not the frames of one clip"
-        raise InputError("clip", finding, _edit_each(folder))
+        raise InputError("clip", finding, _shell_loop_hint(folder))
     if not images:
         remedy = f"frames must end in {', '.join(sorted(IMAGE_SUFFIXES))}"
         raise InputError("clip", f"no images in {folder} (found: {_first_names(files) or 'nothing'})", remedy)
-    sides = _sides(images[0])
+    sides = _sorted_sides(images[0])
     for path in images[1:]:
-        if _sides(path) != sides:
-            raise _different_sizes(images[0], path)
+        if _sorted_sides(path) != sides:
+            raise _size_mismatch_error(images[0], path)
     if is_animation(images[0]):
         finding = f"{folder} holds animations ({images[0].name}), not the frames of one clip"
-        raise InputError("clip", finding, _edit_each(folder))
+        raise InputError("clip", finding, _shell_loop_hint(folder))
     check_frame_size(images[0], *image_size(images[0]))
     return images
 
@@ -95,16 +95,16 @@ def check_sequence(images: Sequence[Path]) -> None:
     """Raise InputError if most neighbours among a folder's images show different scenes, as separate photos do."""
     starts = spread(len(images) - 1, COMPARED_PAIRS) if len(images) > 1 else []
     majority = len(starts) // 2 + 1
-    cuts = (start for start in starts if new_share(*map(_pattern, images[start : start + 2])) > LIKELY)
+    cuts = (start for start in starts if new_share(*map(_normalised_thumbnail, images[start : start + 2])) > LIKELY)
     if len(list(islice(cuts, majority))) == majority:
         folder = images[0].parent
         finding = f"{folder} holds separate photos ({_first_names(images)}), not the frames of one clip"
-        raise InputError("clip", finding, f"if they are frames, set clip.fps; else {_edit_each(folder)}")
+        raise InputError("clip", finding, f"if they are frames, set clip.fps; else {_shell_loop_hint(folder)}")
 
 
 def missing_numbers(images: Sequence[Path]) -> list[range]:
-    """Numbers left out between the names of images in order, where most follow each other by one."""
-    numbers = [int(found[-1]) for path in images if (found := re.findall(r"\d+", path.stem))]
+    """Return the gaps in the numbering of sorted images, provided that most numbers are consecutive."""
+    numbers = [int(digits[-1]) for path in images if (digits := re.findall(r"\d+", path.stem))]
     steps = Counter(after - before for before, after in pairwise(numbers))
     if len(numbers) < len(images) or steps.most_common(1)[:1] != [(1, steps[1])]:
         return []
@@ -121,7 +121,7 @@ def read_images(paths: Sequence[Path], deep: bool = False) -> Iterator[np.ndarra
     for path in paths:
         pixels = read_image(path, deep)
         if size not in (None, pixels.shape[:2]):
-            raise _different_sizes(paths[0], path)
+            raise _size_mismatch_error(paths[0], path)
         size = pixels.shape[:2]
         yield pixels
 
@@ -135,25 +135,25 @@ def _visible_files(folder: Path) -> list[Path]:
     return [folder / name for name in sorted(names, key=natural_key)]
 
 
-def _sides(path: Path) -> list[int]:
-    """The shorter and the longer side. Which is the height isn't asked: a PNG may say so after all its pixels."""
+def _sorted_sides(path: Path) -> list[int]:
+    """Return the shorter and the longer side. The orientation isn't read, since a PNG may store it after its pixels."""
     with open_image(path) as image:
         return sorted(image.size)
 
 
-def _pattern(path: Path) -> np.ndarray:
-    """(36, 64, 3) uint8 grey thumbnail with a fixed brightness and contrast, so that flicker counts for nothing."""
+def _normalised_thumbnail(path: Path) -> np.ndarray:
+    """Return a (36, 64, 3) uint8 grey thumbnail with normalised brightness and contrast, which removes flicker."""
     with open_image(path) as image:
         image.draft("L", THUMBNAIL)
         grey = thumbnail(np.asarray(image if image.mode.startswith("I") else image.convert("L"), np.float32))
-    # A nearly blank frame isn't amplified: only its noise would be compared.
-    scaled = 128 + (grey - grey.mean()) * CONTRAST / max(float(grey.std()), CONTRAST / 2)
+    # Don't amplify a nearly blank frame, or only its noise would be compared.
+    scaled = 128 + (grey - grey.mean()) * NORMALISED_STD / max(float(grey.std()), NORMALISED_STD / 2)
     return np.dstack([scaled.clip(0, 255).astype(np.uint8)] * 3)
 
 
-def _different_sizes(first: Path, other: Path) -> InputError:
+def _size_mismatch_error(first: Path, other: Path) -> InputError:
     sizes = ", ".join("{0} is {2}x{1}".format(path.name, *image_size(path)) for path in (first, other))
-    remedy = f"if they are frames, bring them to one size; else {_edit_each(first.parent)}"
+    remedy = f"if they are frames, bring them to one size; else {_shell_loop_hint(first.parent)}"
     return InputError("clip", f"images of different sizes in {first.parent}: {sizes}", remedy)
 
 
@@ -161,8 +161,8 @@ def _first_names(paths: Sequence[Path]) -> str:
     return ", ".join([path.name for path in paths[:3]] + ["..."] * (len(paths) > 3))
 
 
-def _edit_each(folder: Path) -> str:
-    """The remedy for a folder of separate photos or videos: a loop in the system's shell."""
+def _shell_loop_hint(folder: Path) -> str:
+    """Suggest a loop in the system's shell that edits each photo or video of a folder."""
     if os.name == "nt":
         loop = f'for %f in ("{folder}\\*") do tempcons "clip.path=%f" edit=smile'
     else:

@@ -1,4 +1,4 @@
-"""Text on frames, videos next to each other, and x-t slices below one another."""
+"""Labelled views: text on frames, side-by-side videos, and stacked x-t slices."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -8,31 +8,33 @@ from PIL import Image, ImageDraw, ImageFont
 
 from tempcons.frames import Frames
 
-SCALE = 3  # side of the square drawn for a pixel of a slice
+SLICE_ZOOM = 3  # magnification of the x-t slices
 
 
 def side_by_side(videos: Mapping[str, Frames]) -> Iterator[np.ndarray]:
-    """Join the frames of videos of one height and length, with their names in a strip above."""
+    """Concatenate videos of equal height and length horizontally, below a strip with their names."""
     strip = label_strip([frames.size[1] for frames in videos.values()], list(videos))
     for row in zip(*(frames.stream() for frames in videos.values()), strict=True):
         yield np.vstack([strip, np.hstack(row)])
 
 
 def write_slices(path: Path, videos: Mapping[str, Frames], row: int) -> Path:
-    """Write labelled x-t slices of videos of one width as a PNG: one row of the image over time, which runs down.
+    """Write labelled x-t slices of videos of equal width as a PNG. Each shows one image row, with time running down.
 
-    Steady content draws vertical lines; flicker makes them ragged from row to row.
+    Stable content appears as straight vertical lines, and flicker makes them ragged.
     """
     panels = []
     for name, frames in videos.items():
-        pixels = np.stack([frame[row] for frame in frames.stream()]).repeat(SCALE, axis=0).repeat(SCALE, axis=1)
+        pixels = (
+            np.stack([frame[row] for frame in frames.stream()]).repeat(SLICE_ZOOM, axis=0).repeat(SLICE_ZOOM, axis=1)
+        )
         panels += [label_strip([pixels.shape[1]], [name], height=16), pixels]
     Image.fromarray(np.vstack(panels)).save(path)
     return path
 
 
 def label_strip(widths: Sequence[int], labels: Sequence[str], height: int | None = None) -> np.ndarray:
-    """(h, sum of widths, 3) uint8: white text on black, each label centred on its column."""
+    """Render white labels on black, each centred on its column, as (h, sum of widths, 3) uint8."""
     height = height or 2 * max(8, min(widths) // 16)
     strip = Image.new("RGB", (sum(widths), height))
     left = 0

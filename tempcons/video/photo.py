@@ -18,39 +18,39 @@ from tempcons.video.write import atomic_file
 log = logging.getLogger(__name__)
 
 JPEG_QUALITY = 95
-CAMERA_FORMATS = {"JPEG", "MPO", "HEIF", "AVIF"}  # lossy already; a PNG of them would be ten times as large
+CAMERA_FORMATS = {"JPEG", "MPO", "HEIF", "AVIF"}  # already lossy; as PNG they would be ten times as large
 MAX_JPEG_EXIF = 65_533  # bytes
 PNG_HEADER = 33  # bytes of the signature and the IHDR chunk
-# The tags of the main directory that describe the photo. The others describe how the source stores it (a TIFF has its
-# layout, profile and XMP there), or its orientation, which has been applied.
-DESCRIPTIVE = ["ImageDescription", "Make", "Model", "Software", "DateTime", "Artist", "Copyright", "HostComputer"]
-DESCRIPTIVE += ["XResolution", "YResolution", "ResolutionUnit", "Rating", "RatingPercent"]
-DESCRIPTIVE += ["XPTitle", "XPComment", "XPAuthor", "XPKeywords", "XPSubject"]
+# The tags of the main EXIF directory that describe the photo. The others describe how the source is stored (a TIFF
+# keeps its layout, profile and XMP there), or its orientation, which has already been applied.
+COPIED_TAGS = ["ImageDescription", "Make", "Model", "Software", "DateTime", "Artist", "Copyright", "HostComputer"]
+COPIED_TAGS += ["XResolution", "YResolution", "ResolutionUnit", "Rating", "RatingPercent"]
+COPIED_TAGS += ["XPTitle", "XPComment", "XPAuthor", "XPKeywords", "XPSubject"]
 
 
 @dataclass(frozen=True)
 class PhotoMetadata:
-    """What an edited photo takes over from its source."""
+    """The metadata that an edited photo inherits from its source."""
 
-    icc_profile: bytes | None = None  # fits the RGB pixels
+    icc_profile: bytes | None = None  # describes the RGB pixels
     exif: bytes = b""
-    is_lossy: bool = False  # whether the source is in a camera's format
+    is_lossy: bool = False  # whether the source is in one of ``CAMERA_FORMATS``
 
 
 def read_metadata(source: Path, keep_location: bool) -> PhotoMetadata:
-    """The profile and EXIF of a photo; its GPS position only with ``keep_location``."""
+    """Read the colour profile and EXIF of a photo. The GPS position is dropped unless ``keep_location``."""
     with open_image(source) as image:
         try:
-            exif = _exif(image.getexif(), source, keep_location)
-        except (TypeError, ValueError, AttributeError, struct.error) as error:  # Pillow's, for a tag of a wrong type
+            exif = _filtered_exif(image.getexif(), source, keep_location)
+        except (TypeError, ValueError, AttributeError, struct.error) as error:  # Pillow raises these for a mistyped tag
             log.warning("render: the EXIF data of %s is malformed (%s), and is left out", source.name, error)
             exif = b""
         return PhotoMetadata(rgb_profile(image), exif, image.format in CAMERA_FORMATS)
 
 
-def _exif(original: Image.Exif, source: Path, keep_location: bool) -> bytes:
+def _filtered_exif(original: Image.Exif, source: Path, keep_location: bool) -> bytes:
     exif = Image.Exif()
-    exif.update({tag: original[tag] for name in DESCRIPTIVE if (tag := ExifTags.Base[name].value) in original})
+    exif.update({tag: original[tag] for name in COPIED_TAGS if (tag := ExifTags.Base[name].value) in original})
     if camera := dict(original.get_ifd(ExifTags.IFD.Exif)):
         camera.pop(ExifTags.IFD.Interop, None)  # an offset into the source
         exif[ExifTags.IFD.Exif] = camera
@@ -63,7 +63,7 @@ def _exif(original: Image.Exif, source: Path, keep_location: bool) -> bytes:
 
 
 def write_photo(stem: Path, pixels: np.ndarray, metadata: PhotoMetadata, lossless: bool = False) -> Path:
-    """Write a JPEG where the source is lossy and JPEG can hold everything, else a PNG; returns its path.
+    """Write a JPEG if the source is lossy and JPEG can hold the pixels and EXIF, else a PNG. Return the path.
 
     Args:
         stem: the path without its suffix.
@@ -85,7 +85,7 @@ def write_photo(stem: Path, pixels: np.ndarray, metadata: PhotoMetadata, lossles
 
 
 def _write_png(path: Path, pixels: np.ndarray, metadata: PhotoMetadata) -> None:
-    """OpenCV encodes the pixels, as Pillow has no 16-bit RGB; the metadata chunks go in after the header."""
+    """Write a PNG with OpenCV, since Pillow has no 16-bit RGB, and insert the metadata chunks after its header."""
     bgr = cv2.cvtColor(pixels, cv2.COLOR_RGB2BGR if pixels.shape[2] == 3 else cv2.COLOR_RGBA2BGRA)
     _, encoded = cv2.imencode(".png", bgr, [cv2.IMWRITE_PNG_COMPRESSION, 4])
     with path.open("wb") as file:

@@ -9,24 +9,24 @@ from PIL import Image, ImageCms
 
 log = logging.getLogger(__name__)
 
-COLOUR_SPACE = slice(16, 20)  # bytes of a profile's header
+COLOUR_SPACE = slice(16, 20)  # where the header stores the colour space
 MODES = {b"CMYK": "CMYK", b"GRAY": "L", b"Lab ": "LAB"}
 
 
 @cache
 def srgb_profile() -> bytes:
-    """The profile of converted pixels."""
+    """Return the sRGB profile, which converted images are tagged with."""
     return ImageCms.ImageCmsProfile(ImageCms.createProfile("sRGB")).tobytes()
 
 
 def rgb_profile(image: Image.Image) -> bytes | None:
-    """The profile that fits an image once it is RGB; None if it has none."""
+    """Return the profile that describes an image after :func:`to_rgb`, or None if it has no profile."""
     profile = image.info.get("icc_profile") or None
     return srgb_profile() if profile and profile[COLOUR_SPACE] in MODES else profile
 
 
 def to_rgb(image: Image.Image) -> Image.Image:
-    """An 8-bit image as RGB, or as RGBA if it is transparent, with the colours that a colour-managed viewer shows."""
+    """Convert an 8-bit image to RGB, or RGBA if it is transparent, as a colour-managed viewer would."""
     mode = "RGBA" if image.has_transparency_data else "RGB"
     colour_mode = "L" if image.mode in ("1", "LA") else image.mode
     transform = _transform(image.info.get("icc_profile"), colour_mode)
@@ -39,12 +39,12 @@ def to_rgb(image: Image.Image) -> Image.Image:
 
 
 def deep_grey_to_srgb(grey: np.ndarray, profile: bytes | None) -> np.ndarray:
-    """uint16 intensities of a grey image in sRGB. Pillow converts 8 bits only, so its curve is interpolated."""
+    """Convert uint16 grey intensities to sRGB by interpolating the tone curve, since Pillow converts only 8 bits."""
     transform = _transform(profile, "L")
     if transform is None:
         return grey
     curve = np.asarray(transform.apply(Image.frombytes("L", (256, 1), bytes(range(256)))))[0, :, 1]
-    # Where the rounded curve is flat, its middle stands for all of it: else many intensities would merge.
+    # Represent each flat run of the rounded curve by its midpoint; otherwise many intensities would merge.
     outputs = np.unique(curve)
     inputs = np.array([np.flatnonzero(curve == output).mean() for output in outputs])
     return np.rint(257 * np.interp(np.arange(2**16) / 257, inputs, outputs)).astype(np.uint16)[grey]
@@ -52,7 +52,7 @@ def deep_grey_to_srgb(grey: np.ndarray, profile: bytes | None) -> np.ndarray:
 
 @cache
 def _transform(profile: bytes | None, mode: str) -> ImageCms.ImageCmsTransform | None:
-    """From pixels of a mode to sRGB; None for RGB, and without a profile for that mode."""
+    """Build the transform from a Pillow mode to sRGB; None for RGB, or if the profile is not for that mode."""
     if not profile or MODES.get(profile[COLOUR_SPACE]) != mode:
         return None
     try:

@@ -1,4 +1,4 @@
-"""Read videos as players show them: what they hold, and their frames one after another."""
+"""Probe and decode videos with PyAV, giving the frames that a player would display."""
 
 import logging
 import math
@@ -18,22 +18,22 @@ from av.video.stream import VideoStream
 
 from tempcons.errors import InputError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
-from tempcons.video.colour import colour_of
+from tempcons.video.colour import detect_colour
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
-from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, times_of
-from tempcons.video.shown import VideoInfo, orientation_of, shown_like
+from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, ticks_to_seconds
+from tempcons.video.shown import VideoInfo, display_orientation, frame_converter
 from tempcons.video.timecode import start_timecode
-from tempcons.video.tracks import clean_aperture, decoded, hides_alpha, picture_track
+from tempcons.video.tracks import clean_aperture, decode_track, needs_alpha_decoder, video_track
 
 log = logging.getLogger(__name__)
 
-SEEK_BEYOND = 300  # frames; decoding from the start is exact and cheap below
-SEEK_BACKOFF = 4  # times as far back goes each further attempt to seek
+SEEK_BEYOND = 300  # frame id up to which decoding from the start is used; it is exact and cheap enough
+SEEK_BACKOFF = 4  # each further seek attempt goes back this many times as far
 
 
 def check_source(path: Path) -> None:
-    """Raise InputError unless ``path`` is a file with content, or a folder, that may be read."""
-    if not os.path.exists(path):  # Path.exists raises where a name is too long
+    """Raise InputError unless ``path`` is a readable folder or a readable, non-empty file."""
+    if not os.path.exists(path):  # Path.exists raises if the name is too long
         raise InputError("clip", f"no such file or folder: {path}", f"looked from {Path.cwd()}")
     if not path.is_file() and not path.is_dir():
         raise InputError("clip", f"{path} is a pipe or a device", "give a video or a folder of images")
@@ -58,12 +58,12 @@ def open_video(path: Path) -> InputContainer:
         raise InputError(
             "clip",
             f"{path} ({path.stat().st_size} bytes) is not a video FFmpeg can open, or is cut short",
-            "play it in a player; make it again with: ffmpeg -i SOURCE -c:v libx264 new.mp4",
+            "play it in a player; re-encode it with: ffmpeg -i SOURCE -c:v libx264 new.mp4",
         ) from error
     try:
         if not container.streams.video:
             raise InputError("clip", f"{path} has no video track, or is cut short", "check that it plays")
-        track = picture_track(container)
+        track = video_track(container)
         if track.codec_context is None:
             remedy = "export it as H.264, HEVC or ProRes"
             raise InputError("clip", f"{path} is in a video codec that FFmpeg can't decode", remedy)
@@ -75,13 +75,13 @@ def open_video(path: Path) -> InputContainer:
 
 
 def _open_container(path: Path) -> InputContainer:
-    """``av.open`` decodes a frame, which takes a gigabyte for one far beyond the limit; most codecs needn't."""
+    """Open a file with a pixel limit if its codec allows. ``av.open`` decodes a frame, which could take a gigabyte."""
 
     def open_with(options: dict[str, str]) -> InputContainer:
-        file = str(path.absolute())  # FFmpeg takes the c of "c:d.mp4" for a protocol
+        file = str(path.absolute())  # FFmpeg would parse the "c" of "c:d.mp4" as a protocol
         try:
             return av.open(file, options=options)
-        except UnicodeDecodeError:  # older programs write titles like this
+        except UnicodeDecodeError:  # older programs write their tags in Latin-1
             return av.open(file, options=options, metadata_encoding="latin-1")
 
     with suppress(av.FFmpegError):
@@ -89,14 +89,14 @@ def _open_container(path: Path) -> InputContainer:
         if all(track.codec_context is None or track.width for track in container.streams.video):
             return container
         container.close()
-    return open_with({})  # the other decoders forget the size that they refuse
+    return open_with({})  # some decoders don't report the size that they reject
 
 
 def probe(path: Path, last: int | None = None) -> VideoInfo:
-    """Find out what a video shows, decoding only its first frame and keyframes; interlaced ones are decoded whole.
+    """Read a video's properties, decoding only its first frame and keyframes. Interlaced video is decoded in full.
 
     Args:
-        last: id of the last frame needed; None needs all that the file announces.
+        last: id of the last frame that is needed; None requires all frames that the header announces.
 
     Raises:
         InputError: not a video, too large, damaged, or cut short before the frames needed.
@@ -104,7 +104,7 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
     if is_animation(path):
         return probe_animation(path)
     with open_video(path) as container:
-        stream = picture_track(container)
+        stream = video_track(container)
         ticks, frame, sizes = scan(container, path, last)
         if set(ticks) != {None} and (frame.interlaced_frame or None in ticks):
             ticks = _decode_times(path, last)
@@ -112,56 +112,56 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
         known = [tick for tick in ticks if tick is not None]
         if len(known) == len(ticks):
             start_s = (container.start_time or 0) / av.time_base
-            times = times_of(known, float(stream.time_base or 1), nominal) - start_s
+            times = ticks_to_seconds(known, float(stream.time_base or 1), nominal) - start_s
         else:
             times = np.arange(len(ticks)) / float(nominal)
-        # AVI numbers its frames in the order in which they are coded.
-        tells_apart = len(set(known)) == len(ticks) and container.format.name != "avi"
-        fps, orientation = mean_rate(times, nominal), orientation_of(frame)
-        # In raw videos, as programs record the screen, values for it mean nothing.
-        has_alpha = stream.codec.name != "rawvideo" and any(part.is_alpha for part in frame.format.components)
-        pixel = stream.sample_aspect_ratio or 1  # width over height
+        # AVI numbers its frames in coding order, not display order.
+        has_unique_pts = len(set(known)) == len(ticks) and container.format.name != "avi"
+        fps, orientation = mean_rate(times, nominal), display_orientation(frame)
+        # The alpha values of raw video, as screen recorders write it, are meaningless.
+        has_alpha = stream.codec.name != "rawvideo" and any(component.is_alpha for component in frame.format.components)
+        pixel_aspect = stream.sample_aspect_ratio or 1  # width over height
         crop = clean_aperture(stream)
         largest = max(sizes, key=lambda size: (math.prod(size), sizes[size]))
         height, width = largest if crop is None else (crop.height, crop.width)
-        width = width if pixel == 1 else 2 * round(width * pixel / 2)
+        width = width if pixel_aspect == 1 else 2 * round(width * pixel_aspect / 2)
         return VideoInfo(
             path=path,
             size=orientation.size(height, width),
             changes_size=len(sizes) > 1,
             crop=crop,
-            has_alpha=hides_alpha(stream) or has_alpha,
+            has_alpha=needs_alpha_decoder(stream) or has_alpha,
             orientation=orientation,
             fps=fps,
-            pts=np.array(sorted(known), np.int64) if tells_apart else None,
+            pts=np.array(sorted(known), np.int64) if has_unique_pts else None,
             timestamps_s=times,
             constant_rate=is_constant_rate(times, fps),
             has_audio=bool(container.streams.audio),
-            colour=colour_of(frame),
-            depth=max(8, *(part.bits for part in frame.format.components)),
+            colour=detect_colour(frame),
+            depth=max(8, *(component.bits for component in frame.format.components)),
             codec=stream.codec.canonical_name,
             timecode=start_timecode(container),
         )
 
 
 def _decode_times(path: Path, last: int | None) -> Ticks:
-    """Times of all frames, where packets don't say them: some hold one field of an interlaced frame."""
-    shown: Ticks = []
+    """Decode all frames to get their times. Packets may lack them, or hold one field of an interlaced frame."""
+    ticks: Ticks = []
     with open_video(path) as container:
-        stream = picture_track(container)
+        stream = video_track(container)
         stream.thread_type = "AUTO"
         try:
-            shown.extend(frame.pts for frame in container.decode(stream))
+            ticks.extend(frame.pts for frame in container.decode(stream))
         except av.FFmpegError as error:
-            if last is None or last >= len(shown):
+            if last is None or last >= len(ticks):
                 raise InputError("clip", f"{path} is damaged", "copy or download it again") from error
-    return shown
+    return ticks
 
 
-def deinterlaced(frames: Iterable[av.VideoFrame], stream: VideoStream) -> Iterator[av.VideoFrame]:
-    """Whole frames from fields, which are of two moments: one for each of a stream's, with its time.
+def deinterlace(frames: Iterable[av.VideoFrame], stream: VideoStream) -> Iterator[av.VideoFrame]:
+    """Deinterlace a stream, yielding one progressive frame per input frame, with the same timestamp.
 
-    From the first interlaced one on they go through FFmpeg's bwdif.
+    All frames from the first interlaced one on pass through FFmpeg's bwdif filter.
     """
     frames = iter(frames)
     for frame in frames:
@@ -170,43 +170,43 @@ def deinterlaced(frames: Iterable[av.VideoFrame], stream: VideoStream) -> Iterat
         yield frame
     else:
         return
-    log.info("clip: it is interlaced, and deinterlaced for everything that follows")
+    log.info("clip: the video is interlaced, and is deinterlaced for all stages")
     graph = Graph()
-    steps = graph.add_buffer(template=stream), graph.add("bwdif", "send_frame:auto:interlaced"), graph.add("buffersink")
-    graph.link_nodes(*steps).configure()
-    times: deque[int | None] = deque()  # the filter counts in other ticks
+    nodes = graph.add_buffer(template=stream), graph.add("bwdif", "send_frame:auto:interlaced"), graph.add("buffersink")
+    graph.link_nodes(*nodes).configure()
+    times: deque[int | None] = deque()  # the filter uses another time base
     for following in chain([frame], frames, [None]):
         if following is not None:
             times.append(following.pts)
         graph.vpush(following)
         while times:
             try:
-                whole = graph.vpull()
+                progressive = graph.vpull()
             except (av.BlockingIOError, av.EOFError):
                 break
-            whole.pts = times.popleft()
-            yield whole
+            progressive.pts = times.popleft()
+            yield progressive
 
 
 def read_pyav(video: VideoInfo, frame_ids: Sequence[int], deep: bool = False) -> Iterator[np.ndarray]:
     """Decode frames of a video as (H, W, 3) uint8 RGB, in the order of the ascending ``frame_ids``.
 
-    They are upright and deinterlaced; HDR, gray, 10-bit and any other pixel format become 8-bit RGB; with alpha
-    (H, W, 4).
+    The frames are upright and deinterlaced. HDR, grey, 10-bit and all other pixel formats are converted to 8-bit RGB.
+    Video with alpha gives (H, W, 4).
 
     Args:
-        deep: give uint16 instead; not for animations, which have 8 bits.
+        deep: return uint16 instead. Animations have 8 bits and ignore this.
 
     Raises:
         InputError: some of the frames can't be decoded.
     """
     if video.is_animation:
         return read_animation(video.path, frame_ids)
-    return map(shown_like(video, deep), decode_frames(video, frame_ids))
+    return map(frame_converter(video, deep), decode_frames(video, frame_ids))
 
 
 def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.VideoFrame]:
-    """The frames of :func:`read_pyav` as they are coded, but deinterlaced."""
+    """Yield the frames of :func:`read_pyav` deinterlaced, but in their coded pixel format and orientation."""
     ids = {} if video.pts is None else {pts: frame_id for frame_id, pts in enumerate(video.pts.tolist())}
     needed, damaged = list(reversed(frame_ids)), []
     with closing(_decode_from(video, needed[-1])) as frames:
@@ -234,26 +234,26 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
 
 
 def _decode_from(video: VideoInfo, frame_id: int) -> Generator[av.VideoFrame, None, None]:
-    """Deinterlaced frames that begin at ``frame_id`` or earlier; from there on they equal those decoded from the start.
+    """Yield deinterlaced frames, starting at or before ``frame_id``; from that id on they match a full decode.
 
     A seek is only a hint. MPEG streams have no index and land between keyframes, other containers seek by decoding
     time, and the leading frames of an open GOP need the GOP before. So each attempt seeks further back, until decoding
-    begins early enough; the last one begins with the file.
+    starts early enough. The last attempt starts at the beginning of the file.
     """
     distance = 1  # frames; the deinterlacer needs the previous one
     while video.pts is not None and frame_id > max(SEEK_BEYOND, distance):
         with open_video(video.path) as container:
-            stream = picture_track(container)
+            stream = video_track(container)
             try:
                 container.seek(int(video.pts[frame_id - distance]), stream=stream)
-                frames = decoded(container, from_keyframe=True)
+                frames = decode_track(container, from_keyframe=True)
                 first = next(frames, None)
             except av.FFmpegError as error:
                 log.debug("%s: seek to frame %d: %s", video.path, frame_id - distance, error)
                 first = None
             if first is not None and first.pts is not None and first.pts < video.pts[frame_id]:
-                yield from deinterlaced(chain([first], frames), stream)
+                yield from deinterlace(chain([first], frames), stream)
                 return
         distance *= SEEK_BACKOFF
     with open_video(video.path) as container:
-        yield from deinterlaced(decoded(container), picture_track(container))
+        yield from deinterlace(decode_track(container), video_track(container))

@@ -1,4 +1,4 @@
-"""Generators and codes to frames on disk."""
+"""Render latent codes with a generator into frames on disk."""
 
 from pathlib import Path
 
@@ -10,26 +10,26 @@ from tempcons.frames import Frames, to_frames, write_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.runtime.threads import in_threads
 
-MOST_AT_ONCE, BYTES_PER_PX = 32, 2048  # images on a GPU; twice what a generator needs to draw them
+MAX_BATCH_SIZE, BYTES_PER_PX = 32, 2048  # images per GPU batch; twice the memory that a generator needs per pixel
 
 
 def render_batch(memory: int, size: int) -> int:
-    """How many images of ``size`` px a GPU with ``memory`` bytes draws at once."""
-    return max(1, min(memory // (BYTES_PER_PX * size**2), MOST_AT_ONCE))
+    """Return the batch size for rendering images of ``size`` px on a GPU with ``memory`` bytes."""
+    return max(1, min(memory // (BYTES_PER_PX * size**2), MAX_BATCH_SIZE))
 
 
 def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: torch.device) -> Frames:
-    """Render (T, L, D) codes in batches into a ``.npy`` of frames; the generator ends on the CPU."""
+    """Render (T, L, D) codes in batches into a ``.npy`` file of frames. The generator is left on the CPU."""
     generator.to(device)
 
     @torch.no_grad()
-    def draw(batch: Tensor) -> np.ndarray:
+    def synthesise(batch: Tensor) -> np.ndarray:
         return to_frames(generator.synthesis(batch.to(device)))
 
-    at_once = 1  # more are no faster on a CPU
+    batch_size = 1  # larger batches are no faster on a CPU
     if device.type == "cuda":
-        at_once = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
-    batches = in_threads(draw, codes.split(at_once), device)
+        batch_size = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
+    batches = in_threads(synthesise, codes.split(batch_size), device)
     write_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return Frames.open(path)

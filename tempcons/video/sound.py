@@ -1,4 +1,4 @@
-"""The sound of a source in a video that players play: in an MP4 AAC and MP3 as they are, anything else as AAC."""
+"""Copy or re-encode a source's audio so that players support it. In an MP4, all but AAC and MP3 becomes AAC."""
 
 import io
 import logging
@@ -13,68 +13,72 @@ import av
 from av.audio.stream import AudioStream
 from av.container import InputContainer, OutputContainer
 
-from tempcons.video.companions import Part, copy_words
+from tempcons.video.companions import Part, copy_track_metadata
 from tempcons.video.read import open_video
 
 log = logging.getLogger(__name__)
 
-# In an MP4 by browsers, phones and systems alike; in the others by what reads them.
-PLAYED = {"mp4": {"aac", "mp3"}, "mov": {"aac", "mp3", "pcm_s16le", "pcm_s24le"}, "webm": {"opus", "vorbis"}}
+# Codecs that are copied. For MP4, those that all browsers and phones play; for the others, those their readers play.
+PLAYABLE_CODECS = {"mp4": {"aac", "mp3"}, "mov": {"aac", "mp3", "pcm_s16le", "pcm_s24le"}, "webm": {"opus", "vorbis"}}
 AAC_RATES = (96_000, 88_200, 64_000, 48_000, 44_100, 32_000, 24_000, 22_050, 16_000, 12_000, 11_025, 8_000)
-LAYOUTS = {1: "mono", 2: "stereo", 6: "5.1"}  # other numbers of channels are mixed to stereo
-BITS_A_CHANNEL = 96_000  # per second
-TRIED_PACKETS = 20
-MOST_LATE_S = 0.1  # sound after its picture
+LAYOUTS = {1: "mono", 2: "stereo", 6: "5.1"}  # other channel counts are mixed down to stereo
+BIT_RATE_PER_CHANNEL = 96_000  # bits per second
+TRIAL_PACKETS = 20
+MAX_DELAY_S = 0.1  # audio that would lag the video by more is dropped
 
-How = Literal["copy", "encode"]
+Transfer = Literal["copy", "encode"]
 
 
 def check_sound(video: InputContainer, source: Path) -> None:
-    """Name the sound tracks that can't go into an edited video, before anything is computed for it."""
+    """Warn about audio tracks that can't be written to the edited video, before any work is done."""
     tracks, playable = [track.index for track in video.streams.audio], playable_tracks(source)
-    lost = [number for number, index in enumerate(tracks, start=1) if index not in playable]
-    if lost:
-        which = "the sound" if len(lost) == len(tracks) else f"sound track {', '.join(map(str, lost))} of {len(tracks)}"
-        log.warning("clip: %s of %s can't be decoded; the edited video goes without it", which, source.name)
+    unplayable = [number for number, index in enumerate(tracks, start=1) if index not in playable]
+    if unplayable:
+        which = (
+            "the sound"
+            if len(unplayable) == len(tracks)
+            else f"sound track {', '.join(map(str, unplayable))} of {len(tracks)}"
+        )
+        log.warning("clip: %s of %s can't be decoded; the edited video lacks it", which, source.name)
 
 
-def playable_tracks(source: Path, kind: str = "mp4") -> dict[int, How]:
-    """Index of each sound track that a kind of file can hold -> whether it is copied; found by trying its start."""
+def playable_tracks(source: Path, file_format: str = "mp4") -> dict[int, Transfer]:
+    """Map the index of each audio track that a file format can hold to "copy" or "encode", by trying its start."""
     with open_video(source) as video:
         tracks = [track for track in video.streams.audio if track.codec_context]
         codecs = {track.index: track.codec_context.codec.canonical_name for track in tracks}
-    found: dict[int, How] = {}
+    transfers: dict[int, Transfer] = {}
     for index, codec in codecs.items():
-        if codec in PLAYED[kind] and _plays(source, index, "copy", kind):
-            found[index] = "copy"
-        elif _plays(source, index, "encode", kind):
-            found[index] = "encode"
-    return found
+        if codec in PLAYABLE_CODECS[file_format] and _is_playable(source, index, "copy", file_format):
+            transfers[index] = "copy"
+        elif _is_playable(source, index, "encode", file_format):
+            transfers[index] = "encode"
+    return transfers
 
 
-def _plays(source: Path, index: int, how: How, kind: str) -> bool:
+def _is_playable(source: Path, index: int, transfer: Transfer, file_format: str) -> bool:
     """Whether the start of a track can be written to a file and decoded from it."""
     file = io.BytesIO()
     try:
-        with open_video(source) as video, av.open(file, "w", format=kind) as container:
-            for packet in islice(sound_packets(container, video, {index: how}, Part(source)), TRIED_PACKETS):
+        with open_video(source) as video, av.open(file, "w", format=file_format) as container:
+            for packet in islice(sound_packets(container, video, {index: transfer}, Part(source)), TRIAL_PACKETS):
                 container.mux(packet)
         file.seek(0)
-        with av.open(file, "r") as written:
-            return next(written.decode(audio=0), None) is not None
+        with av.open(file, "r") as output:
+            return next(output.decode(audio=0), None) is not None
     except (av.FFmpegError, ValueError):
         return False
 
 
 def sound_packets(
-    container: OutputContainer, source: InputContainer, tracks: Mapping[int, How], part: Part
+    container: OutputContainer, source: InputContainer, tracks: Mapping[int, Transfer], part: Part
 ) -> Iterator[av.Packet]:
-    """Packets of tracks that start within the part taken, moved to its start."""
+    """Yield the audio packets that start within a part, with times relative to its start."""
     originals = {track.index: track for track in source.streams.audio if track.index in tracks}
     if not originals:
         return
-    written = {index: _written(container, track, tracks[index]) for index, track in originals.items()}
-    latest: dict[int, int] = {}
+    output = {index: _add_audio_track(container, track, tracks[index]) for index, track in originals.items()}
+    last_times: dict[int, int] = {}
     origin_s = (source.start_time or 0) / av.time_base + part.start_s
     for packet in source.demux(*originals.values()):
         if packet.pts is None or packet.size == 0:
@@ -88,52 +92,52 @@ def sound_packets(
         packet.pts -= ticks
         index = packet.stream.index
         if tracks[index] == "copy":
-            if packet.dts > latest.get(index, packet.dts - 1):  # else as in recorded calls; files refuse a time twice
-                latest[index] = packet.dts
-                packet.stream = written[index]
+            if packet.dts > last_times.get(index, packet.dts - 1):  # recorded calls repeat times, which muxers reject
+                last_times[index] = packet.dts
+                packet.stream = output[index]
                 yield packet
             continue
-        yield from _encoded(written[index], originals[index], packet, latest)
-    for index, track in written.items():
+        yield from _reencode(output[index], originals[index], packet, last_times)
+    for index, track in output.items():
         if tracks[index] == "encode":
-            yield from _encoded(track, originals[index], None, latest)
+            yield from _reencode(track, originals[index], None, last_times)
             yield from track.encode()
 
 
-def _encoded(
-    track: AudioStream, original: AudioStream, packet: av.Packet | None, latest: dict[int, int]
+def _reencode(
+    track: AudioStream, original: AudioStream, packet: av.Packet | None, last_times: dict[int, int]
 ) -> Iterator[av.Packet]:
-    """The sound of a packet, or what its decoder still holds, encoded anew.
+    """Re-encode the audio of a packet, or flush the decoder if it is None.
 
-    Its time is in samples, not before ``latest``, the end of the sound before: in the long ticks of an AVI, and in
-    recorded calls, several packets share one.
+    Times are in samples, and never earlier than the end of the previous audio, which ``last_times`` holds. In an AVI,
+    with its coarse time base, and in recorded calls, several packets can have the same time.
     """
     frames: list[av.AudioFrame] = []
-    with suppress(av.FFmpegError):  # a damaged packet, which players leave out too
+    with suppress(av.FFmpegError):  # skip a damaged packet, as players do
         frames = original.decode(packet)
     for frame in frames:
         if frame.pts is not None and frame.time_base is not None:
             start = round(frame.pts * frame.time_base * frame.sample_rate)
-            frame.pts = max(start, latest.get(original.index, start))
-            if frame.pts - start > MOST_LATE_S * frame.sample_rate:
+            frame.pts = max(start, last_times.get(original.index, start))
+            if frame.pts - start > MAX_DELAY_S * frame.sample_rate:
                 continue
             frame.time_base = Fraction(1, frame.sample_rate)
-            latest[original.index] = frame.pts + frame.samples
+            last_times[original.index] = frame.pts + frame.samples
         yield from track.encode(frame)
 
 
-def _written(container: OutputContainer, track: AudioStream, how: How) -> AudioStream:
-    """A track for the same sound, with the language and name of the old one."""
-    if how == "copy":
-        written = container.add_stream_from_template(track)
-        if track.layout.name.endswith("channels"):  # some containers don't say which is left and which right
-            written.codec_context.layout = f"{track.channels}c"
+def _add_audio_track(container: OutputContainer, track: AudioStream, transfer: Transfer) -> AudioStream:
+    """Add an output track for an audio track, with the same language and name."""
+    if transfer == "copy":
+        output = container.add_stream_from_template(track)
+        if track.layout.name.endswith("channels"):  # some containers store no channel layout
+            output.codec_context.layout = f"{track.channels}c"
     else:
         is_webm = container.format.name == "webm"
         rate = 48_000 if is_webm or track.rate not in AAC_RATES else track.rate
-        written = container.add_stream("libopus" if is_webm else "aac", rate=rate)
-        written.codec_context.layout = LAYOUTS.get(track.channels, "stereo")
-        written.codec_context.bit_rate = BITS_A_CHANNEL * written.codec_context.channels
-    copy_words(track, written)
-    written.disposition = track.disposition
-    return written
+        output = container.add_stream("libopus" if is_webm else "aac", rate=rate)
+        output.codec_context.layout = LAYOUTS.get(track.channels, "stereo")
+        output.codec_context.bit_rate = BIT_RATE_PER_CHANNEL * output.codec_context.channels
+    copy_track_metadata(track, output)
+    output.disposition = track.disposition
+    return output

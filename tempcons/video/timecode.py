@@ -1,30 +1,30 @@
-"""SMPTE timecode, by which editing programs line a result up with its source."""
+"""SMPTE timecode, which video editors use to align a result with its source."""
 
 import re
 from fractions import Fraction
 
 from av.container import InputContainer
 
-from tempcons.video.tracks import picture_track
+from tempcons.video.tracks import video_track
 
 TIMECODE = re.compile(r"(\d+):(\d\d):(\d\d)([:;.])(\d+)")  # a last separator other than ":" marks drop-frame
 
 
 def start_timecode(container: InputContainer) -> str | None:
-    """Timecode of a video's first frame, such as "10:00:00;00"; None if it has none."""
-    for owner in (picture_track(container), container, *container.streams):
+    """Return the timecode of a video's first frame, such as "10:00:00;00", or None if it has none."""
+    for owner in (video_track(container), container, *container.streams):
         for name, value in owner.metadata.items():
             if name.lower() == "timecode" and TIMECODE.fullmatch(value):
                 return value
     return None
 
 
-def advance(timecode: str, seconds: float, source_fps: Fraction, fps: float) -> str:
-    """The timecode of the frame that comes ``seconds`` later.
+def advance_timecode(timecode: str, seconds: float, source_fps: Fraction, fps: float) -> str:
+    """Return the timecode of the frame that comes ``seconds`` later.
 
     Args:
-        timecode: counted at ``source_fps``.
-        fps: at which the result is counted; it is lower where frames are left out.
+        timecode: the starting timecode, counted at ``source_fps``.
+        fps: the rate at which the result is counted. It is lower than ``source_fps`` if frames are skipped.
     """
     match = TIMECODE.fullmatch(timecode)
     if match is None:

@@ -1,4 +1,4 @@
-"""HDR (PQ and HLG, ITU-R BT.2100) to SDR (BT.709), with the reference levels of ITU-R BT.2408."""
+"""Tone-map HDR (PQ and HLG, ITU-R BT.2100) to SDR (BT.709), with the reference levels of ITU-R BT.2408."""
 
 from functools import cache
 
@@ -9,7 +9,7 @@ from av.video.reformatter import ColorTrc
 from tempcons.video.colour import BT709
 
 REFERENCE_WHITE, PEAK = 203.0, 1000.0  # cd/m2; the peak is HLG's, and that of most PQ masters
-KNEE = 0.6  # of reference white; skin lies below, and keeps its contrast
+KNEE = 0.6  # fraction of reference white; skin is darker, so it keeps its contrast
 DISPLAY_GAMMA = 2.4  # ITU-R BT.1886
 HLG_SYSTEM_GAMMA = 1.2  # at 1000 cd/m2
 BT2020_LUMINANCE = np.array([[0.2627, 0.6780, 0.0593]], np.float32)
@@ -17,37 +17,36 @@ BT2020_LUMINANCE = np.array([[0.2627, 0.6780, 0.0593]], np.float32)
 BT2020_TO_BT709 = np.array([[1.6605, -0.5876, -0.0728], [-0.1246, 1.1329, -0.0083], [-0.0182, -0.1006, 1.1187]])
 P3_TO_BT709 = np.array([[1.2249, -0.2249, 0.0], [-0.0421, 1.0421, 0.0], [-0.0196, -0.0786, 1.0982]])
 TO_BT709 = {BT709: np.eye(3), 11: P3_TO_BT709, 12: P3_TO_BT709}
-ROWS = 64  # at once, so that the floats stay in the CPU's cache
+CHUNK_ROWS = 64  # keeps the intermediate floats in the CPU's cache
 
 
 def tone_map(signal: np.ndarray, transfer: int, primaries: int, deep: bool = False) -> np.ndarray:
-    """SDR of an HDR picture. Reference white becomes about 232 of 255, and the range up to 1000 cd/m2 fills the rest.
+    """Map an HDR image to SDR. Reference white becomes about 232 of 255, and 1000 cd/m2 becomes 255.
 
     Args:
         signal: (H, W, 3) uint16 RGB, or (H, W, 4) with alpha.
-        transfer, primaries: as numbered in ITU-T H.273; unknown primaries are taken for BT.2020.
+        transfer, primaries: as numbered in ITU-T H.273; unknown primaries are treated as BT.2020.
         deep: return uint16 instead of uint8.
     """
     result = np.empty(signal.shape, np.uint16 if deep else np.uint8)
     white = np.iinfo(result.dtype).max
-    for top in range(0, len(signal), ROWS):
-        rows = slice(top, top + ROWS)
+    for top in range(0, len(signal), CHUNK_ROWS):
+        rows = slice(top, top + CHUNK_ROWS)
         light = _linear_table(transfer).take(signal[rows, :, :3])
         if transfer == ColorTrc.ARIB_STD_B67:  # scene light to display light
             light *= (PEAK / REFERENCE_WHITE * cv2.transform(light, BT2020_LUMINANCE) ** (HLG_SYSTEM_GAMMA - 1))[
                 ..., None
             ]
         light = cv2.transform(light, TO_BT709.get(primaries, BT2020_TO_BT709))
-        light *= _highlight_gain(np.maximum.reduce(cv2.split(light)))[
-            ..., None
-        ]  # one gain for R, G and B keeps the hue
+        # A single gain for R, G and B preserves the hue.
+        light *= _highlight_gain(np.maximum.reduce(cv2.split(light)))[..., None]
         result[rows, :, :3] = np.rint(white * light.clip(0, 1) ** (1 / DISPLAY_GAMMA))
     result[..., 3:] = signal[..., 3:] if deep else signal[..., 3:] >> 8
     return result
 
 
 def _highlight_gain(light: np.ndarray) -> np.ndarray:
-    """1 up to the knee; above it, Reinhard's curve with a white point (2002, equation 4), which takes the peak to 1."""
+    """Return a gain of 1 up to the knee, then Reinhard's curve (2002, equation 4) with the peak as white point."""
     light = light.clip(KNEE, None)
     above, peak = ((value - KNEE) / (1 - KNEE) for value in (light, PEAK / REFERENCE_WHITE))
     compressed = np.minimum(above * (1 + above / peak**2) / (1 + above), 1)
@@ -56,7 +55,7 @@ def _highlight_gain(light: np.ndarray) -> np.ndarray:
 
 @cache
 def _linear_table(transfer: int) -> np.ndarray:
-    """(65536,) float32 for each signal: PQ's display light over reference white, or HLG's scene light in [0, 1]."""
+    """Tabulate (65536,) float32 linear light: display light over reference white (PQ), scene light in [0, 1] (HLG)."""
     signal = np.linspace(0, 1, 2**16)
     if transfer == ColorTrc.SMPTE2084:
         root = signal ** (32 / 2523)

@@ -1,4 +1,4 @@
-"""Which of a file's pictures a player shows: the track, and the part of it."""
+"""Select and decode the video track that a player would display, and find its displayed region."""
 
 import io
 import logging
@@ -16,12 +16,12 @@ from av.video.stream import VideoStream
 
 log = logging.getLogger(__name__)
 
-WITH_ALPHA = {"vp8": "libvpx", "vp9": "libvpx-vp9"}
+ALPHA_DECODERS = {"vp8": "libvpx", "vp9": "libvpx-vp9"}
 
 
 @dataclass(frozen=True)
 class Crop:
-    """A part of a picture, in px."""
+    """A rectangle in a frame, in pixels."""
 
     left: int
     top: int
@@ -29,25 +29,25 @@ class Crop:
     height: int
 
 
-def picture_track(container: InputContainer) -> VideoStream:
-    """The one that players show: that marked as default, and no cover picture."""
+def video_track(container: InputContainer) -> VideoStream:
+    """Return the track that players display: the default video track, not cover art."""
     track = container.streams.best("video")
     return track if isinstance(track, VideoStream) else container.streams.video[0]
 
 
-def decoded(container: InputContainer, from_keyframe: bool = False) -> Iterator[av.VideoFrame]:
-    """The frames that players show, with their transparency.
+def decode_track(container: InputContainer, from_keyframe: bool = False) -> Iterator[av.VideoFrame]:
+    """Decode the video track, including its alpha channel.
 
     Args:
-        from_keyframe: leave out all that is coded or shown before the next keyframe; after a seek it lacks references.
+        from_keyframe: skip all that is coded or displayed before the next keyframe; after a seek it lacks references.
     """
-    track = picture_track(container)
+    track = video_track(container)
     track.thread_type = "AUTO"
     packets: Iterator[av.Packet] = container.demux(track)
     if from_keyframe:
         packets = _from_timed_keyframe(packets, container.format.name)
-    if hides_alpha(track):
-        decoder = av.Codec(WITH_ALPHA[track.codec.canonical_name]).create("video")
+    if needs_alpha_decoder(track):
+        decoder = av.Codec(ALPHA_DECODERS[track.codec.canonical_name]).create("video")
         frames = (frame for packet in packets for frame in decoder.decode(packet if packet.size else None))
     else:
         frames = (frame for packet in packets for frame in track.decode(packet))
@@ -55,7 +55,7 @@ def decoded(container: InputContainer, from_keyframe: bool = False) -> Iterator[
 
 
 def _from_timed_keyframe(packets: Iterator[av.Packet], container_format: str) -> Iterator[av.Packet]:
-    """The packets after a seek, from the first keyframe whose timestamp is certain."""
+    """Drop the packets after a seek until the first keyframe whose timestamp is reliable."""
     packets = dropwhile(lambda packet: not packet.is_keyframe, packets)
     if container_format != "mpeg":
         return packets
@@ -65,13 +65,13 @@ def _from_timed_keyframe(packets: Iterator[av.Packet], container_format: str) ->
     return dropwhile(lambda packet: not packet.is_keyframe, packets)
 
 
-def hides_alpha(track: VideoStream) -> bool:
-    """Whether FFmpeg's own decoder leaves out the track's transparency."""
-    return track.codec.canonical_name in WITH_ALPHA and track.metadata.get("alpha_mode") == "1"
+def needs_alpha_decoder(track: VideoStream) -> bool:
+    """Whether the track has alpha that FFmpeg's default decoder would drop."""
+    return track.codec.canonical_name in ALPHA_DECODERS and track.metadata.get("alpha_mode") == "1"
 
 
-def check_pictures(container: InputContainer, path: Path) -> None:
-    """Name the picture tracks where there are several, and the one that is taken."""
+def check_video_tracks(container: InputContainer, path: Path) -> None:
+    """If there are several video tracks, warn and name the one that is edited."""
     tracks = container.streams.video
     names = {
         track.index: f"{number} ({track.metadata['title']})" if "title" in track.metadata else str(number)
@@ -79,25 +79,25 @@ def check_pictures(container: InputContainer, path: Path) -> None:
         if not track.disposition & Disposition.attached_pic
     }
     if len(names) > 1:
-        chosen, found = names[picture_track(container).index], ", ".join(names.values())
-        log.warning("clip: %s has %d picture tracks: %s; %s is edited", path.name, len(names), found, chosen)
-        log.warning("clip: another one can be taken out: ffmpeg -i %s -map 0:v:NUMBER -map 0:a? new.mkv", path.name)
+        chosen, listing = names[video_track(container).index], ", ".join(names.values())
+        log.warning("clip: %s has %d video tracks: %s; %s is edited", path.name, len(names), listing, chosen)
+        log.warning("clip: to extract another one: ffmpeg -i %s -map 0:v:NUMBER -map 0:a? new.mkv", path.name)
 
 
 def clean_aperture(track: VideoStream) -> Crop | None:
-    """The part of the picture that players show, where the file says so.
+    """Return the displayed region (the clean aperture), or None if the file specifies none.
 
-    PyAV doesn't tell, but FFmpeg hands it on to the header of a new file.
+    PyAV doesn't expose it, but FFmpeg copies it into the header of a new MOV, from which it is parsed.
     """
     header = io.BytesIO()
     with (
-        suppress(av.FFmpegError, ValueError),  # codecs that can't be in such a file
+        suppress(av.FFmpegError, ValueError),  # the codec is not allowed in a MOV
         av.open(header, "w", format="mov", options={"movflags": "empty_moov"}) as container,
     ):
         container.add_stream_from_template(track)
         container.start_encoding()
-    _, found, values = header.getvalue().rpartition(b"clap")
-    if not found:
+    _, marker, values = header.getvalue().rpartition(b"clap")
+    if not marker:
         return None
     width, height, right, down = (a / b for a, b in struct.iter_unpack(">2i", values[:32]))
     left, top = (track.width - width) / 2 + right, (track.height - height) / 2 + down

@@ -1,4 +1,4 @@
-"""Edited frames find their originals."""
+"""Temporal alignment of an edit with its original."""
 
 from pathlib import Path
 
@@ -6,14 +6,14 @@ import numpy as np
 import pytest
 
 from tempcons.deflicker.match import Alignment, match
-from tempcons.deflicker.signatures import common_area, cuts_of, signatures
+from tempcons.deflicker.signatures import common_area, cuts_from_signatures, signatures
 from tempcons.errors import InputError
 from tempcons.frames import Frames
 from tempcons.results import Clip
 
 
 def textured(total: int) -> np.ndarray:
-    """(T, 72, 128, 3): a window that moves over a picture, by 2 px a frame."""
+    """Return (T, 72, 128, 3) frames that pan over a texture by 2 px per frame."""
     picture = np.random.default_rng(0).integers(0, 255, (9, 150)).astype(np.uint8).repeat(8, 0).repeat(8, 1)
     return np.stack([np.repeat(picture[:72, 2 * t : 2 * t + 128, None], 3, axis=2) for t in range(total)])
 
@@ -32,7 +32,7 @@ def matched(edited: Clip, original: Clip) -> list[int]:
 
 
 def frames_at(video: np.ndarray, positions: np.ndarray) -> np.ndarray:
-    """Frames of a video (T, H, W, 3) at positions (N,); between two frames their blend."""
+    """Sample a video (T, H, W, 3) at positions (N,), blending between frames."""
     index, fraction = positions.astype(int), (positions % 1)[:, None, None, None]
     return ((1 - fraction) * video[index] + fraction * video[np.minimum(index + 1, len(video) - 1)]).astype(np.uint8)
 
@@ -50,7 +50,7 @@ ORIGINAL = textured(60)
     ],
     ids=["whole", "starts later", "lost frames", "half the rate"],
 )
-def test_edited_frames_find_their_originals(taken, fps):
+def test_edited_frames_are_matched_to_their_originals(taken, fps):
     colours = np.random.default_rng(1).uniform(0.5, 1, (len(taken), 1, 1, 3))
     edited = (ORIGINAL[taken] * colours).astype(np.uint8)
     assert matched(clip(edited, fps), clip(ORIGINAL)) == taken
@@ -60,14 +60,14 @@ def test_edited_frames_find_their_originals(taken, fps):
     ("start", "stop", "step"),
     [(0, 60, 2), (1, 60, 3), (20, 44, 2), (0, 60, 0.5), (10, 20, 0.25), (0, 59, 2.5), (9, 39, 1)],
 )
-def test_the_rate_of_a_folder_is_found_from_what_it_shows(tmp_path, start, stop, step):
+def test_rate_of_a_folder_is_estimated_from_its_content(tmp_path, start, stop, step):
     positions = np.arange(start, stop, step)
     alignment = aligned(clip(frames_at(ORIGINAL, positions), name=str(tmp_path)), clip(ORIGINAL))
     assert alignment.step == pytest.approx(step) and alignment.is_interpolated == (step < 1)
     assert np.abs(alignment.positions - positions).max() <= 0.5 and not alignment.outside(len(ORIGINAL))
 
 
-def test_a_still_picture_keeps_the_usual_rate(tmp_path):
+def test_static_video_keeps_the_nominal_rate(tmp_path):
     still = ORIGINAL[[0] * 20]
     assert matched(clip(still[:7], name=str(tmp_path)), clip(still)) == list(range(7))
 
@@ -78,21 +78,21 @@ def test_frames_past_the_end_of_the_original_are_counted(tail):
     assert alignment.step == 1 and alignment.outside(20) == len(tail)
 
 
-def test_what_does_not_fit_is_said():
+def test_mismatched_videos_are_rejected():
     with pytest.raises(InputError, match="another shape"):
         matched(clip(ORIGINAL[:, :, :72]), clip(ORIGINAL))
     with pytest.raises(InputError, match="doesn't show what"):
         matched(clip(ORIGINAL[:20, ::-1, ::-1]), clip(ORIGINAL))
 
 
-def test_a_wrong_frame_ends_no_scene():
+def test_corrupted_frame_is_not_a_cut():
     frames = np.concatenate([ORIGINAL[:10], ORIGINAL[::-1, ::-1, ::-1][:10]])
     frames[5] = np.random.default_rng(2).integers(0, 255, frames[5].shape)
-    assert cuts_of(signatures(frames)) == [10]
+    assert cuts_from_signatures(signatures(frames)) == [10]
 
 
 @pytest.mark.parametrize("padding", [((24, 24), (0, 0)), ((0, 0), (64, 64))], ids=["letterbox", "pillarbox"])
-def test_bars_hide_no_cut(padding):
+def test_bars_do_not_hide_a_cut(padding):
     shots = np.concatenate([ORIGINAL[:5], ORIGINAL[:5, ::-1, ::-1]]) // 4 + 150
     frames = np.pad(shots, ((0, 0), *padding, (0, 0)))
-    assert cuts_of(signatures(frames, common_area(Frames(frames)))) == [5]
+    assert cuts_from_signatures(signatures(frames, common_area(Frames(frames)))) == [5]

@@ -1,4 +1,4 @@
-"""``tempcons steady`` as its users have it: videos in, a video and a report out."""
+"""``tempcons steady`` from end to end: videos in, a video and a report out."""
 
 import json
 import sys
@@ -24,7 +24,7 @@ EDITED = (ORIGINAL * LIGHT).clip(0, 255).astype(np.uint8)
 
 
 def flicker(video: np.ndarray) -> float:
-    """How much the mean colour changes from frame to frame, in levels."""
+    """Measure the change of the mean colour between frames, from 0 to 255."""
     return float(np.abs(np.diff(video.mean((1, 2)), axis=0)).mean())
 
 
@@ -49,7 +49,7 @@ def test_the_command(tmp_path, output, monkeypatch, capsys):
 
 
 def test_without_an_original_and_from_a_folder(tmp_path, output):
-    images = folder_of(EDITED, tmp_path / "images")
+    images = write_images(EDITED, tmp_path / "images")
     result = tempcons.steady(images, *output, folder=tmp_path / "result")
     assert result.folder == tmp_path / "result" and result.report.stat().st_size
     assert flicker(read_all(result.video)) < 0.5 * flicker(EDITED)
@@ -72,7 +72,7 @@ def test_formats_that_other_tools_write(tmp_path, output, name, pixel_format):
     assert read_all(video).shape == EDITED.shape and flicker(read_all(video)) < 0.3 * flicker(EDITED)
 
 
-def folder_of(frames: np.ndarray, folder: Path) -> Path:
+def write_images(frames: np.ndarray, folder: Path) -> Path:
     folder.mkdir()
     for t, frame in enumerate(frames):
         Image.fromarray(frame).save(folder / f"{t}.png")
@@ -86,7 +86,7 @@ def folder_of(frames: np.ndarray, folder: Path) -> Path:
 )
 def test_a_folder_has_the_times_and_sound_of_its_original(tmp_path, output, positions):
     original = encode(tmp_path / "original.mp4", ORIGINAL, sound_s=TOTAL / 25)
-    result = tempcons.steady(original, folder_of(frames_at(EDITED, positions), tmp_path / "images"), *output)
+    result = tempcons.steady(original, write_images(frames_at(EDITED, positions), tmp_path / "images"), *output)
     assert probe(result.video).timestamps_s == pytest.approx(positions / 25, abs=1e-3)
     with av.open(str(result.video)) as video:
         durations = [float(track.duration * track.time_base) for track in video.streams]
@@ -96,26 +96,26 @@ def test_a_folder_has_the_times_and_sound_of_its_original(tmp_path, output, posi
 def test_a_folder_that_begins_before_its_original_is_refused(tmp_path, output):
     original = encode(tmp_path / "original.mp4", ORIGINAL[4:])
     with pytest.raises(InputError, match="images begins 4 frames before original"):
-        tempcons.steady(original, folder_of(EDITED, tmp_path / "images"), *output)
+        tempcons.steady(original, write_images(EDITED, tmp_path / "images"), *output)
 
 
-def test_a_stopped_run_goes_on(tmp_path, output, monkeypatch):
-    edited, made = encode(tmp_path / "edited.mp4", EDITED), []
+def test_stopped_run_resumes(tmp_path, output, monkeypatch):
+    edited, rendered = encode(tmp_path / "edited.mp4", EDITED), []
     frame = Detail.frame
 
-    def stops(detail: Detail, position: int) -> np.ndarray:
-        if len(made) == 6:
-            made.append(-1)
+    def interrupt_once(detail: Detail, position: int) -> np.ndarray:
+        if len(rendered) == 6:
+            rendered.append(-1)
             raise KeyboardInterrupt
-        made.append(position)
+        rendered.append(position)
         return frame(detail, position)
 
-    monkeypatch.setattr(Detail, "frame", stops)
-    monkeypatch.setattr("tempcons.deflicker.steps.PART", 4)
+    monkeypatch.setattr(Detail, "frame", interrupt_once)
+    monkeypatch.setattr("tempcons.deflicker.steps.CHUNK_FRAMES", 4)
     with pytest.raises(KeyboardInterrupt):
         tempcons.steady(edited, *output)
     tempcons.steady(edited, *output)
-    assert made == [*range(6), -1, *range(4, TOTAL)]
+    assert rendered == [*range(6), -1, *range(4, TOTAL)]
 
 
 def test_wrong_arguments_are_one_error(tmp_path):

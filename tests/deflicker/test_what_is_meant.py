@@ -1,4 +1,4 @@
-"""What isn't flicker stays: motion past the original's end, fades, flashes, captions and cuts."""
+"""Intended changes are kept: motion past the original's end, fades, flashes, captions and cuts."""
 
 from collections.abc import Callable
 
@@ -10,8 +10,8 @@ from tempcons.cache import Cache
 from tempcons.deflicker.lighting import Lighting
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair
-from tempcons.deflicker.signatures import WHOLE
-from tempcons.deflicker.steps import make_steady
+from tempcons.deflicker.signatures import FULL_AREA
+from tempcons.deflicker.steps import remove_flicker
 from tempcons.frames import Frames
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video
@@ -42,19 +42,19 @@ def error(video: np.ndarray, expected: np.ndarray) -> np.ndarray:
 
 @pytest.fixture
 def steady(tmp_path) -> Callable[..., np.ndarray]:
-    """The frames that ``tempcons steady`` makes of an edit and its original, without a codec's losses."""
+    """Return a function that deflickers an edit as ``tempcons steady`` does, without compression."""
 
     def write(name: str, frames: np.ndarray) -> str:
         return str(write_video(tmp_path / name, frames, VideoSettings(25, lossless=True)))
 
     def run(edited: np.ndarray, original: np.ndarray | None = None) -> np.ndarray:
         source = None if original is None else write("original.mkv", original)
-        return np.stack(list(make_steady(write("edited.mkv", edited), source, Cache(tmp_path / "cache")).stream()))
+        return np.stack(list(remove_flicker(write("edited.mkv", edited), source, Cache(tmp_path / "cache")).stream()))
 
     return run
 
 
-def test_motion_goes_on_past_the_end_of_the_original(steady, caplog):
+def test_motion_continues_past_the_end_of_the_original(steady, caplog):
     original = panning(7, speed=2)
     looped = np.concatenate([original, original[::-1]])
     assert error(steady(flickering(looped), original), looped).max() < 3
@@ -70,7 +70,7 @@ def test_motion_goes_on_past_the_end_of_the_original(steady, caplog):
     ],
     ids=["to black", "from white", "in the edit only"],
 )
-def test_a_fade_stays(steady, opacity, colour, has_original):
+def test_fade_is_kept(steady, opacity, colour, has_original):
     original = panning(TOTAL)
     edited, expected = (faded(video, opacity, colour) for video in (flickering(original), original))
     result = steady(edited, original if has_original else None)
@@ -79,11 +79,11 @@ def test_a_fade_stays(steady, opacity, colour, has_original):
 
 
 @pytest.mark.parametrize("has_original", [False, True])
-def test_a_slow_change_of_light_is_given_back(has_original):
+def test_slow_change_of_light_is_restored(has_original):
     """Too slow for a fade; the changes are those of a solver that makes the brightness constant."""
     original = faded(panning(100, speed=0), np.linspace(1, 0.75, 100))
     pair = Pair(Frames(flickering(original)), Frames(original) if has_original else None, np.arange(100), False)
-    lighting = Lighting(pair, WHOLE, [range(100)])
+    lighting = Lighting(pair, FULL_AREA, [range(100)])
     constant = lighting.edit.luma.mean()
     restored = constant * lighting.gains(constant - lighting.edit.luma)[:, 0]
     assert np.abs(restored - original.mean((1, 2, 3))).max() < 3
@@ -92,19 +92,19 @@ def test_a_slow_change_of_light_is_given_back(has_original):
 def test_a_drift_that_the_original_lacks_is_flicker():
     original = panning(100, speed=0)
     pair = Pair(Frames(faded(original, np.linspace(1, 0.75, 100))), Frames(original), np.arange(100), False)
-    lighting = Lighting(pair, WHOLE, [range(100)])
+    lighting = Lighting(pair, FULL_AREA, [range(100)])
     assert lighting.segments == [range(100)]
     assert (lighting.gains(lighting.edit.luma.mean() - lighting.edit.luma) == 1).all()
 
 
-def test_a_pan_into_the_shade_is_no_fade():
+def test_pan_into_the_shade_is_not_a_fade():
     wide = panning(1)[0].repeat(4, 1) * np.linspace(1.4, 0.2, 448)[:, None]
     video = np.stack([wide[:, 4 * t : 4 * t + 112] for t in range(80)]).astype(np.uint8)
-    assert Lighting(Pair(Frames(video), None, np.arange(80), True), WHOLE, [range(80)]).segments == [range(80)]
+    assert Lighting(Pair(Frames(video), None, np.arange(80), True), FULL_AREA, [range(80)]).segments == [range(80)]
 
 
-@pytest.mark.parametrize(("frames", "gain"), [([8], 1.5), ([3, 4], 1.15)], ids=["on a key", "weak"])
-def test_a_flash_of_both_videos_stays(steady, frames, gain):
+@pytest.mark.parametrize(("frames", "gain"), [([8], 1.5), ([3, 4], 1.15)], ids=["on a keyframe", "weak"])
+def test_flash_in_both_videos_is_kept(steady, frames, gain):
     original = panning(TOTAL)
     original[frames] = (original[frames] * gain).clip(0, 255)
     edited = flickering(original)
@@ -128,7 +128,7 @@ def test_captions_stay_readable_and_in_their_frames(steady):
     assert difference[:, :30].mean() < 2  # the rest is steady
 
 
-def test_lines_that_change_in_every_frame_are_no_overlay():
+def test_lines_that_change_in_every_frame_are_not_an_overlay():
     original = panning(5)
     edited = np.where(np.random.default_rng(0).random((5, 64, 112, 1)) < 0.1, np.uint8(0), original)
     assert not Overlays(Pair(Frames(edited), Frames(original), np.arange(5), False)).layer(2, (64, 112)).any()

@@ -1,4 +1,4 @@
-"""A source through the reader and the writer, with a known change in place of an edit."""
+"""Pass a source through the reader and the writer, with a known change in place of an edit."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -12,16 +12,16 @@ from tempcons.results import Clip
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.output import RenderConfig, Targets, save_photo, write_full
 
-PATCH, CHANGE = np.s_[16:32, 16:32], 20  # where the intensity rises, and by how much of 255
+PATCH, CHANGE = np.s_[16:32, 16:32], 20  # the brightened region, and the added intensity (0 to 255)
 
 
 def read(source: Path, **settings: Any) -> Clip:
-    """The clip, with a cache next to its source."""
+    """Read a clip, with a cache next to its source."""
     return read_clip(ClipConfig(str(source), **settings), Cache(source.parent / "cache"))
 
 
 def write_edited(clip: Clip, **render: Any) -> Path:
-    """The photo or video with a brighter patch, in the folder ``out`` next to its source."""
+    """Write the photo or video with a brightened patch into the folder ``out`` next to its source."""
     frames = clip.frames.take(slice(None))
     frames[:, *PATCH] = np.minimum(frames[:, *PATCH], 255 - CHANGE) + CHANGE
     edited, folder = replace(clip, frames=Frames(frames)), clip.source.parent / "out"

@@ -13,7 +13,7 @@ from tempcons.video.read import probe, read_pyav
 
 
 def demo_clip() -> Path:
-    """The demo clip; the test is skipped where it isn't downloaded."""
+    """Return the demo clip, or skip the test if it isn't downloaded."""
     try:
         return find_source(ClipConfig("demo"))
     except InputError as error:
@@ -21,13 +21,13 @@ def demo_clip() -> Path:
 
 
 def read_all(path: Path) -> np.ndarray:
-    """All frames of a video, (T, H, W, 3)."""
+    """Read all frames of a video as (T, H, W, 3)."""
     video = probe(path)
     return np.stack(list(read_pyav(video, range(len(video)))))
 
 
 def moving_square(total: int, height: int = 48, width: int = 64) -> np.ndarray:
-    """(T, H, W, 3): a bright square that moves one pixel a frame over a ramp."""
+    """Return (T, H, W, 3) frames of a bright square that moves over a ramp by one pixel per frame."""
     ramp = np.linspace(20, 120, width, dtype=np.uint8)
     frames = np.repeat(np.broadcast_to(ramp[None, None, :, None], (total, height, width, 1)), 3, axis=3).copy()
     for t in range(total):
@@ -53,11 +53,12 @@ def encode(
     gop: int = 250,
     interlaced: bool = False,
 ) -> Path:
-    """Write a video with PyAV alone, so that the project's writer isn't its own witness.
+    """Write a video with PyAV alone, so that tests don't depend on the project's writer.
 
     Args:
-        rotation, mirrored: how a player turns the picture, counter-clockwise, then exchanges left and right.
-        times: of the frames, in frames.
+        rotation, mirrored: the player rotates by these degrees counter-clockwise, then flips horizontally.
+        pixel: the pixel aspect ratio.
+        times: the frames' timestamps, in frames.
     """
     options = {"movflags": "faststart"} if faststart else {}
     with av.open(str(path), "w", options=options) as container:
@@ -87,7 +88,7 @@ def encode(
 
 
 def encode_sound(path: Path, seconds: float) -> Path:
-    """Write a file of sound alone."""
+    """Write an audio-only file."""
     with av.open(str(path), "w", format="mp4") as container:
         _beep(container, container.add_stream("aac", rate=16000), seconds)
     return path
@@ -96,8 +97,8 @@ def encode_sound(path: Path, seconds: float) -> Path:
 def _beep(container: av.container.OutputContainer, stream: av.AudioStream, seconds: float) -> None:
     rate = stream.rate
     tone = np.sin(np.arange(int(rate * seconds)) * 0.2).astype(np.float32) * 0.3
-    for at in range(0, len(tone) - 1023, 1024):
-        frame = av.AudioFrame.from_ndarray(tone[None, at : at + 1024], format="fltp", layout="mono")
-        frame.sample_rate, frame.pts = rate, at
+    for start in range(0, len(tone) - 1023, 1024):
+        frame = av.AudioFrame.from_ndarray(tone[None, start : start + 1024], format="fltp", layout="mono")
+        frame.sample_rate, frame.pts = rate, start
         container.mux(stream.encode(frame))
     container.mux(stream.encode())

@@ -1,4 +1,4 @@
-"""Windows of frames in their own pixel format."""
+"""Reading and writing windows of a frame in its native pixel format."""
 
 import av
 import cv2
@@ -10,19 +10,19 @@ from tempcons.video.colour import ACCURATE, BT601, BT709, Colour
 from tempcons.video.shown import Orientation
 
 PIXELS = cv2.resize(np.random.default_rng(0).integers(40, 215, (4, 6, 3), np.uint8), (192, 128))
-WINDOW = slice(31, 90), slice(41, 120)  # begins and ends within samples of the chroma
+WINDOW = slice(31, 90), slice(41, 120)  # its edges don't align with the chroma samples
 
 
-def coded(colour, pixel_format):
+def yuv_frame(colour, pixel_format):
     frame = av.VideoFrame.from_ndarray(PIXELS, format="rgb24")
-    how = {"dst_colorspace": colour.space, "dst_color_range": 2 if colour.full_range else 1}
-    return frame.reformat(format=pixel_format, interpolation=ACCURATE, **how)
+    options = {"dst_colorspace": colour.space, "dst_color_range": 2 if colour.full_range else 1}
+    return frame.reformat(format=pixel_format, interpolation=ACCURATE, **options)
 
 
 @pytest.mark.parametrize("pixel_format", ["yuv420p", "yuv420p10le"])
 @pytest.mark.parametrize("colour", [Colour(BT601), Colour(BT709), Colour(BT709, full_range=True)], ids=str)
-def test_a_window_is_read_and_written_in_rgb_and_the_rest_keeps_its_values(colour, pixel_format):
-    decoded = coded(colour, pixel_format)
+def test_window_is_read_and_written_as_rgb_and_the_rest_is_unchanged(colour, pixel_format):
+    decoded = yuv_frame(colour, pixel_format)
     frame, untouched = YuvBuffer(decoded, colour), YuvBuffer(decoded, colour)
     before = frame.read(WINDOW)
     assert np.abs(before - PIXELS[WINDOW].astype(int)).mean() < 1
@@ -35,20 +35,20 @@ def test_a_window_is_read_and_written_in_rgb_and_the_rest_keeps_its_values(colou
 
 
 @pytest.mark.parametrize("step", [2, 3, 6])
-def test_a_reduced_window_is_the_mean_of_its_pixels(step):
+def test_downscaled_window_is_the_mean_of_its_pixels(step):
     part = PIXELS[WINDOW][: 59 // step * step, : 79 // step * step]
     expected = cv2.resize(part, (79 // step, 59 // step), interpolation=cv2.INTER_AREA).astype(int)
-    for frame in (RgbBuffer(PIXELS), YuvBuffer(coded(Colour(), "yuv420p"), Colour())):
+    for frame in (RgbBuffer(PIXELS), YuvBuffer(yuv_frame(Colour(), "yuv420p"), Colour())):
         assert np.abs(frame.read(WINDOW, step) - expected).mean() < 1
 
 
 @pytest.mark.parametrize("turn", [(True, True, False), (True, False, True), (False, True, True)])
-def test_a_turned_video_is_upright(turn):
-    frame = YuvBuffer(coded(Colour(), "yuv420p"), Colour(), Orientation(*turn))
-    assert np.abs(frame.read(whole(frame)) - Orientation(*turn).apply(PIXELS).astype(int)).mean() < 1
+def test_rotated_video_is_read_upright(flags):
+    frame = YuvBuffer(yuv_frame(Colour(), "yuv420p"), Colour(), Orientation(*flags))
+    assert np.abs(frame.read(whole(frame)) - Orientation(*flags).apply(PIXELS).astype(int)).mean() < 1
 
 
-def test_the_pixels_given_to_a_buffer_stay():
+def test_buffer_does_not_modify_its_input():
     frame = RgbBuffer(PIXELS)
     frame.write(WINDOW, frame.read(WINDOW), np.zeros_like(PIXELS[WINDOW]))
     assert PIXELS.min() > 0 and not frame.pixels[WINDOW].any()

@@ -1,3 +1,5 @@
+"""Subtitles, chapters and metadata are copied to the edited video."""
+
 from __future__ import annotations
 
 import logging
@@ -16,23 +18,23 @@ from tempcons.video.write import VideoSettings, settings_like, write_video
 
 FRAMES = moving_square(50)
 MS = Fraction(1, 1000)
-WORDS = {"title": "My talk", "artist": "Me", "creation_time": "2026-05-04T10:11:12.000000Z", "comment": "take 3"}
+TAGS = {"title": "My talk", "artist": "Me", "creation_time": "2026-05-04T10:11:12.000000Z", "comment": "take 3"}
 TEXTS = {(200, 900): b"Hello there", (1200, 1900): b"Good bye"}
 CHAPTERS = {(0, 800): "Intro", (800, 2000): "Second"}
 
 
-def styles() -> bytes | None:
-    """Of subtitles that have none."""
+def default_subtitle_header() -> bytes | None:
+    """Return the header of subtitles without text styles."""
     plain = av.CodecContext.create("subrip", "r")
     plain.open()
     return plain.subtitle_header
 
 
-def with_companions(path: Path, subtitles: str) -> Path:
-    """Two seconds with sound, subtitles, chapters and a title."""
+def annotated_video(path: Path, subtitles: str) -> Path:
+    """Write a two-second video with audio, subtitles, chapters and a title."""
     talk = encode(path.with_name("talk.mp4"), FRAMES, sound_s=2)
     with av.open(str(talk)) as source, av.open(str(path), "w") as container:
-        container.metadata.update(WORDS)
+        container.metadata.update(TAGS)
         container.set_chapters(
             [
                 {"id": start, "start": start, "end": end, "time_base": MS, "metadata": {"title": title}}
@@ -43,14 +45,14 @@ def with_companions(path: Path, subtitles: str) -> Path:
         tracks[1].metadata["language"] = "deu"
         text = container.add_stream(subtitles)
         text.metadata["language"] = "fre"
-        text.codec_context.subtitle_header = styles()
+        text.codec_context.subtitle_header = default_subtitle_header()
         for packet in source.demux():
             if packet.dts is not None:
                 packet.stream = tracks[packet.stream.index]
                 container.mux(packet)
-        for (start, end), words in TEXTS.items():
+        for (start, end), dialogue in TEXTS.items():
             packet = text.codec_context.encode_subtitle(
-                SubtitleSet.create(b"0,0,Default,,0,0,0,," + words, 0, end - start)
+                SubtitleSet.create(b"0,0,Default,,0,0,0,," + dialogue, 0, end - start)
             )
             packet.pts = packet.dts = start
             packet.duration, packet.time_base, packet.stream = end - start, MS, text
@@ -58,54 +60,56 @@ def with_companions(path: Path, subtitles: str) -> Path:
     return path
 
 
-def subtitles_of(path: Path) -> dict[tuple[int, int], bytes]:
-    """Text by its time in ms."""
-    found = {}
+def read_subtitles(path: Path) -> dict[tuple[int, int], bytes]:
+    """Map each subtitle's start and end in ms to its text."""
+    texts = {}
     with av.open(str(path)) as container:
         for packet in container.demux(container.streams.subtitles[0]):
             for subtitle in packet.decode() if packet.size > 2 else ():
                 start, length = (round(1000 * ticks * packet.time_base) for ticks in (packet.pts, packet.duration))
-                found[start, start + length] = subtitle.dialogue.strip()
-    return found
+                texts[start, start + length] = subtitle.dialogue.strip()
+    return texts
 
 
 @pytest.mark.parametrize(("suffix", "subtitles"), [("mp4", "mov_text"), ("mkv", "subrip"), ("mkv", "ass")])
-def test_subtitles_chapters_title_date_and_languages_stay(tmp_path, suffix: str, subtitles: str) -> None:
-    source = with_companions(tmp_path / f"a.{suffix}", subtitles)
+def test_subtitles_chapters_title_date_and_languages_are_kept(tmp_path, suffix: str, subtitles: str) -> None:
+    source = annotated_video(tmp_path / f"a.{suffix}", subtitles)
     path = write_video(tmp_path / "out.mp4", FRAMES, settings_like(source, 25, probe(source).timestamps_s))
-    assert subtitles_of(path) == subtitles_of(source) and list(subtitles_of(path).values()) == list(TEXTS.values())
+    assert read_subtitles(path) == read_subtitles(source) and list(read_subtitles(path).values()) == list(
+        TEXTS.values()
+    )
     with av.open(str(path)) as container:
-        assert WORDS.items() - {("comment", "take 3")} <= container.metadata.items()
+        assert TAGS.items() - {("comment", "take 3")} <= container.metadata.items()
         assert container.metadata["comment"].endswith("; take 3")
         assert {(c["start"], c["end"]): c["metadata"]["title"] for c in container.chapters()} == CHAPTERS
         assert [track.language for track in list(container.streams)[1:3]] == ["deu", "fre"]
     assert b"\xa9nam" in path.read_bytes()  # the title that players show
 
 
-def test_styles_of_subtitles_end_where_they_did(tmp_path, monkeypatch) -> None:
+def test_subtitle_text_styles_keep_their_extent(tmp_path, monkeypatch) -> None:
     monkeypatch.setitem(TEXTS, (200, 900), rb"{\i1}Hello{\i0} there")
-    source = with_companions(tmp_path / "a.mp4", "mov_text")
+    source = annotated_video(tmp_path / "a.mp4", "mov_text")
     path = write_video(tmp_path / "out.mp4", FRAMES, VideoSettings(25, source=Part(source)))
-    assert subtitles_of(path) == subtitles_of(source)
-    assert subtitles_of(path)[200, 900].endswith(rb"{\i1}Hello{\r} there")
+    assert read_subtitles(path) == read_subtitles(source)
+    assert read_subtitles(path)[200, 900].endswith(rb"{\i1}Hello{\r} there")
 
 
-def test_languages_stay_in_a_transparent_video(tmp_path) -> None:
-    settings = VideoSettings(25, source=Part(with_companions(tmp_path / "a.mkv", "subrip")))
+def test_languages_are_kept_in_a_transparent_video(tmp_path) -> None:
+    settings = VideoSettings(25, source=Part(annotated_video(tmp_path / "a.mkv", "subrip")))
     path = write_video(tmp_path / "out.mov", np.pad(FRAMES, ((0, 0),) * 3 + ((0, 1),)), settings)
     with av.open(str(path)) as container:
         assert [track.language for track in list(container.streams)[1:3]] == ["ger", "fra"]
 
 
-def test_what_a_phone_notes_stays(tmp_path) -> None:
-    noted = {"com.apple.quicktime.make": "Apple", "com.apple.quicktime.location.ISO6709": "+48.1+011.5/"}
+def test_phone_metadata_is_kept_and_location_only_on_request(tmp_path) -> None:
+    tags = {"com.apple.quicktime.make": "Apple", "com.apple.quicktime.location.ISO6709": "+48.1+011.5/"}
     with av.open(str(tmp_path / "a.mov"), "w", options={"movflags": "use_metadata_tags"}) as container:
-        container.metadata.update(noted)
+        container.metadata.update(tags)
         stream = container.add_stream("libx264", rate=25, width=64, height=48)
         container.mux([*stream.encode(av.VideoFrame.from_ndarray(FRAMES[0])), *stream.encode()])
     path = write_video(tmp_path / "out.mp4", FRAMES, VideoSettings(25, source=Part(tmp_path / "a.mov")))
     with av.open(str(path)) as container:
-        assert noted.items() <= container.metadata.items()
+        assert tags.items() <= container.metadata.items()
     for keep_location in (False, True):
         settings = settings_like(tmp_path / "a.mov", 25, np.zeros(1), keep_location)
         with av.open(str(write_video(tmp_path / "out.mp4", FRAMES, settings))) as container:
@@ -113,16 +117,16 @@ def test_what_a_phone_notes_stays(tmp_path) -> None:
         assert (b"+48.1+011.5" in path.read_bytes()) == keep_location
 
 
-def test_those_of_a_part_start_with_it(tmp_path) -> None:
-    source = with_companions(tmp_path / "a.mp4", "mov_text")
+def test_subtitles_and_chapters_are_shifted_to_the_part(tmp_path) -> None:
+    source = annotated_video(tmp_path / "a.mp4", "mov_text")
     path = write_video(tmp_path / "out.mp4", FRAMES[:25], VideoSettings(25, source=Part(source, 0.5, 1.5)))
-    assert subtitles_of(path) == {(0, 400): b"Hello there", (700, 1000): b"Good bye"}
+    assert read_subtitles(path) == {(0, 400): b"Hello there", (700, 1000): b"Good bye"}
     with av.open(str(path)) as container:
-        found = {(c["start"], c["end"]): c["metadata"]["title"] for c in container.chapters()}
-    assert found == {(0, 300): "Intro", (300, 1000): "Second"}
+        chapters = {(c["start"], c["end"]): c["metadata"]["title"] for c in container.chapters()}
+    assert chapters == {(0, 300): "Intro", (300, 1000): "Second"}
 
 
-def test_subtitles_that_are_pictures_are_named(tmp_path, caplog) -> None:
+def test_bitmap_subtitles_are_reported(tmp_path, caplog) -> None:
     with av.open(str(tmp_path / "a.mkv"), "w") as container:
         packet = av.Packet(b"picture")
         packet.pts, packet.time_base, packet.stream = 0, MS, container.add_mux_stream("hdmv_pgs_subtitle")
@@ -132,7 +136,7 @@ def test_subtitles_that_are_pictures_are_named(tmp_path, caplog) -> None:
     assert "subtitles 1 of a.mkv are pictures" in caplog.text
 
 
-def test_a_title_in_the_letters_of_older_programs(tmp_path) -> None:
+def test_latin_1_title_is_kept(tmp_path) -> None:
     with av.open(str(tmp_path / "a.avi"), "w", metadata_encoding="latin-1") as container:
         container.metadata["title"] = "Gespräch"
         stream = container.add_stream("mpeg4", rate=25, width=64, height=48)

@@ -1,3 +1,5 @@
+"""Detection of scene cuts and letterbox bars."""
+
 from __future__ import annotations
 
 import numpy as np
@@ -15,55 +17,55 @@ def scene(colour: tuple[int, int, int], total: int, seed: int = 0) -> list[np.nd
     return [wide[:, 3 * t : 3 * t + 64] for t in range(total)]
 
 
-def test_motion_is_no_cut() -> None:
+def test_motion_is_not_a_cut() -> None:
     assert find_cuts(scene((120, 90, 60), 20)) == []
 
 
-def test_cuts_are_found_where_they_are() -> None:
+def test_cuts_are_found_at_their_positions() -> None:
     frames = scene((120, 90, 60), 8) + scene((30, 60, 160), 5, 1) + scene((220, 200, 90), 6, 2)
     assert find_cuts(iter(frames)) == [8, 13]
 
 
 def test_a_cut_to_another_side_of_the_same_room() -> None:
-    wall = np.zeros((48, 64, 3), np.uint8)
-    wall[:, :24] = (200, 160, 120)
-    assert find_cuts([wall] * 6 + [wall[:, ::-1]] * 6) == [6]
+    background = np.zeros((48, 64, 3), np.uint8)
+    background[:, :24] = (200, 160, 120)
+    assert find_cuts([background] * 6 + [background[:, ::-1]] * 6) == [6]
 
 
 @pytest.mark.parametrize("colour", [0, 255])
 @pytest.mark.parametrize("padding", [((40, 40), (0, 0)), ((0, 0), (64, 64))], ids=["letterbox", "pillarbox"])
-def test_bars_hide_no_cut(padding, colour) -> None:
+def test_bars_do_not_hide_a_cut(padding, colour) -> None:
     before, after = np.full((2, 48, 64, 3), 120, np.uint8)
     after[:28, :36] = (200, 60, 60)  # a third of the picture, and a ninth of the frame
     frames = [np.pad(frame, (*padding, (0, 0)), constant_values=colour) for frame in [before] * 4 + [after] * 4]
     assert find_cuts(frames) == [4]
 
 
-def test_a_dark_background_is_no_pair_of_bars() -> None:
+def test_dark_background_is_not_a_pair_of_bars() -> None:
     rows, columns = np.indices((36, 64))
     face = np.where(np.hypot(rows - 17.5, (columns - 31.5) / 1.5) < 14, 200, 0).astype(np.uint8)
     assert picture_area(np.dstack([face] * 3)[None]) == (slice(0, 36), slice(0, 64))
 
 
-def test_a_slow_change_of_light_is_no_cut() -> None:
+def test_slow_change_of_light_is_not_a_cut() -> None:
     frames = [np.clip(f.astype(int) + 4 * t, 0, 255).astype(np.uint8) for t, f in enumerate(scene((60,) * 3, 25))]
     assert find_cuts(frames) == []
 
 
-def test_the_scene_goes_on_after_a_flash() -> None:
+def test_flash_is_not_a_cut() -> None:
     frames = scene((120, 90, 60), 12)
-    for at in (4, 5):
-        frames[at] = np.clip(frames[at].astype(int) * 2 + 60, 0, 255).astype(np.uint8)
+    for index in (4, 5):
+        frames[index] = np.clip(frames[index].astype(int) * 2 + 60, 0, 255).astype(np.uint8)
     assert find_cuts(frames) == []
     assert find_cuts([*frames, *scene((30, 60, 160), 5, 1)]) == [12]
 
 
-def test_scenes() -> None:
+def test_split_scenes() -> None:
     assert split_scenes(10, [4]) == [range(0, 4), range(4, 10)]
     assert split_scenes(10, []) == [range(0, 10)]
 
 
-def test_one_scene_per_frame_is_refused() -> None:
+def test_single_frame_scenes_are_rejected() -> None:
     colours = [(250, 0, 0), (0, 250, 0), (0, 0, 250), (250, 250, 0), (0, 250, 250), (250, 0, 250)]
     frames = [np.full((20, 20, 3), colour, np.uint8) for colour in colours]
     with pytest.raises(InputError, match=r"6 of 6 scenes last a single frame.*align\.scene_cuts=false"):

@@ -1,4 +1,4 @@
-"""What an editing program needs of a result: the source's bit depth, colours and timecode."""
+"""A result keeps what a video editor needs: the source's bit depth, colours and timecode."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from edited_files import CHANGE, PATCH, read, write_edited
 from videos import encode, moving_square, read_all
 
 from tempcons.video.read import probe, read_pyav
-from tempcons.video.timecode import advance
+from tempcons.video.timecode import advance_timecode
 from tempcons.video.tone_map import tone_map
 from tempcons.video.write import VideoSettings, write_video
 
@@ -38,7 +38,7 @@ def ten_bit_ramp(path: Path, codec: str, options: dict[str, str]) -> Path:
 
 
 def first_luma(path: Path) -> np.ndarray:
-    """(H, W) of a 10-bit video, as it is coded."""
+    """Return the coded luma (H, W) of the first frame of a 10-bit video."""
     with av.open(str(path)) as container:
         frame = next(container.decode(video=0))
     assert frame.format.name.endswith("p10le")
@@ -84,7 +84,7 @@ def test_a_deep_transparent_video_keeps_depth_and_alpha(tmp_path) -> None:
     assert len(np.unique(written[40, :, 1])) > 400
 
 
-def test_8_bits_on_request_are_announced(tmp_path, caplog) -> None:
+def test_requested_8_bit_output_is_logged(tmp_path, caplog) -> None:
     with caplog.at_level(logging.INFO):
         result = write_edited(read(ten_bit_ramp(tmp_path / "a.mov", "prores_ks", {})), keep_depth=False)
     assert probe(result).depth == 8 and "a.mov has 10 bits per channel; the result has 8" in caplog.text
@@ -142,7 +142,7 @@ def test_the_layer_has_the_size_of_an_odd_source(tmp_path) -> None:
     ],
 )
 def test_timecode_arithmetic(start: str, frames: int, rate: Fraction, stride: int, expected: str) -> None:
-    assert advance(start, float(frames / rate), rate, float(rate / stride)) == expected
+    assert advance_timecode(start, float(frames / rate), rate, float(rate / stride)) == expected
 
 
 @pytest.mark.parametrize(("suffix", "codec"), [("mov", "libx264"), ("mkv", "libx264"), ("mxf", "mpeg2video")])

@@ -1,3 +1,5 @@
+"""Ordering and reading folders of images."""
+
 from __future__ import annotations
 
 from pathlib import Path
@@ -42,10 +44,10 @@ def test_images_of_any_depth(tmp_path) -> None:
         np.testing.assert_array_equal(on_grey(image), np.dstack([gray] * 3))
 
 
-def test_exif_turns_an_image(tmp_path) -> None:
+def test_exif_orientation_is_applied(tmp_path) -> None:
     image = Image.fromarray(FRAMES[0])
     exif = image.getexif()
     exif[0x0112] = 6
     image.save(tmp_path / "1.png", exif=exif)
-    (got,) = read_images(list_images(tmp_path))
-    np.testing.assert_array_equal(got, np.rot90(FRAMES[0], -1))
+    (rotated,) = read_images(list_images(tmp_path))
+    np.testing.assert_array_equal(rotated, np.rot90(FRAMES[0], -1))

@@ -1,3 +1,5 @@
+"""Large frame arrays are packed as lossless video."""
+
 from __future__ import annotations
 
 import gc
@@ -17,7 +19,7 @@ from tempcons.frames import PACKED_LONGER, Frames, write_frames
 FRAMES = moving_square(20)
 
 
-def test_large_frames_are_packed_and_read_alike(tmp_path, monkeypatch) -> None:
+def test_large_frames_are_packed_and_read_back_exactly(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr("tempcons.frames.PACKED_ABOVE", 0)
     write_frames(tmp_path / "f.npy", (20, 48, 64), (FRAMES[i : i + 3] for i in range(0, 20, 3)))
     [file] = tmp_path.iterdir()

@@ -1,4 +1,4 @@
-"""Photos keep their depth, alpha, colours and EXIF; animations are videos."""
+"""Photos keep their bit depth, alpha, colours and EXIF. Animations are read as videos."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ def exif_with(tags: dict) -> bytes:
         ("a.tif", "TIFF", "full.png"),
     ],
 )
-def test_a_photo_on_its_side_in_each_format(tmp_path, name: str, image_format: str, result: str) -> None:
+def test_rotated_photo_in_each_format(tmp_path, name: str, image_format: str, result: str) -> None:
     options = {"exif": exif_with({ORIENTATION: 6, MAKE: "a camera"})} | ({} if "tif" in name else {"quality": 95})
     Image.fromarray(np.rot90(PHOTO)).save(tmp_path / name, image_format, **options)
     clip = read(tmp_path / name)
@@ -67,7 +67,7 @@ def test_a_heic_grid_is_one_photo(tmp_path) -> None:
 
 
 @pytest.mark.parametrize(("name", "image_format"), [("a.jpg", "MPO"), ("a.tif", "TIFF")])
-def test_further_pictures_in_a_photo_make_no_animation(tmp_path, name: str, image_format: str) -> None:
+def test_extra_images_in_a_photo_are_not_an_animation(tmp_path, name: str, image_format: str) -> None:
     Image.fromarray(PHOTO).save(tmp_path / name, image_format, save_all=True, append_images=[Image.new("RGB", (8, 8))])
     assert read(tmp_path / name).frames.array.shape == (1, 48, 64, 3)
 
@@ -127,7 +127,7 @@ def test_the_gps_position_is_dropped_unless_asked(tmp_path, caplog, suffix: str,
 
 
 def linear_grey_profile() -> bytes:
-    """The least that ICC.1 asks of a monochrome display profile: a tone curve, here the identity."""
+    """Build a minimal ICC.1 monochrome display profile, whose tone curve is the identity."""
     header = bytearray(srgb_profile()[:128])
     header[:4], header[16:20] = (156).to_bytes(4), b"GRAY"
     return bytes(header) + struct.pack(">I4sII4s8x", 1, b"kTRC", 144, 12, b"curv")
@@ -184,7 +184,7 @@ def test_an_hdr_photo_is_tone_mapped(tmp_path) -> None:
 
 
 def deep_file(path: Path, orientation: int) -> Path:
-    """``DEEP`` as a PNG, or as an uncompressed TIFF in one strip, with an EXIF orientation."""
+    """Write ``DEEP`` with an EXIF orientation, as a PNG or as an uncompressed single-strip TIFF."""
     if path.suffix == ".png":
         exif = np.frombuffer(exif_with({ORIENTATION: orientation})[6:], np.uint8)
         cv2.imwriteWithMetadata(str(path), DEEP[..., ::-1], [cv2.IMAGE_METADATA_EXIF], [exif])
@@ -197,7 +197,7 @@ def deep_file(path: Path, orientation: int) -> Path:
 
 @pytest.mark.parametrize("suffix", ["png", "tif"])
 @pytest.mark.parametrize("orientation", range(1, 9))
-def test_16_bits_are_turned_like_8(tmp_path, suffix: str, orientation: int) -> None:
+def test_orientation_is_applied_to_16_bit_images(tmp_path, suffix: str, orientation: int) -> None:
     green = Image.fromarray(DEEP[..., 1])
     green.getexif()[ORIENTATION] = orientation
     expected, path = np.asarray(ImageOps.exif_transpose(green)), deep_file(tmp_path / f"a.{suffix}", orientation)

@@ -1,4 +1,4 @@
-"""What is too large, or no clip, is refused by name and before any pixel is decoded."""
+"""Inputs that are too large or not a clip are rejected with a specific error, before pixels are decoded."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from tempcons.video.image_file import image_size
 FRAMES = moving_square(6)
 
 
-def announcing(path: Path, width: int, height: int) -> Path:
-    """A PNG whose header has this size; its pixels can't be decoded."""
+def png_header(path: Path, width: int, height: int) -> Path:
+    """Write a PNG whose header has this size. Its pixels can't be decoded."""
     Image.new("L", (1, 1)).save(path, exif=b"II*\0\x08\0\0\0\0\0\0\0\0\0")
     data = bytearray(path.read_bytes())
     data[16:24] = struct.pack(">II", width, height)
@@ -39,24 +39,24 @@ def folder(tmp_path) -> Path:
 
 @pytest.mark.filterwarnings("error")
 def test_the_limit_for_photos_is_above_a_phones_200_megapixels(tmp_path) -> None:
-    assert image_size(announcing(tmp_path / "phone.png", 16320, 12240)) == (12240, 16320)
+    assert image_size(png_header(tmp_path / "phone.png", 16320, 12240)) == (12240, 16320)
     with pytest.raises(InputError, match=r"too large: 30000x30000 pixels \(900 megapixels\); .* photo is 250 megap"):
-        read(announcing(tmp_path / "a.png", 30000, 30000))
+        read(png_header(tmp_path / "a.png", 30000, 30000))
     with pytest.raises(InputError, match=r"too large: 40000x10 .* 32000 pixels a side"):
-        read(announcing(tmp_path / "a.png", 40000, 10))
+        read(png_header(tmp_path / "a.png", 40000, 10))
 
 
 def test_the_limit_for_frames_is_above_8k(tmp_path, folder) -> None:
     limits.check_frame_size(tmp_path, 4320, 8192)
     (tmp_path / "a.y4m").write_bytes(b"YUV4MPEG2 W16000 H16000 F25:1 C420jpeg\nFRAME\n")
     for index in range(2):
-        announcing(folder / f"{index}.png", 16000, 15000)
+        png_header(folder / f"{index}.png", 16000, 15000)
     for source in (tmp_path / "a.y4m", folder):
         with pytest.raises(InputError, match=r"too large: 16000x1[56]000 .* video frame is 67 megapixels"):
             read(source)
 
 
-def test_frames_that_grow_beyond_the_limit_and_animations(tmp_path, monkeypatch) -> None:
+def test_growing_frames_and_animations_beyond_the_limit_are_rejected(tmp_path, monkeypatch) -> None:
     parts = [encode(tmp_path / f"{index}.h264", moving_square(60, 48, width)) for index, width in enumerate((32, 64))]
     (tmp_path / "grows.h264").write_bytes(parts[0].read_bytes() + parts[1].read_bytes())
     first, *others = map(Image.fromarray, FRAMES)
@@ -75,13 +75,13 @@ def test_too_many_files(folder, monkeypatch) -> None:
         read(folder)
 
 
-def test_the_limits_stand_in_the_docs() -> None:
+def test_limits_are_documented() -> None:
     text = (ROOT / "docs" / "inputs.md").read_text(encoding="utf-8")
     megapixels = [f"{pixels / 1e6:.0f} megapixels" for pixels in (limits.MAX_PHOTO_PIXELS, limits.MAX_FRAME_PIXELS)]
     assert all(limit in text for limit in [*megapixels, f"{limits.MAX_SIDE:,}", f"{limits.MAX_FOLDER_FILES:,}"])
 
 
-def test_healthy_files_that_cannot_be_read_are_not_called_damaged(tmp_path) -> None:
+def test_unsupported_files_are_not_reported_as_damaged(tmp_path) -> None:
     cv2.imwrite(str(tmp_path / "rgb.tif"), FRAMES[0].astype(np.float32), [cv2.IMWRITE_TIFF_COMPRESSION, 1])
     Image.new("F", (8, 8)).save(tmp_path / "grey.tif")
     Image.new("RGB", (8, 8)).save(tmp_path / "a.dng", "TIFF")
@@ -96,7 +96,7 @@ def scene(seed: int) -> np.ndarray:
     return cv2.resize(coarse, (160, 90), interpolation=cv2.INTER_CUBIC)
 
 
-def test_separate_photos_are_no_clip_unless_a_rate_is_given(folder) -> None:
+def test_separate_photos_are_rejected_unless_fps_is_given(folder) -> None:
     for index in range(3):
         Image.fromarray(scene(index)).save(folder / f"IMG_100{index}.jpg")
     with pytest.raises(
@@ -114,14 +114,14 @@ def test_frames_with_flicker_motion_and_a_cut_are_a_clip(folder) -> None:
     assert len(read(folder).frames) == 6
 
 
-def test_photos_in_portrait_and_landscape_get_the_loop(folder) -> None:
+def test_mixed_portrait_and_landscape_photos_suggest_a_shell_loop(folder) -> None:
     Image.fromarray(scene(0)).save(folder / "1.png")
     Image.fromarray(np.rot90(scene(0))).save(folder / "2.png")
     with pytest.raises(InputError, match=r"1\.png is 160x90, 2\.png is 90x160; .* for f in"):
         read(folder, fps=25)
 
 
-def test_a_folder_of_videos_is_no_clip(folder) -> None:
+def test_folder_of_videos_is_rejected(folder) -> None:
     for name in ("a.mp4", "b.MOV"):
         encode(folder / name, FRAMES)
         Image.fromarray(FRAMES[0]).save((folder / name).with_suffix(".jpg"))

@@ -58,7 +58,7 @@ def check_seeks(path: Path, random: np.random.Generator) -> None:
 
 @pytest.fixture
 def random(request, monkeypatch) -> np.random.Generator:
-    """Seeded by the test's name; also makes the reader seek in short videos."""
+    """Return a generator seeded by the test's name, and make the reader seek even in short videos."""
     monkeypatch.setattr("tempcons.video.read.SEEK_BEYOND", 0)
     return np.random.default_rng(zlib.crc32(request.node.name.encode()))
 
@@ -91,11 +91,11 @@ def test_a_seek_does_not_decode_the_whole_stream(tmp_path, random, monkeypatch) 
     video = probe(encode(tmp_path / "a.ts", panning_texture(random), gop=GOP))
     times: list[int] = []
 
-    def watched(frames: Iterable[av.VideoFrame], stream: av.VideoStream) -> Iterator[av.VideoFrame]:
+    def record_times(frames: Iterable[av.VideoFrame], stream: av.VideoStream) -> Iterator[av.VideoFrame]:
         for frame in frames:
             times.append(frame.pts or 0)
             yield frame
 
-    monkeypatch.setattr("tempcons.video.read.deinterlaced", watched)
+    monkeypatch.setattr("tempcons.video.read.deinterlace", record_times)
     next(read_pyav(video, [COUNT - 5]))
     assert 0 < len(times) <= 2 * GOP

@@ -1,3 +1,5 @@
+"""The image of x-t slices."""
+
 from __future__ import annotations
 
 import numpy as np

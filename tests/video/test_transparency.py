@@ -1,3 +1,5 @@
+"""Transparent sources, and the edit as an RGBA layer."""
+
 from __future__ import annotations
 
 from dataclasses import replace
@@ -47,12 +49,12 @@ def test_a_transparent_clip_stays_transparent(tmp_path, name: str, lossless: boo
     edited = replace(clip, frames=Frames(np.ascontiguousarray(clip.frames.array[..., ::-1])))
     path = write_full(Targets(tmp_path / "out"), edited, clip, RenderConfig(False, lossless, 4), "smile")["full"]
     assert path.name == result
-    got = np.stack(list(read_pyav(probe(path), range(8)))).astype(int)
-    assert np.abs(got[..., 3] - ALPHA).mean() < 2
-    assert np.abs(got - CUT_OUT[..., [2, 1, 0, 3]])[:, 12:36, 20:44].mean() < 4
+    decoded = np.stack(list(read_pyav(probe(path), range(8)))).astype(int)
+    assert np.abs(decoded[..., 3] - ALPHA).mean() < 2
+    assert np.abs(decoded - CUT_OUT[..., [2, 1, 0, 3]])[:, 12:36, 20:44].mean() < 4
 
 
-def test_alpha_that_hides_nothing_makes_no_transparent_video(tmp_path) -> None:
+def test_opaque_alpha_channel_is_not_transparency(tmp_path) -> None:
     source = encode(tmp_path / "a.mov", FRAMES, codec="png", pixel_format="rgba")
     assert probe(source).has_alpha and not read_clip(ClipConfig(str(source)), Cache(tmp_path / "cache")).has_alpha
 
@@ -62,10 +64,10 @@ def test_a_layer_turns_the_source_into_the_result(tmp_path) -> None:
     before = random.integers(0, 256, (2, 48, 64, 3), dtype=np.uint8)
     after = before.copy()
     after[:, 10:30, 20:40] = random.integers(0, 256, (2, 20, 20, 3))
-    after[:, 30:34, 20:40] ^= 1  # as a face's soft border
+    after[:, 30:34, 20:40] ^= 1  # like the soft border of a face
     layers = np.stack(list(change_layers(before, after)))
-    share = layers[..., 3:] / 255
-    assert np.abs(share * layers[..., :3] + (1 - share) * before - after).max() <= 1
+    opacity = layers[..., 3:] / 255
+    assert np.abs(opacity * layers[..., :3] + (1 - opacity) * before - after).max() <= 1
     assert (layers[:, 12:28, 22:38, 3] == 255).all()  # without holes
     assert not layers[:, :, 50:].any() and not layers[:, 44:].any()
 
@@ -79,6 +81,6 @@ def test_the_layer_is_prores_with_alpha(tmp_path) -> None:
     video = probe(path)
     assert (path.name, video.has_alpha, video.has_audio, len(video)) == ("layer.mov", True, False, 8)
     layers = np.stack(list(read_pyav(video, range(8)))).astype(float)
-    share = layers[..., 3:] / 255
-    assert np.abs(share * layers[..., :3] + (1 - share) * clip.frames.array - edited).mean() < 1
+    opacity = layers[..., 3:] / 255
+    assert np.abs(opacity * layers[..., :3] + (1 - opacity) * clip.frames.array - edited).mean() < 1
     assert layers[:, 12:18, 12:18, 3].min() > 250 and layers[:, 30:, 40:, 3].max() == 0

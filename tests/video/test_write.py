@@ -1,3 +1,5 @@
+"""Writing videos and frame arrays."""
+
 from __future__ import annotations
 
 import resource
@@ -24,7 +26,7 @@ FRAMES = moving_square(20)
 
 @contextmanager
 def small_disk(size: int) -> Iterator[None]:
-    """Writes beyond ``size`` bytes of a file fail, as on a full disk."""
+    """Make writes beyond ``size`` bytes of a file fail, as on a full disk."""
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.setrlimit(resource.RLIMIT_FSIZE, (size, limits[1]))
     try:
@@ -46,7 +48,7 @@ def test_lossless_is_exact(tmp_path) -> None:
     np.testing.assert_array_equal(read_all(path), FRAMES)
 
 
-def test_the_best_quality_is_one_that_phones_play(tmp_path) -> None:
+def test_best_quality_uses_a_profile_that_phones_play(tmp_path) -> None:
     with av.open(str(write_video(tmp_path / "a.mp4", FRAMES, VideoSettings(fps=25, crf=0)))) as container:
         assert container.streams.video[0].codec_context.profile == "High"
 
@@ -117,7 +119,7 @@ def test_an_older_video_survives_a_failed_write(tmp_path) -> None:
     assert list(tmp_path.iterdir()) == [path]
 
 
-def test_a_folder_that_cannot_be_made(tmp_path) -> None:
+def test_unwritable_folder_is_an_input_error(tmp_path) -> None:
     (tmp_path / "file").write_text("", encoding="utf-8")
     with pytest.raises(InputError, match="can't write"):
         write_video(tmp_path / "file" / "a.mp4", FRAMES, VideoSettings(fps=25))
@@ -144,12 +146,12 @@ def test_side_by_side_refuses_unequal_numbers() -> None:
 
 
 def test_a_visible_label_changes_only_the_corner() -> None:
-    (got,) = with_label(FRAMES[:1])
-    changed = (got != FRAMES[0]).any(-1)
+    (labelled,) = with_label(FRAMES[:1])
+    changed = (labelled != FRAMES[0]).any(-1)
     assert changed.any() and not changed[:24].any()
 
 
-def test_frames_written_in_pieces_are_one_array(tmp_path) -> None:
+def test_frames_written_in_batches_are_one_array(tmp_path) -> None:
     write_frames(tmp_path / "f.npy", (20, 48, 64), (FRAMES[i : i + 3] for i in range(0, 20, 3)))
     np.testing.assert_array_equal(Frames.open(tmp_path / "f.npy").array, FRAMES)
     with pytest.raises(ValueError, match="20 frames expected, 19"):
