@@ -81,10 +81,8 @@ def flow_pairs(
 
 def robust_mean_colours(edited: Frames, guide: Guide, keyframe: int, scene: range) -> Tensor:
     """Return the robust mean (1, 3, h, w) of a keyframe and its neighbours, warped onto it."""
-    neighbourhood = range(
-        max(scene.start, keyframe - KEYFRAME_INTERVAL + 1), min(scene.stop, keyframe + KEYFRAME_INTERVAL)
-    )
-    others = [position for position in neighbourhood if position != keyframe]
+    nearby = range(max(scene.start, keyframe - KEYFRAME_INTERVAL + 1), min(scene.stop, keyframe + KEYFRAME_INTERVAL))
+    others = [position for position in nearby if position != keyframe]
     image = edited.images([keyframe])
     if not others:
         return image
@@ -146,10 +144,8 @@ def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range,
     expected, weight = _propagate_keyframes(images, guide, chunk, scene, keyframes)
     change = expected - weight * direct
     fill = wide_blur(change) / (wide_blur(weight) + PRIOR_WEIGHT)
-    low_frequency = (blur(change, COLOUR_SIGMA_PX) + PRIOR_WEIGHT * fill) / (
-        blur(weight, COLOUR_SIGMA_PX) + PRIOR_WEIGHT
-    )
-    video = direct + low_frequency
+    smooth = (blur(change, COLOUR_SIGMA_PX) + PRIOR_WEIGHT * fill) / (blur(weight, COLOUR_SIGMA_PX) + PRIOR_WEIGHT)
+    video = direct + smooth
     expected = (expected + PRIOR_WEIGHT * video) / (weight + PRIOR_WEIGHT)
     confidence = inlier_weights(video, expected)
     video = confidence * video + (1 - confidence) * expected
@@ -164,10 +160,8 @@ def _propagate_keyframes(
 ) -> tuple[Tensor, Tensor]:
     """Warp the previous and next keyframe onto each frame; return their weighted sum and the total weight."""
     positions = scene[::KEYFRAME_INTERVAL]
-    first, last = (
-        (chunk.start - scene.start) // KEYFRAME_INTERVAL,
-        min((chunk[-1] - scene.start) // KEYFRAME_INTERVAL + 1, len(positions) - 1),
-    )
+    first = (chunk.start - scene.start) // KEYFRAME_INTERVAL
+    last = min((chunk[-1] - scene.start) // KEYFRAME_INTERVAL + 1, len(positions) - 1)
     used = range(first, last + 1)
     pairs, pair_weights = [], []
     for i, position in enumerate(chunk):

@@ -88,11 +88,8 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
             f"{original.source.name} {original_width}x{original_height}: another shape (aspect ratio)"
         )
         raise InputError("steady", finding, "crop the original like the edit, or leave it out")
-    mismatch, nominal, count = (
-        Mismatch(edited_signatures, original_signatures),
-        _nominal_positions(edited, original),
-        len(original.frames),
-    )
+    mismatch = Mismatch(edited_signatures, original_signatures)
+    nominal, count = _nominal_positions(edited, original), len(original.frames)
     line_cost, offset = _best_offset(mismatch, nominal)
     cost, alignment = _best_path(mismatch, nominal, offset)
     for rates in _other_rates(nominal, original):
@@ -103,10 +100,8 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
                 line_cost, cost, alignment = other_line_cost, other_cost, other
     nearest = np.rint(alignment.positions).astype(np.int64)
     inside = (nearest >= 0) & (nearest < count)
-    if (
-        not inside.any()
-        or (original_signatures[nearest[inside]] * edited_signatures[inside]).sum(1).mean() < MIN_SIMILARITY
-    ):
+    similarity = (original_signatures[nearest[inside]] * edited_signatures[inside]).sum(1)
+    if not inside.any() or similarity.mean() < MIN_SIMILARITY:
         finding = f"{edited.source.name} doesn't show what {original.source.name} shows"
         raise InputError("steady", finding, "give the video that the edit was made from, or leave it out")
     return alignment
@@ -124,10 +119,8 @@ def _nominal_positions(edited: Clip, original: Clip) -> np.ndarray:
     if edited.source.is_dir() or original.source.is_dir():
         return np.arange(len(edited.frames), dtype=np.float64)
     times, original_times = (clip.timestamps_s - clip.timestamps_s[0] for clip in (edited, original))
-    return (
-        np.interp(times, original_times, np.arange(len(original_times)))
-        + (times - original_times[-1]).clip(0) * original.fps
-    )
+    past_end = (times - original_times[-1]).clip(0) * original.fps
+    return np.interp(times, original_times, np.arange(len(original_times))) + past_end
 
 
 def _other_rates(nominal: np.ndarray, original: Clip) -> Iterator[list[float]]:

@@ -41,10 +41,8 @@ class Overlays:
         if not self.pair.is_self_guided:  # otherwise the guide already contains them
             persistent = _persistent_components(self.structure(position)[1], self._persistent_mask(position))
             mask = binary_fill_holes(cv2.dilate(persistent.astype(np.uint8), disc(MARGIN_PX)))  # a caption's box
-            layer[mask] = (
-                BLACK_INTENSITY
-                + (1 - BLACK_INTENSITY / 255) * resized(self.pair.edited.take(position), self.size)[mask]
-            )
+            frame = resized(self.pair.edited.take(position), self.size)
+            layer[mask] = BLACK_INTENSITY + (1 - BLACK_INTENSITY / 255) * frame[mask]
         return resized(layer, size)
 
     def _persistent_mask(self, position: int) -> np.ndarray:
@@ -74,9 +72,8 @@ class Overlays:
         (current, is_new), (neighbour, is_new_in_neighbour) = self.structure(position), self.structure(position + step)
         if not is_new.any() or not is_new_in_neighbour.any():
             return np.zeros(self.size, bool)
-        warped = warp_image(
-            neighbour, DIS.estimate(_magnitude(current, is_new), _magnitude(neighbour, is_new_in_neighbour))
-        )
+        flow = DIS.estimate(_magnitude(current, is_new), _magnitude(neighbour, is_new_in_neighbour))
+        warped = warp_image(neighbour, flow)
         change = np.minimum(*(_local_mean(gray((current - other) ** 2)) for other in (neighbour, warped)))
         return is_new & (change < MAX_CHANGE * _local_mean(gray(current**2)) + FLAT_CONTRAST**2)
 

@@ -71,10 +71,8 @@ def remove_flicker(edited: str, original: str | None, cache: Cache) -> Deflicker
     area = common_area(edit.frames, *([] if source is None else [source.frames]))
     edit_signatures = signatures(edit.frames.stream(), area)
     if source is None:
-        pair, settings = (
-            Pair(edit.frames, None, np.arange(len(edit_signatures)), is_self_guided=True),
-            _edit_settings(edit),
-        )
+        pair = Pair(edit.frames, None, np.arange(len(edit_signatures)), is_self_guided=True)
+        settings = _edit_settings(edit)
         cuts = cuts_from_signatures(edit_signatures)
     else:
         source_signatures = signatures(source.frames.stream(), area)
@@ -126,9 +124,8 @@ def _solve_colours(pair: Pair, area: Area, scenes: Sequence[range], folder: Path
     segments = lighting.segments
     num_keyframes = sum(len(segment[::KEYFRAME_INTERVAL]) for segment in segments)
     keyframes = _create_memmap(folder / "keys.npy", (num_keyframes, 3, *size))
-    for i, keyframe in enumerate(
-        track(keyframe_colours(edited, guide, segments), "solving the keyframes", num_keyframes)
-    ):
+    colours = track(keyframe_colours(edited, guide, segments), "solving the keyframes", num_keyframes)
+    for i, keyframe in enumerate(colours):
         keyframes[i] = keyframe[0]
     solved, luma = _create_memmap(folder / "changes.npy", (count, *size, 4)), list[float]()
     num_chunks = sum(len(segment[::CHUNK_FRAMES]) for segment in segments)

@@ -75,10 +75,8 @@ def new_share(before: np.ndarray, after: np.ndarray) -> float:
 
 
 def _unmatched_fraction(reference: np.ndarray, other: np.ndarray) -> float:
-    darkest, brightest = (
-        cv2.erode(reference, MOTION_KERNEL).astype(int),
-        cv2.dilate(reference, MOTION_KERNEL).astype(int),
-    )
+    darkest = cv2.erode(reference, MOTION_KERNEL).astype(int)
+    brightest = cv2.dilate(reference, MOTION_KERNEL).astype(int)
     return float(((other < darkest - INTENSITY_TOLERANCE) | (other > brightest + INTENSITY_TOLERANCE)).any(2).mean())
 
 

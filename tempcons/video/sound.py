@@ -34,11 +34,8 @@ def check_sound(video: InputContainer, source: Path) -> None:
     tracks, playable = [track.index for track in video.streams.audio], playable_tracks(source)
     unplayable = [number for number, index in enumerate(tracks, start=1) if index not in playable]
     if unplayable:
-        which = (
-            "the sound"
-            if len(unplayable) == len(tracks)
-            else f"sound track {', '.join(map(str, unplayable))} of {len(tracks)}"
-        )
+        numbers = ", ".join(map(str, unplayable))
+        which = "the sound" if len(unplayable) == len(tracks) else f"sound track {numbers} of {len(tracks)}"
         log.warning("clip: %s of %s can't be decoded; the edited video lacks it", which, source.name)
 
 

@@ -46,9 +46,8 @@ def change_layers(before: Iterable[np.ndarray], after: Iterable[np.ndarray]) -> 
         change = new.astype(np.float32) - old
         strength = np.abs(change).max(2) / OPAQUE_CHANGE
         # Close the holes where the change happens to be small.
-        feathered = cv2.GaussianBlur(
-            cv2.dilate(strength.clip(0, 1), np.ones((FEATHER_PX, FEATHER_PX), np.uint8)), (FEATHER_PX, FEATHER_PX), 0
-        )
+        dilated = cv2.dilate(strength.clip(0, 1), np.ones((FEATHER_PX, FEATHER_PX), np.uint8))
+        feathered = cv2.GaussianBlur(dilated, (FEATHER_PX, FEATHER_PX), 0)
         headroom = np.where(change > 0, 255 - old.astype(np.float32), old)  # up to white or down to black
         min_alpha = (np.abs(change) / np.maximum(headroom, 1)).max(2)
         alpha = np.ceil(255 * np.maximum.reduce([strength, feathered, min_alpha]).clip(0, 1))

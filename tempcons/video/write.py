@@ -104,9 +104,8 @@ def _encode(path: Path, frames: Iterable[Pixels], first: Pixels, settings: Video
         packets = [video_packets(stream, frames, settings)]
         tags: dict[str, str] = {}
         if part := settings.source:
-            source, subtitle_source = (
-                stack.enter_context(open_video(part.source)) for _ in range(2)
-            )  # each is demuxed once
+            # Audio and subtitles each demux the source once.
+            source, subtitle_source = (stack.enter_context(open_video(part.source)) for _ in range(2))
             file_format = path.suffix[1:] if path.suffix in (".mov", ".webm") else "mp4"
             packets.append(sound_packets(container, source, playable_tracks(part.source, file_format), part))
             packets.append(subtitle_packets(container, subtitle_source, part))
