@@ -1,24 +1,32 @@
 """Both phases as on a machine with several GPUs: two processes, each with a data loader's worker, on a long clip."""
 
 import json
+import logging
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
 import pandas as pd
 import pytest
 from composed import parsed
+from small_family import small_context
+from tiny import CPU, tiny_edited, tiny_recipe
 from tiny_assets import random_weights
 from tiny_family import face_frames
 from videos import encode
 
 from tempcons import pipeline
+from tempcons.consistency.generator_phase import tune_generator
+from tempcons.consistency.settings import PhaseSettings
+from tempcons.errors import ConfigError
 from tempcons.frames import PACKED, PACKED_LONGER
 
 FRAMES, STEPS = PACKED_LONGER + 4, 3
 
 
 @pytest.mark.slow
-def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path):
+def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, caplog):
+    caplog.set_level(logging.INFO)
     frames, points = face_frames(6)
     order = np.resize([0, 1, 2, 3, 4, 5, 4, 3, 2, 1], FRAMES)
     np.save(tmp_path / "points.npy", points[order])
@@ -39,6 +47,14 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path):
     expected = [[phase, STEPS * epoch] for phase in ("phase1", "phase2") for epoch in (1, 2)]
     assert epochs[["phase", "step"]].to_numpy().tolist() == expected, "one process writes"
     assert np.isfinite(epochs[["loss", "e_warp"]]).all(axis=None)
+    assert [caplog.text.count(f"phase{phase} (tempcons): epoch 2 of 2") for phase in (1, 2)] == [1, 1]
     metrics = json.loads((folder / "metrics.json").read_bytes())
     assert metrics["conditions"]["frames"] == FRAMES
     assert 0 < metrics["phase1"]["distance"] != metrics["phase2"]["distance"], "both phases' weights came back"
+
+
+@pytest.mark.slow
+def test_an_error_in_one_of_two_processes_is_the_same_one_line(tmp_path):
+    edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
+    with pytest.raises(ConfigError, match="training diverged in epoch 1"):
+        tune_generator(edited, edited.codes, None, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2)))

@@ -15,17 +15,19 @@ import torch
 from pytorch_lightning.callbacks import RichProgressBar
 from pytorch_lightning.loggers import Logger
 from pytorch_lightning.plugins.environments import LightningEnvironment
-from pytorch_lightning.strategies import DDPStrategy, Strategy
+from pytorch_lightning.strategies import Strategy
 
 from tempcons.cache import CHECKPOINT
 from tempcons.errors import ConfigError
 from tempcons.networks.generator import FaceGenerator
 from tempcons.training.callbacks import EpochLog, SaveEpoch, StopAfter
+from tempcons.training.processes import SpawnedDDP, relayed
 from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
 
 LAST = Path(CHECKPOINT, "last.ckpt")  # in the folder of a fit
+IGNORED = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")  # warnings
 
 
 def fit(
@@ -56,7 +58,7 @@ def fit(
     checkpoint = folder / LAST
     progress: list[pl.Callback] = [RichProgressBar(leave=False)] if sys.stderr.isatty() else []
     with warnings.catch_warnings():
-        for message in (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*"):
+        for message in IGNORED:
             warnings.filterwarnings("ignore", message=message)
         runner = pl.Trainer(
             # As tempcons.runtime chooses for the other steps; Lightning's own choice is Apple's MPS on a Mac.
@@ -83,19 +85,19 @@ def fit(
         for network in module.modules():
             if isinstance(network, FaceGenerator):
                 network.checkpointing = trainer.checkpointing
-        with _stoppable(runner):
+        with relayed(runner.strategy), _stoppable(runner):
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
 
 
 def _strategy(config: TrainerConfig) -> Strategy | str:
-    """DDP in processes started for the fit alone: Lightning's own choice would run the whole program again."""
+    """One process for each device."""
     if config.devices == 1:
         return "auto"
     gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
     if gpus and config.devices > gpus:
         raise ConfigError("config", f"trainer.devices = {config.devices}, but {gpus} GPUs", "set it lower")
-    return DDPStrategy(start_method="spawn")
+    return SpawnedDDP(IGNORED)
 
 
 @contextmanager
