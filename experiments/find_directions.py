@@ -1,4 +1,4 @@
-"""Directions in W+ for edits, by gradient descent: a classifier sees the attribute in any face, its other outputs stay.
+"""Find edit directions in W+ by gradient descent: a classifier must detect the attribute, its other outputs stay.
 
     python -m experiments.find_directions --portraits DATA/ffhq128 --expressions DATA/faces128 \\
         --out runs/found.safetensors
@@ -32,10 +32,10 @@ PORTRAITS: dict[str, Callable[[dict[str, str]], float]] = {
 }
 Compare = Callable[[Tensor, Tensor], tuple[Tensor, Tensor, Tensor]]
 LABELS = [*PORTRAITS, *EXPRESSIONS]
-# Glasses that are descended to have thin and coloured rims. These are what people who wear some have in common, in
-# standard deviations of the label.
+# Optimised glasses get thin, coloured rims, so this direction is regressed from the codes of people who wear glasses.
+# The value is its length in standard deviations of the label.
 REGRESSED = {"eyeglasses": 5.0}
-# Other edits: a label, the score that each face should reach, and labels that may go with it.
+# The other edits: the label, the score that each face should reach, and labels that may change with it.
 EDITS = {
     "sunglasses": ("sunglasses", 4.0, ("eyeglasses",)),
     "beard": ("beard", 2.5, ("masculine",)),
@@ -47,31 +47,31 @@ EDITS = {
     "masculine": ("masculine", 1.5, ("beard",)),
     "feminine": ("masculine", -1.5, ("beard",)),
 }
-# An edit, and another that is taken out of it: the judge still sees a woman in most faces of old men.
-WITHOUT = {"older": "masculine"}
-ROWS, EDITED_ROWS = 18, 8  # the rows from 8 on hold colours, of the background too
-# The rows before these hold the shape of the head, and anger would make it another person's.
+# Directions to project out of an edit: the classifier rates most faces of old men as female, so it can't prevent them.
+PROJECTED_OUT = {"older": "masculine"}
+ROWS, EDITED_ROWS = 18, 8  # the rows from 8 on control colours, including the background's
+# Earlier rows control the shape of the head, where anger would change the identity.
 FIRST_ROW = {"angry": 3}
 STEPS, BATCH, LEARNING_RATE = 60, 4, 0.08
-HELD_OUT, FACES = 200, 1200  # portraits that nothing learns from; portraits that are edited
-# Of a change of the other scores, of LPIPS, and of the change's length in standard deviations of W.
-HELD, NEAR, SHORT = 0.5, 3.0, 0.02
+HELD_OUT, FACES = 200, 1200  # portraits excluded from fitting; portraits that are edited
+# Loss weights: change of the other scores, LPIPS, and the direction's norm in standard deviations of W.
+LAMBDA_OTHERS, LAMBDA_LPIPS, LAMBDA_NORM = 0.5, 3.0, 0.02
 
 
-def spread(generator: FaceGenerator) -> Tensor:
-    """(D, D) that takes white noise to deviations of W."""
+def covariance_factor(generator: FaceGenerator) -> Tensor:
+    """Return the Cholesky factor (D, D) of W's covariance, which maps white noise to deviations in W."""
     codes = generator.sample_codes(4096, torch.Generator().manual_seed(0))[:, 0]
     return torch.linalg.cholesky(torch.cov(codes.T) + 1e-6 * torch.eye(codes.shape[1]))
 
 
-def descend(edit: str, codes: Tensor, compare: Compare) -> Tensor:
-    """(R, D) change of the first rows of any code (N, L, D) that makes an edit, in standard deviations of W.
+def optimise_direction(edit: str, codes: Tensor, compare: Compare) -> Tensor:
+    """Optimise an offset (R, D) to the first rows of codes (N, L, D) for an edit, in standard deviations of W.
 
     Args:
-        compare: scores (B, K) of the faces that codes give before and after a change, and their distance.
+        compare: returns the classifier's scores (B, K) before and after an offset, and the distance of the images.
     """
-    label, score, along = EDITS[edit]
-    wanted, others = LABELS.index(label), [LABELS.index(name) for name in LABELS if name not in (label, *along)]
+    label, score, correlated = EDITS[edit]
+    target, others = LABELS.index(label), [LABELS.index(name) for name in LABELS if name not in (label, *correlated)]
     torch.manual_seed(0)
     first = FIRST_ROW.get(edit, 0)
     rows = torch.zeros(EDITED_ROWS - first, codes.shape[-1], requires_grad=True)
@@ -80,20 +80,20 @@ def descend(edit: str, codes: Tensor, compare: Compare) -> Tensor:
     for step in range(STEPS):
         change = F.pad(rows, (0, 0, first, 0))
         before, after, distance = compare(codes[torch.randint(FACES, (BATCH,))], change)
-        missing = F.relu(abs(score) - math.copysign(1, score) * after[:, wanted]).mean()
+        shortfall = F.relu(abs(score) - math.copysign(1, score) * after[:, target]).mean()
         other = (after - before)[:, others].square().mean()
-        loss = missing + HELD * other + NEAR * distance + SHORT * change.square().sum(1).mean()
+        loss = shortfall + LAMBDA_OTHERS * other + LAMBDA_LPIPS * distance + LAMBDA_NORM * change.square().sum(1).mean()
         optimizer.zero_grad()
         loss.backward()
         optimizer.step()
         schedule.step()
         if step % 20 == 19:
-            print(f"{edit}, {step + 1}: {missing:.2f} missing, others {other:.2f}, LPIPS {distance:.2f}", flush=True)
+            print(f"{edit}, {step + 1}: {shortfall:.2f} missing, others {other:.2f}, LPIPS {distance:.2f}", flush=True)
     return F.pad(rows.detach(), (0, 0, first, 0))
 
 
-def without(change: Tensor, other: Tensor) -> Tensor:
-    """A change (L, D) less its projection on another one."""
+def project_out(change: Tensor, other: Tensor) -> Tensor:
+    """Subtract from a direction (L, D) its projection on another one."""
     return change - (change * other).sum() / other.square().sum() * other
 
 
@@ -112,31 +112,33 @@ def main() -> None:
     portraits, rows = read_faces(args.portraits)
     labels = torch.tensor([[label(row) for label in PORTRAITS.values()] for row in rows]).double()[HELD_OUT:]
     portraits = portraits[HELD_OUT:]
-    of_portraits = Judge(encoder.features, portraits, labels, 2e4)
-    of_expressions = Judge(encoder.features, *read_expressions(args.expressions), 3e4)
-    codes, deviations = in_batches(encoder, portraits), spread(generator)
+    portrait_classifier = Judge(encoder.features, portraits, labels, 2e4)
+    expression_classifier = Judge(encoder.features, *read_expressions(args.expressions), 3e4)
+    codes, deviations = in_batches(encoder, portraits), covariance_factor(generator)
 
-    def whole(change: Tensor) -> Tensor:
+    def pad_rows(change: Tensor) -> Tensor:
         return F.pad(change, (0, 0, 0, ROWS - EDITED_ROWS))
 
-    def draw(codes: Tensor) -> Tensor:
+    def render(codes: Tensor) -> Tensor:
         images = generator.synthesis(codes)
         return F.avg_pool2d(images, images.shape[-1] // 128).clamp(-1, 1)
 
     def scores(images: Tensor) -> Tensor:
-        return torch.cat([of_portraits(images), of_expressions(gray(images)[:, :, *FACE])], dim=1)
+        return torch.cat([portrait_classifier(images), expression_classifier(gray(images)[:, :, *FACE])], dim=1)
 
     def compare(codes: Tensor, change: Tensor) -> tuple[Tensor, Tensor, Tensor]:
-        before, after = draw(codes), draw(codes + whole(change @ deviations.T))
+        before, after = render(codes), render(codes + pad_rows(change @ deviations.T))
         return scores(before), scores(after), family.perceptual(before, after).mean()
 
-    known = (labels - labels.mean(0)) / labels.std(0)
-    shared = ridge(known, (codes - codes.mean(0)).double().flatten(1), 0.0).float().view(-1, *codes.shape[1:])
-    edits = {edit: whole(size * shared[LABELS.index(edit), :EDITED_ROWS]) for edit, size in REGRESSED.items()}
+    standardised = (labels - labels.mean(0)) / labels.std(0)
+    coefficients = (
+        ridge(standardised, (codes - codes.mean(0)).double().flatten(1), 0.0).float().view(-1, *codes.shape[1:])
+    )
+    edits = {edit: pad_rows(size * coefficients[LABELS.index(edit), :EDITED_ROWS]) for edit, size in REGRESSED.items()}
     for edit in EDITS:
-        edits[edit] = whole(descend(edit, codes, compare) @ deviations.T)
+        edits[edit] = pad_rows(optimise_direction(edit, codes, compare) @ deviations.T)
         save_asset(args.out, edits, "directions", {}, licence="CC BY-NC-SA 4.0")
-    edits |= {edit: without(edits[edit], edits[other]) for edit, other in WITHOUT.items()}
+    edits |= {edit: project_out(edits[edit], edits[other]) for edit, other in PROJECTED_OUT.items()}
     save_asset(args.out, edits, "directions", {}, licence="CC BY-NC-SA 4.0")
 
 

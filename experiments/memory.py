@@ -1,10 +1,10 @@
-"""Calculate how much GPU memory the steps of ``family=ffhq`` need.
+"""Estimate how much GPU memory the stages of ``family=ffhq`` need.
 
     python -m experiments.memory
     python -m experiments.memory --trainer 24gb --frames 1000
 
-Each step does what it does in a run, with tensors that have shapes but no numbers, and what they would hold at the same
-time is counted. This needs no GPU and takes minutes. CUDA itself and cuDNN's workspace come on top, about 1 GB.
+Each stage runs as usual, but on fake tensors, which have shapes and no data, and their peak total size is counted. This
+needs no GPU and takes minutes. CUDA itself and cuDNN's workspace add about 1 GB.
 """
 
 import argparse
@@ -46,8 +46,8 @@ from tempcons.video.render import render_batch
 RECIPES, GIGABYTES = ("paper", "tempcons"), {"24gb": 24, "12gb": 12, "8gb": 8}
 
 
-class Memory(TorchDispatchMode):
-    """Counts the bytes that tensors hold: ``now``, and at most (``peak``)."""
+class MemoryCounter(TorchDispatchMode):
+    """Counts the bytes that live tensors occupy: currently (``now``) and at most (``peak``)."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -76,37 +76,37 @@ class Memory(TorchDispatchMode):
         self.now -= size
 
 
-class BlankGenerator(Generator):
-    """A generator whose copy is a new one, as tensors without numbers can't be copied."""
+class FakeGenerator(Generator):
+    """A generator whose deep copy is a new instance, because fake tensors can't be copied."""
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Generator:
-        return BlankGenerator(self.size).requires_grad_(False)
+        return FakeGenerator(self.size).requires_grad_(False)
 
 
 @contextmanager
-def without_numbers() -> Iterator[Memory]:
-    """Tensors made here have shapes alone; nothing can check their range."""
+def without_numbers() -> Iterator[MemoryCounter]:
+    """Make all new tensors fake, disable range checks on them, and count their memory."""
     unchecked = mock.patch("tempcons.networks.perceptual.check_range")
-    with unchecked, FakeTensorMode(allow_non_fake_inputs=True), Memory() as memory:
+    with unchecked, FakeTensorMode(allow_non_fake_inputs=True), MemoryCounter() as memory:
         yield memory
 
 
 def calculate(config: Config, frames: int) -> dict[str, float]:
-    """GB by step, for a clip of ``frames`` frames."""
-    found, lpips = {}, FeatureDistance(alexnet().state_dict())
+    """Return the peak memory in GB of each stage, for a clip of ``frames`` frames."""
+    peaks, lpips = {}, FeatureDistance(alexnet().state_dict())
     with without_numbers() as memory:
-        for step in take_steps(config, lpips, frames):
-            found[step] = memory.peak / 1e9
+        for stage in run_stages(config, lpips, frames):
+            peaks[stage] = memory.peak / 1e9
             gc.collect()
             memory.peak = memory.now
-    return found
+    return peaks
 
 
-def take_steps(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[str]:
-    """Take every step that needs much memory; yields its name when it is done."""
+def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[str]:
+    """Run each memory-intensive stage, and yield its name when it is done."""
     family, recipe, pivotal = config.family, config.recipe, config.inversion.pivotal
     assert family.size and family.flow.size and pivotal
-    generator = BlankGenerator(family.size).requires_grad_(False)
+    generator = FakeGenerator(family.size).requires_grad_(False)
     flow = RaftFlow(raft_large(weights=None), family.flow.updates)
     sampler = partial(generator.sample_codes, truncation=TRUNCATION, mean=torch.zeros(generator.style_dim))
 
@@ -146,7 +146,7 @@ def take_steps(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
     if recipe.lambda_target:
         direct = images(frames, size=family.flow.size)
         source = images(frames, size=family.flow.size)
-        with mock.patch("tempcons.consistency.target.STEPS", 2):  # the others hold as much
+        with mock.patch("tempcons.consistency.target.STEPS", 2):  # further steps need no more memory
             consistent_video(direct, source, 0, flow, recipe.target_anchor, recipe.target_data)
         del direct, source
         yield f"target of {frames} frames"
@@ -160,7 +160,7 @@ def take_steps(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
 
 
 def train(module: pl.LightningModule, batch: Any, config: Config) -> None:
-    """Two steps as Lightning takes them; in the second the optimiser has its moments."""
+    """Take two training steps as Lightning would; in the second, the optimiser's moments are allocated."""
     module.trainer = SimpleNamespace(world_size=1, global_step=0, estimated_stepping_batches=2)  # type: ignore[assignment]
     module.log = module.log_dict = lambda *_, **__: None  # type: ignore[method-assign, assignment]
     for network in module.modules():
@@ -176,7 +176,7 @@ def train(module: pl.LightningModule, batch: Any, config: Config) -> None:
 
 
 def main(arguments: Sequence[str]) -> None:
-    """The command."""
+    """Print a table of peak memory by stage, trainer preset and recipe."""
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--trainer", nargs="+", default=list(GIGABYTES), help="presets of conf/trainer")
     parser.add_argument("--frames", type=int, default=150)

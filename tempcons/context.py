@@ -1,4 +1,4 @@
-"""What all steps of a run use."""
+"""The networks, cache and settings that all stages of a run use."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from tempcons.cache import Cache
 from tempcons.family import Family
 from tempcons.training.settings import TrainerConfig
 
-if TYPE_CHECKING:  # settings are checked before the seconds that Lightning takes to load
+if TYPE_CHECKING:  # Lightning takes seconds to import, and settings are validated first
     from pytorch_lightning.loggers import Logger
 
 
@@ -21,6 +21,6 @@ class Context:
     family: Family
     cache: Cache
     trainer: TrainerConfig
-    seed: int = 0  # of initial weights, the order of frames and pairs, and sampled codes
-    loggers: Callable[[str], list[Logger]] = lambda phase: []  # "phase1" or "phase2" to Lightning loggers
-    metrics_every: int = 0  # epochs of a phase between two measurements of E_warp and LPIPS; 0 for none
+    seed: int = 0  # seeds initial weights, the order of frames and pairs, and sampled codes
+    loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
+    metrics_every: int = 0  # epochs between measurements of E_warp and LPIPS during a phase; 0 disables them

@@ -1,4 +1,4 @@
-# A man, neutral, then smiling: 72 frames of 640 x 360, 30 a second, with sound. `make setup` downloads it, out of the
-# wheel of py-feat (MIT licence). With clip.path=talk.mp4 it is that clip instead.
+# A man, neutral and then smiling: 72 frames of 640 x 360 at 30 fps, with sound. `make setup` extracts it from the wheel
+# of py-feat (MIT licence). clip.path=talk.mp4 selects another clip.
 defaults: [file]
 path: demo

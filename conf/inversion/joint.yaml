@@ -1,10 +1,11 @@
-# Codes of the whole clip at once, which draw the person with each frame's expression; then noise images, one for each
-# channel, learn what codes can't draw, and change a little as the face moves. The finest learn last, alone.
+# The codes of all frames are optimised jointly, to reproduce the person and each frame's expression. Per-channel noise
+# maps, which vary slightly as the face moves, then fit the detail that codes can't. The finest map is fitted last, on
+# its own.
 name: joint
 pivot: encoder
 codes:
-  steps: 26  # up to twice as many for a face that moves in many ways
-  rough_ratio: 3.5  # steps on thumbnails before, for each of these
+  steps: 26  # up to twice as many for a face with varied motion
+  rough_ratio: 3.5  # steps of the coarse pass on the low-resolution proxy, as a multiple of steps
   components: 60
   moving_rows: 8
   lr: 6.0e-2

@@ -7,4 +7,4 @@ pivotal:
   lr: 3.0e-4
   lambda_l2: 1.0
   lambda_lpips: 1.0
-  lambda_r: 1.0    # PTI's paper has it, its released code leaves it off
+  lambda_r: 1.0    # used in PTI's paper, but disabled in its released code

@@ -1,4 +1,4 @@
-# A GPU with 12 GB: what can be computed again is not kept.
+# A GPU with 12 GB: gradient checkpointing recomputes activations to save memory.
 defaults: [default]
 name: 12gb
 accelerator: gpu

@@ -1,4 +1,4 @@
-# A GPU with 8 GB: the same in half precision, which makes flow less exact.
+# A GPU with 8 GB: gradient checkpointing and half precision, which makes flow less accurate.
 defaults: [default]
 name: 8gb
 accelerator: gpu

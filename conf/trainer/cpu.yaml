@@ -1,4 +1,4 @@
-# No GPU, or not that one.
+# Run on the CPU, even if there is a GPU.
 defaults: [default]
 name: cpu
 accelerator: cpu

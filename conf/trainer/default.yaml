@@ -1,7 +1,7 @@
-# A GPU if there is one. trainer=8gb, 12gb, 24gb: for GPUs of that memory; trainer=cpu: none.
+# Use a GPU if there is one. trainer=8gb, 12gb and 24gb suit GPUs with that much memory; trainer=cpu uses none.
 name: default
 accelerator: auto
-devices: 1  # that share the pairs of one clip; in a sweep every job has one
+devices: 1  # the frame pairs of a clip are split across these; in a sweep, each job uses one
 precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-true
 num_threads: null
 checkpointing: false

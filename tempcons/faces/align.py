@@ -1,4 +1,4 @@
-"""Landmarks of one face on every frame, smoothed over time, and its square crops (paper, Section 3.1)."""
+"""The align stage: track one face's landmarks, smooth them over time, and crop it (paper, Section 3.1)."""
 
 import logging
 from dataclasses import asdict
@@ -12,8 +12,8 @@ from tempcons.cache import hash_file, make_key
 from tempcons.context import Context
 from tempcons.errors import InputError, id_ranges
 from tempcons.faces.choice import find_faces, find_person, find_scenes
-from tempcons.faces.crop import centre_and_axis, corners, crop_face, outside_share, side_px
-from tempcons.faces.people import elsewhere
+from tempcons.faces.crop import centre_and_axis, corners, crop_face, outside_fraction, side_px
+from tempcons.faces.people import frames_showing_others
 from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import steady_quads
 from tempcons.faces.track import smooth
@@ -24,61 +24,62 @@ from tempcons.runtime.threads import in_threads
 
 log = logging.getLogger(__name__)
 
-MAX_OUTSIDE = 0.35  # of the crop's area; beyond, a warning
+MAX_OUTSIDE_FRACTION = 0.35  # of the crop's area may lie outside the frame without a warning
 MIN_FRAMES = 2
-SMALL_PX = 64  # of the source; a smaller crop is edited with a warning
+SMALL_CROP_PX = 64  # in source pixels; a smaller crop is edited with a warning
 
 
 def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
-    """Find, follow and crop the face.
+    """Detect, track and crop the face.
 
     Raises:
-        InputError: no face at all, or missing faces with ``on_missing="error"``.
-        ConfigError: an unknown face.
+        InputError: the clip has no face, or some frames have none and ``on_missing="error"``.
+        ConfigError: the requested face doesn't exist.
     """
     size = context.family.size
-    points = Path(config.landmarks_path) if config.landmarks_path else None
-    if points and not points.is_file():
-        raise InputError("align", f"no such file: {points}", "check align.landmarks_path")
+    landmarks_path = Path(config.landmarks_path) if config.landmarks_path else None
+    if landmarks_path and not landmarks_path.is_file():
+        raise InputError("align", f"no such file: {landmarks_path}", "check align.landmarks_path")
     depends = {"clip": clip.key, "size": size, **asdict(config)}
-    depends["landmarks_path"] = hash_file(points) if points else None
+    depends["landmarks_path"] = hash_file(landmarks_path) if landmarks_path else None
 
     def make(folder: Path) -> dict[str, Any]:
-        others = np.zeros(len(clip.frames), bool)
-        faces = [[] for _ in others] if points else find_faces(clip, config, context)
+        shows_others = np.zeros(len(clip.frames), bool)
+        faces = [[] for _ in shows_others] if landmarks_path else find_faces(clip, config, context)
         scenes = find_scenes(clip, faces, config, context.family)
-        if points:
-            landmarks = _read_landmarks(points, clip)
+        if landmarks_path:
+            landmarks = _read_landmarks(landmarks_path, clip)
         else:
             chosen = find_person(clip, faces, config, scenes, context.family)
-            landmarks, others = np.full((len(faces), 5, 2), np.nan), elsewhere(chosen, faces, scenes)
+            landmarks, shows_others = np.full((len(faces), 5, 2), np.nan), frames_showing_others(chosen, faces, scenes)
             landmarks[list(chosen)] = [face.points for face in chosen.values()]
-        found = ~np.isnan(landmarks).any((1, 2))
-        if others.any():
-            ids = id_ranges(clip.frame_ids[others].tolist())
+        detected = ~np.isnan(landmarks).any((1, 2))
+        if shows_others.any():
+            ids = id_ranges(clip.frame_ids[shows_others].tolist())
             log.warning("align: frames %s show others, or the chosen face behind somebody; they stay as they are", ids)
-        _check_missing(clip.frame_ids[~others], found[~others], config.on_missing)
-        positions = np.flatnonzero(found if config.on_missing == "keep_original" else ~others)
-        if len(positions) < min(MIN_FRAMES, len(found)):  # a photo has one
-            finding = f"only {len(positions)} of {len(found)} frames shows the face"
+        _check_missing(clip.frame_ids[~shows_others], detected[~shows_others], config.on_missing)
+        positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~shows_others)
+        if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
+            finding = f"only {len(positions)} of {len(detected)} frames shows the face"
             raise InputError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
         cuts = np.searchsorted(positions, [scene.start for scene in scenes[1:]])
         parts = [part for part in np.split(positions, cuts) if len(part)]
-        followed = [_follow(clip, landmarks, part, config) for part in parts]
-        tracked = {name: np.concatenate([arrays[name] for arrays in followed]) for name in followed[0]}
+        scene_tracks = [_track_scene(clip, landmarks, part, config) for part in parts]
+        tracked = {name: np.concatenate([arrays[name] for arrays in scene_tracks]) for name in scene_tracks[0]}
         _check_size(tracked, clip.frames.size, size)
         if config.steady_s:
-            pairs = zip(parts, followed, strict=True)
+            pairs = zip(parts, scene_tracks, strict=True)
             tracked["quads"] = np.concatenate([steady_quads(clip, *pair, config.steady_s) for pair in pairs])
-        (folder / "track.safetensors").write_bytes(save(tracked))  # save_file lets nobody but the owner read it
-        places = zip(clip.frames.only(positions).stream(), tracked["quads"], strict=True)
-        crops = in_threads(lambda place: crop_face(place[0], place[1], size, fade=True)[None], places)
+        # save_file would make the file readable only by its owner
+        (folder / "track.safetensors").write_bytes(save(tracked))
+        frames_and_quads = zip(clip.frames.only(positions).stream(), tracked["quads"], strict=True)
+        crops = in_threads(lambda pair: crop_face(pair[0], pair[1], size, fade=True)[None], frames_and_quads)
         shape = len(positions), size, size
         write_frames(folder / "frames.npy", shape, track(crops, "cropping the face", len(positions)))
-        # The same person is known again, however he was named.
+        # The key depends on the result alone, so later stages are reused however the person was selected.
         hashes = [hash_file(folder / "track.safetensors"), Frames.open(folder / "frames.npy").digest]
-        made = {"cuts": clip.frame_ids[[scene.start for scene in scenes[1:]]].tolist()}
-        return {**made, "key": make_key("aligned", {"files": hashes, **made})}
+        scene_info = {"cuts": clip.frame_ids[[scene.start for scene in scenes[1:]]].tolist()}
+        return {**scene_info, "key": make_key("aligned", {"files": hashes, **scene_info})}
 
     folder = context.cache.get("align", depends, make)
     tracked, info = load_file(folder / "track.safetensors"), context.cache.info(folder)
@@ -86,7 +87,7 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
 
 
 def _read_landmarks(path: Path, clip: Clip) -> np.ndarray:
-    """Landmarks from a file, one row for each frame of the clip or of the source."""
+    """Read landmarks from a file that has one row for each frame of the clip or of the source."""
     try:
         rows = np.lib.format.open_memmap(path, mode="r").astype(np.float64, casting="same_kind")
     except (ValueError, TypeError, OSError) as error:
@@ -98,8 +99,8 @@ def _read_landmarks(path: Path, clip: Clip) -> np.ndarray:
     if len(rows) != len(clip.frame_ids):
         last = int(clip.frame_ids[-1])
         if len(rows) <= last:
-            found = f"{path} has {len(rows)} rows, the clip {len(clip.frame_ids)} frames up to id {last}"
-            raise InputError("align", found, "give one row for each frame of the clip, or of the whole source")
+            finding = f"{path} has {len(rows)} rows, the clip {len(clip.frame_ids)} frames up to id {last}"
+            raise InputError("align", finding, "give one row for each frame of the clip, or of the whole source")
         rows = rows[clip.frame_ids]
     rows[~np.isfinite(rows)] = np.nan
     if np.isnan(rows).any((1, 2)).all():
@@ -107,45 +108,46 @@ def _read_landmarks(path: Path, clip: Clip) -> np.ndarray:
     return rows[..., :2]
 
 
-def _follow(clip: Clip, landmarks: np.ndarray, scene: np.ndarray, config: AlignConfig) -> dict[str, np.ndarray]:
-    """The arrays of :class:`Aligned` for a scene's positions in the clip, smooth, from the clip's landmarks (T, K, 2).
+def _track_scene(clip: Clip, landmarks: np.ndarray, scene: np.ndarray, config: AlignConfig) -> dict[str, np.ndarray]:
+    """Smooth the landmarks (T, K, 2) of one scene, and return its arrays of :class:`Aligned`.
 
-    Missing ones are filled in by linear interpolation over time, the nearest at the scene's ends.
+    ``scene`` holds the scene's positions in the clip. Missing landmarks are interpolated linearly over time; at the
+    scene's ends the nearest ones are repeated.
     """
     points, times, ids = landmarks[scene], clip.timestamps_s[scene], clip.frame_ids[scene]
-    found = ~np.isnan(points).any((1, 2))
-    if not found.any():
+    detected = ~np.isnan(points).any((1, 2))
+    if not detected.any():
         remedy = "set align.on_missing=keep_original, or trim with clip.start and clip.num_frames"
         raise InputError("align", f"no face in the whole scene of frames {id_ranges(ids.tolist())}", remedy)
-    columns = [np.interp(times, times[found], column[found]) for column in points.reshape(len(points), -1).T]
+    columns = [np.interp(times, times[detected], column[detected]) for column in points.reshape(len(points), -1).T]
     filled = np.stack(columns, axis=1).reshape(points.shape)
-    rough = filled, *centre_and_axis(filled)
-    smoothed, centre, axis = (smooth(values, times, config.smoothing_s) for values in rough)
-    return {"frame_ids": ids, "landmarks": smoothed, "quads": corners(centre, axis), "found": found}
+    unsmoothed = filled, *centre_and_axis(filled)
+    smoothed, centre, axis = (smooth(values, times, config.smoothing_s) for values in unsmoothed)
+    return {"frame_ids": ids, "landmarks": smoothed, "quads": corners(centre, axis), "found": detected}
 
 
-def _check_missing(frame_ids: np.ndarray, found: np.ndarray, policy: str) -> None:
-    """Name the frames without a face, and stop if that's the policy."""
-    missing = id_ranges(frame_ids[~found].tolist())
+def _check_missing(frame_ids: np.ndarray, detected: np.ndarray, policy: str) -> None:
+    """Report the frames without a face: raise InputError if ``policy`` is "error", else log a warning."""
+    missing = id_ranges(frame_ids[~detected].tolist())
     if not missing:
         return
     if policy == "error":
         remedy = "set align.on_missing=interpolate or keep_original, or trim with clip.start and clip.num_frames"
-        count = f"{int((~found).sum())} of {len(found)}"
+        count = f"{int((~detected).sum())} of {len(detected)}"
         raise InputError("align", f"no face in frames {missing} ({count})", remedy)
     log.warning("align: no face in frames %s; align.on_missing=%s", missing, policy)
 
 
-def _check_size(tracked: dict[str, np.ndarray], frame: tuple[int, int], size: int) -> None:
-    sides, outside = side_px(tracked["quads"]), outside_share(tracked["quads"], frame)
-    lost = tracked["frame_ids"][~((sides > 1) & (outside < 1))].tolist()
-    if lost:
-        found = f"the landmarks in frames {id_ranges(lost)} are no face in the image"
-        raise InputError("align", found, "they are pixels of the source, x first")
+def _check_size(tracked: dict[str, np.ndarray], frame_size: tuple[int, int], size: int) -> None:
+    sides, outside = side_px(tracked["quads"]), outside_fraction(tracked["quads"], frame_size)
+    invalid = tracked["frame_ids"][~((sides > 1) & (outside < 1))].tolist()
+    if invalid:
+        finding = f"the landmarks in frames {id_ranges(invalid)} don't describe a face inside the image"
+        raise InputError("align", finding, "give them in pixels of the source, x first")
     smallest = sides.min()
-    if smallest < SMALL_PX:
+    if smallest < SMALL_CROP_PX:
         message = "align: the face is small: its crop is %.0f px wide, enlarged %.1f times to %d px"
         log.warning(message, smallest, size / smallest, size)
-    leaving = tracked["frame_ids"][outside > MAX_OUTSIDE].tolist()
+    leaving = tracked["frame_ids"][outside > MAX_OUTSIDE_FRACTION].tolist()
     if leaving:
         log.warning("align: the face leaves the image in frames %s", id_ranges(leaving))

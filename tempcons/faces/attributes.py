@@ -1,4 +1,4 @@
-"""Whether a person has glasses, a beard or a hat: linear classifiers on the encoder's features."""
+"""Detect glasses, a beard or a hat with linear classifiers on the encoder's features."""
 
 from collections.abc import Iterable
 
@@ -11,28 +11,29 @@ from tempcons.frames import Frames, spread
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.weights.assets import load_asset
 
-SIZE, FRAMES = 128, 7  # px of the photographs that they were fitted on; frames of a clip that are looked at
-PLACES = {
+SIZE = 128  # px of the photographs that the classifiers were fitted on
+NUM_FRAMES = 7  # frames of a clip that are classified
+REGIONS = {
     "glasses": (slice(40, 84), slice(28, 100)),
     "beard": (slice(70, 124), slice(30, 98)),
     "hat": (slice(0, 72), slice(8, 120)),
 }
-TAKE_OFF = {"glasses_off": "glasses", "beard_off": "beard"}  # edits, and what they need
+TAKE_OFF = {"glasses_off": "glasses", "beard_off": "beard"}  # the attribute that each edit removes
 
 
-def features_of(attribute: str, encoder: FaceEncoder, images: Tensor) -> Tensor:
-    """(B, K + 1) features of aligned faces (B, 3, S, S) where an attribute would be; the last is 1."""
-    return F.pad(encoder.features(F.adaptive_avg_pool2d(images, SIZE)[(..., *PLACES[attribute])]), (0, 1), value=1.0)
+def attribute_features(attribute: str, encoder: FaceEncoder, images: Tensor) -> Tensor:
+    """Return features (B, K + 1) of an attribute's region in aligned faces (B, 3, S, S); the last one is 1 (bias)."""
+    return F.pad(encoder.features(F.adaptive_avg_pool2d(images, SIZE)[(..., *REGIONS[attribute])]), (0, 1), value=1.0)
 
 
 @torch.no_grad()
-def worn(frames: Frames, attributes: Iterable[str] = PLACES) -> list[str]:
-    """Those that most aligned frames show, of "glasses", "beard" and "hat", which may be a hood, scarf or helmet."""
+def worn(frames: Frames, attributes: Iterable[str] = REGIONS) -> list[str]:
+    """Return the attributes that most aligned frames show: "glasses", "beard", "hat" (also hood, scarf or helmet)."""
     encoder, weights = load_own_encoder()[0], load_asset("attributes", "classifiers").tensors
-    images = frames.images(spread(len(frames), FRAMES))
-    return [name for name in attributes if (features_of(name, encoder, images) @ weights[name]).median() > 0]
+    images = frames.images(spread(len(frames), NUM_FRAMES))
+    return [name for name in attributes if (attribute_features(name, encoder, images) @ weights[name]).median() > 0]
 
 
 def shows(frames: Frames, attribute: str) -> bool:
-    """Whether one attribute is :func:`worn`."""
+    """Return whether most aligned frames show the attribute; see :func:`worn`."""
     return bool(worn(frames, [attribute]))

@@ -1,4 +1,4 @@
-"""The faces of a clip, and the person among them who is to be edited."""
+"""Detect the faces of a clip, and select the person to edit."""
 
 import json
 import logging
@@ -11,10 +11,10 @@ from tempcons.cache import write_json
 from tempcons.context import Context
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.landmarks import MtcnnDetector, detect_faces
-from tempcons.faces.people import Looks, check_certain, people_of
+from tempcons.faces.people import FaceEmbedder, check_unambiguous, group_by_identity
 from tempcons.faces.settings import AlignConfig
-from tempcons.faces.swaps import FacePictures, find_swaps
-from tempcons.faces.track import Detection, Track, box_text, choose, link, prominence
+from tempcons.faces.swaps import FaceThumbnails, find_swaps
+from tempcons.faces.track import Detection, Track, choose, format_box, link, prominence
 from tempcons.family import Family
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
@@ -23,21 +23,21 @@ from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)
 
-LEAST = 0.1  # of the most prominent person; others are passers-by
+LEAST = 0.1  # relative to the most prominent person; anyone less prominent is a passer-by
 
 Faces = list[list[Detection]]
-"""All that were found in each frame."""
+"""The detections of each frame."""
 
 
 def find_scenes(clip: Clip, faces: Faces, config: AlignConfig, family: Family) -> list[range]:
-    """Positions of each scene of the clip."""
+    """Split the clip at its cuts, and return the range of positions of each scene."""
     total = len(clip.frames)
     if not config.scene_cuts or total == 1:
         return [range(total)]
-    pictures = FacePictures(faces)
-    cuts = find_cuts(track(pictures.watch(ahead(clip.frames.stream())), "looking for cuts", total))
-    pieces = [piece for scene in split_scenes(total, cuts) for piece in _pieces(faces, scene)]
-    swaps = find_swaps(pictures, pieces, Looks(clip.frames, faces, family))
+    thumbnails = FaceThumbnails(faces)
+    cuts = find_cuts(track(thumbnails.collect(ahead(clip.frames.stream())), "looking for cuts", total))
+    tracklets = [tracklet for scene in split_scenes(total, cuts) for tracklet in _link_scene(faces, scene)]
+    swaps = find_swaps(thumbnails, tracklets, FaceEmbedder(clip.frames, faces, family))
     scenes = split_scenes(total, sorted([*cuts, *swaps]))
     if len(scenes) > 1:
         starts = [int(clip.frame_ids[scene.start]) for scene in scenes[1:]]
@@ -46,62 +46,69 @@ def find_scenes(clip: Clip, faces: Faces, config: AlignConfig, family: Family) -
 
 
 def find_faces(clip: Clip, config: AlignConfig, context: Context) -> Faces:
-    """All faces of each frame; cached, for several people are edited one after the other."""
+    """Detect all faces in each frame. The result is cached, because several people are edited in turn."""
 
     def make(folder: Path) -> None:
         faces = detect_faces(MtcnnDetector(context.family.device), config.turn, clip.frames)
-        rows = [[(face.box.tolist(), face.score, face.points.tolist()) for face in some] for some in faces]
+        rows = [
+            [(face.box.tolist(), face.score, face.points.tolist()) for face in frame_faces] for frame_faces in faces
+        ]
         write_json(folder / "faces.json", rows)
 
     folder = context.cache.get("faces", {"clip": clip.key, "turn": config.turn}, make)
     rows = json.loads((folder / "faces.json").read_text(encoding="utf-8"))
-    return [[Detection(np.array(box), score, np.array(points)) for box, score, points in some] for some in rows]
+    return [
+        [Detection(np.array(box), score, np.array(points)) for box, score, points in frame_faces]
+        for frame_faces in rows
+    ]
 
 
 def find_person(clip: Clip, faces: Faces, config: AlignConfig, scenes: Sequence[range], family: Family) -> Track:
-    """The person that the user names, in the whole clip; without a name the most prominent one of each scene.
+    """Return the selected person's track through the clip; by default, that of each scene's most prominent face.
 
     Raises:
-        InputError: no faces, or another person may be the one who is named.
-        ConfigError: nobody is there, or two are alike and none is named.
+        InputError: there are no faces, or another person can't be told apart from the selected one.
+        ConfigError: the selection matches nobody, or none was made and two faces are equally prominent.
     """
-    pieces = [_pieces(faces, scene) for scene in scenes]
-    every = [piece for scene in pieces for piece in scene]
-    _check_any(faces)
-    looks = Looks(clip.frames, faces, family)
+    tracklets = [_link_scene(faces, scene) for scene in scenes]
+    all_tracklets = [tracklet for scene in tracklets for tracklet in scene]
+    _check_has_faces(faces)
+    embedder = FaceEmbedder(clip.frames, faces, family)
     face = "0" if config.face == "all" else str(config.face)
     if config.face_box is None and not face.isdigit():
-        per_scene = [people_of(scene, looks) for scene in pieces if scene]
-        return {at: found for people in per_scene for at, found in choose(people, face).items()}
-    people = people_of(every, looks)
+        per_scene = [group_by_identity(scene, embedder) for scene in tracklets if scene]
+        return {index: detection for people in per_scene for index, detection in choose(people, face).items()}
+    people = group_by_identity(all_tracklets, embedder)
     chosen = choose(people, face, config.face_box)
     if not chosen:
-        boxes = ", ".join(map(box_text, people))
+        boxes = ", ".join(map(format_box, people))
         raise ConfigError("align", f"no face at align.face_box={config.face_box}", f"there are faces at {boxes}")
-    check_certain(chosen, [person for person in people if person is not chosen], looks, clip.frame_ids)
+    check_unambiguous(chosen, [person for person in people if person is not chosen], embedder, clip.frame_ids)
     return chosen
 
 
 def count_people(clip: Clip, config: AlignConfig, context: Context) -> int:
-    """How many people a clip shows, without passers-by: ``align.face`` from 0 on.
+    """Count the people in a clip, except passers-by; ``align.face`` numbers them from 0.
 
     Raises:
-        InputError: nobody.
+        InputError: there are no faces.
     """
     faces = find_faces(clip, config, context)
-    _check_any(faces)
+    _check_has_faces(faces)
     scenes = find_scenes(clip, faces, config, context.family)
-    pieces = [piece for scene in scenes for piece in _pieces(faces, scene)]
-    shares = [prominence(person) for person in people_of(pieces, Looks(clip.frames, faces, context.family))]
-    return sum(share > LEAST * max(shares) for share in shares)
+    tracklets = [tracklet for scene in scenes for tracklet in _link_scene(faces, scene)]
+    prominences = [
+        prominence(person) for person in group_by_identity(tracklets, FaceEmbedder(clip.frames, faces, context.family))
+    ]
+    return sum(value > LEAST * max(prominences) for value in prominences)
 
 
-def _check_any(faces: Faces) -> None:
+def _check_has_faces(faces: Faces) -> None:
     if not any(faces):
         raise InputError("align", "no face in any frame", "check the clip; the face must be seen from the front")
 
 
-def _pieces(faces: Faces, scene: range) -> list[Track]:
-    """Pieces of tracks in a scene."""
-    pieces = link(faces[scene.start : scene.stop])
-    return [{scene.start + at: face for at, face in piece.items()} for piece in pieces]
+def _link_scene(faces: Faces, scene: range) -> list[Track]:
+    """Link a scene's detections into tracklets, which are keyed by position in the clip."""
+    tracklets = link(faces[scene.start : scene.stop])
+    return [{scene.start + index: face for index, face in tracklet.items()} for tracklet in tracklets]

@@ -1,6 +1,6 @@
-"""The square around a face: from landmarks to a quad, its crop, and the way between crop and frame.
+"""The square face crop: landmarks to a quad, sampling, and the transforms between crop and frame.
 
-Convention: points are (x, y) in pixels with pixel centres at whole numbers. A quad has the rows
+Convention: points are (x, y) in pixels, with pixel centres at integer coordinates. A quad has the rows
 top-left, bottom-left, bottom-right, top-right, and is c - x - y, c - x + y, c + x + y, c + x - y with
 its centre c and half axes x (to the right of the face) and y = rot90(x), rot90((a, b)) = (-b, a).
 The centre of crop pixel (u, v) of S lies at c + (2(u + 1/2)/S - 1) x + (2(v + 1/2)/S - 1) y.
@@ -10,31 +10,31 @@ import cv2
 import numpy as np
 
 MAX_SAMPLES = 8  # per crop pixel and axis
-BELOW_EYES = 0.1  # where the centre is, in eye-to-mouth distances
+CENTRE_BELOW_EYES = 0.1  # offset of the crop's centre, in eye-to-mouth distances
 
-# Surround of a face near the image's edge, as shares of the quad's side (FFHQ's preparation).
+# Padding of a face near the image's edge, as fractions of the quad's side (as in FFHQ's preprocessing).
 BORDER = 0.1
-SURROUND = 0.3
+PADDING = 0.3
 BLUR = 0.02
 SLACK_PX = 4
-MEDIAN_OF = 8  # every so many pixels
-LEAST_BLUR_PX = 2.5
-BLUR_REACH = 3  # standard deviations
+MEDIAN_STRIDE = 8  # the median colour is taken over every n-th pixel
+MIN_BLUR_PX = 2.5
+BLUR_RADIUS = 3  # standard deviations
 
 
 def rot90(vectors: np.ndarray) -> np.ndarray:
-    """(..., 2) turned by a quarter: (a, b) to (-b, a)."""
+    """Rotate vectors (..., 2) by 90 degrees: (a, b) to (-b, a)."""
     return np.stack([-vectors[..., 1], vectors[..., 0]], axis=-1)
 
 
 def face_axes(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
-    """Middle of the eyes, eye-to-eye and eye-to-mouth vectors, each (..., 2).
+    """Return the midpoint of the eyes, the eye-to-eye vector and the eye-to-mouth vector, each (..., 2).
 
     Args:
         landmarks: (..., 5, 2) eyes, nose, mouth corners, or (..., 68, 2) in dlib's order.
 
     Raises:
-        ValueError: another number of points.
+        ValueError: the number of landmarks is neither 5 nor 68.
     """
     if landmarks.shape[-2:] == (68, 2):
         left, right = landmarks[..., 36:42, :].mean(-2), landmarks[..., 42:48, :].mean(-2)
@@ -49,7 +49,7 @@ def face_axes(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray, np.ndarray
 
 
 def centre_and_axis(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Centre c and half axis x of the square, each (..., 2). Source: FFHQ's rule (Karras et al. 2019, appendix C)."""
+    """Return the crop's centre c and half axis x, each (..., 2). Source: FFHQ (Karras et al. 2019, appendix C)."""
     eyes, eye_to_eye, eye_to_mouth = face_axes(landmarks)
     x = eye_to_eye - rot90(eye_to_mouth)
     x = x / np.linalg.norm(x, axis=-1, keepdims=True)
@@ -57,11 +57,11 @@ def centre_and_axis(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         2.0 * np.linalg.norm(eye_to_eye, axis=-1, keepdims=True),
         1.8 * np.linalg.norm(eye_to_mouth, axis=-1, keepdims=True),
     )
-    return eyes + BELOW_EYES * eye_to_mouth, x * half
+    return eyes + CENTRE_BELOW_EYES * eye_to_mouth, x * half
 
 
 def corners(centre: np.ndarray, axis: np.ndarray) -> np.ndarray:
-    """Quads (..., 4, 2) with centres and half axes (..., 2)."""
+    """Build quads (..., 4, 2) from centres and half axes (..., 2)."""
     y = rot90(axis)
     return np.stack([centre - axis - y, centre - axis + y, centre + axis + y, centre + axis - y], axis=-2)
 
@@ -86,12 +86,12 @@ def source_to_crop(quads: np.ndarray, size: int) -> np.ndarray:
 
 
 def transform(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
-    """Points (..., 2) through a (2, 3) matrix."""
+    """Apply an affine matrix (2, 3) to points (..., 2)."""
     return points @ matrix[:, :2].T + matrix[:, 2]
 
 
-def outside_share(quads: np.ndarray, size: tuple[int, int]) -> np.ndarray:
-    """Share (T,) of each quad's area that lies outside frames of ``size`` (H, W)."""
+def outside_fraction(quads: np.ndarray, size: tuple[int, int]) -> np.ndarray:
+    """Return the fraction (T,) of each quad's area that lies outside frames of ``size`` (H, W)."""
     height, width = size
     frame = np.array([[0, 0], [width, 0], [width, height], [0, height]], np.float32) - 0.5
     inside = [cv2.intersectConvexConvex(quad.astype(np.float32), frame)[0] for quad in quads]
@@ -99,61 +99,68 @@ def outside_share(quads: np.ndarray, size: tuple[int, int]) -> np.ndarray:
 
 
 def crop_face(frame: np.ndarray, quad: np.ndarray, size: int, fade: bool = False) -> np.ndarray:
-    """The square crop (S, S, 3) uint8 of a frame (H, W, 3) uint8 at a quad (4, 2).
+    """Crop a quad (4, 2) from a uint8 frame (H, W, 3), as a uint8 image (S, S, 3).
 
-    Outside the frame it continues as its reflection, which with ``fade`` is more and more blurred, and ends in the
-    median colour.
+    The frame is padded by reflection. With ``fade``, the padding is increasingly blurred and fades to the median
+    colour.
     """
     side = float(side_px(quad))
     border = max(round(BORDER * side), 3)
     low, high = np.floor(quad.min(0)).astype(int) - border, np.ceil(quad.max(0)).astype(int) + border
     first, last = np.maximum(low, 0), np.minimum(high, frame.shape[1::-1])
-    part, quad = frame[first[1] : last[1], first[0] : last[0]].astype(np.float32), quad - first
-    image, beyond = sample(part, quad, size), np.stack([first - low, high - last])
-    if fade and beyond.max() > border - SLACK_PX:
-        image = _fade(image, part, quad, np.maximum(beyond, round(SURROUND * side)), BLUR * side)
+    region, quad = frame[first[1] : last[1], first[0] : last[0]].astype(np.float32), quad - first
+    image, overhang = sample(region, quad, size), np.stack([first - low, high - last])
+    if fade and overhang.max() > border - SLACK_PX:
+        image = _fade(image, region, quad, np.maximum(overhang, round(PADDING * side)), BLUR * side)
     return np.rint(image.clip(0, 255)).astype(np.uint8)
 
 
 def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
-    """A float32 image (H, W, 3) at a quad in its pixels, (S, S, 3); outside it is reflected.
+    """Resample a quad of a float32 image (H, W, 3) to (S, S, 3), with reflection padding.
 
-    Sampled at 2 to 8 points per crop pixel and axis, as dense as the source or denser, then averaged, so
-    that nothing aliases however large the face is.
+    The image is supersampled at 2 to 8 points per crop pixel and axis, at least as densely as the source, and then
+    averaged, so that large faces don't alias.
     """
     samples = int(np.clip(np.ceil(side_px(quad) / size), 2, MAX_SAMPLES))
-    method = cv2.INTER_CUBIC if samples == 2 else cv2.INTER_LINEAR  # its blur is lost in the average of nine or more
-    fine, how = (size * samples, size * samples), method | cv2.WARP_INVERSE_MAP
-    found = cv2.warpAffine(image, crop_to_source(quad, fine[0]), fine, flags=how, borderMode=cv2.BORDER_REFLECT_101)
-    return cv2.resize(found, (size, size), interpolation=cv2.INTER_AREA)
+    # bilinear blur is negligible in a mean of nine or more samples
+    method = cv2.INTER_CUBIC if samples == 2 else cv2.INTER_LINEAR
+    fine_size, flags = (size * samples, size * samples), method | cv2.WARP_INVERSE_MAP
+    supersampled = cv2.warpAffine(
+        image, crop_to_source(quad, fine_size[0]), fine_size, flags=flags, borderMode=cv2.BORDER_REFLECT_101
+    )
+    return cv2.resize(supersampled, (size, size), interpolation=cv2.INTER_AREA)
 
 
-def _fade(image: np.ndarray, part: np.ndarray, quad: np.ndarray, widths: np.ndarray, blur_px: float) -> np.ndarray:
-    """The crop (S, S, 3) of a part of a frame, with what is outside of it faded.
+def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.ndarray, blur_px: float) -> np.ndarray:
+    """Fade the pixels of a crop (S, S, 3) that lie outside ``region``, the part of the frame it was sampled from.
 
     Args:
-        widths: px of the surround, left and above, right and below, (2, 2).
+        widths: (2, 2) padding in px: left and top, then right and bottom.
 
     Source: Karras et al. 2019, appendix C, and the FFHQ data set's published preparation.
     """
     (left, above), (right, below) = widths.tolist()
     line, to_source = np.arange(len(image), dtype=np.float32), crop_to_source(quad, len(image))
     x, y = (across * line + (down * line[:, None] + start) for across, down, start in to_source.tolist())
-    # 1 where the surround ends, 0 where the frame begins, negative inside
-    sides = -x / left, -y / above, (x + 1 - part.shape[1]) / right, (y + 1 - part.shape[0]) / below
+    # 1 at the outer edge of the padding, 0 at the edge of the frame, negative inside the frame
+    sides = -x / left, -y / above, (x + 1 - region.shape[1]) / right, (y + 1 - region.shape[0]) / below
     depth = np.maximum.reduce(sides)[..., None]
-    image += (_blurred(part, quad, len(image), blur_px) - image) * np.clip(3 * depth + 1, 0, 1)
-    around = [(above // MEDIAN_OF, below // MEDIAN_OF), (left // MEDIAN_OF, right // MEDIAN_OF), (0, 0)]
-    median = np.median(np.pad(part[::MEDIAN_OF, ::MEDIAN_OF], around, "reflect"), axis=(0, 1))
+    image += (_sample_blurred(region, quad, len(image), blur_px) - image) * np.clip(3 * depth + 1, 0, 1)
+    padding = [
+        (above // MEDIAN_STRIDE, below // MEDIAN_STRIDE),
+        (left // MEDIAN_STRIDE, right // MEDIAN_STRIDE),
+        (0, 0),
+    ]
+    median = np.median(np.pad(region[::MEDIAN_STRIDE, ::MEDIAN_STRIDE], padding, "reflect"), axis=(0, 1))
     return image + (median - image) * np.clip(depth, 0, 1)
 
 
-def _blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: float) -> np.ndarray:
-    """Like :func:`sample`, of the image under a wide Gaussian, which is as good, and fast, on a smaller grid."""
-    step, reach, sides = max(int(blur_px / LEAST_BLUR_PX), 1), BLUR_REACH * blur_px, np.array(image.shape[1::-1])
-    # Reflected before it shrinks: on the smaller grid the mirror's axis would lie elsewhere than in the sharp crop.
-    before, after = np.ceil([reach - quad.min(0), quad.max(0) + reach - sides]).clip(0).astype(int)
-    after += -(before + sides + after) % step  # whole cells of the smaller grid
+def _sample_blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: float) -> np.ndarray:
+    """Like :func:`sample`, after a wide Gaussian blur, which is computed on a downscaled image for speed."""
+    step, radius, sides = max(int(blur_px / MIN_BLUR_PX), 1), BLUR_RADIUS * blur_px, np.array(image.shape[1::-1])
+    # Pad before downscaling: otherwise the reflection axis would differ from that of the sharp crop.
+    before, after = np.ceil([radius - quad.min(0), quad.max(0) + radius - sides]).clip(0).astype(int)
+    after += -(before + sides + after) % step  # pad to a multiple of the downscaling factor
     padded = cv2.copyMakeBorder(image, before[1], after[1], before[0], after[0], cv2.BORDER_REFLECT_101)
     small = cv2.resize(padded, None, fx=1 / step, fy=1 / step, interpolation=cv2.INTER_AREA)
     small = cv2.GaussianBlur(small, (0, 0), blur_px / step)

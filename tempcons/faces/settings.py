@@ -1,4 +1,4 @@
-"""Settings of alignment, which are checked before torch loads."""
+"""Settings of the align stage, which are validated before torch is imported."""
 
 from dataclasses import dataclass
 from typing import Literal
@@ -8,27 +8,27 @@ from tempcons.errors import check_number
 
 @dataclass(frozen=True)
 class AlignConfig:
-    """How the face is found and followed."""
+    """How the face is detected and tracked."""
 
-    # degrees, counter-clockwise, that set a picture upright which lies on its side without a flag that says so; "auto"
-    # looks for them. Only the networks see it upright: the edited video lies as its source does.
+    # counter-clockwise rotation, in degrees, that makes a video upright if it is rotated without metadata that says so;
+    # "auto" searches for it. Only the networks see the rotated frames: the output keeps the source's orientation.
     turn: Literal["auto", 0, 90, 180, 270]
-    # frames without the face are an "error", filled by "interpolate", or left out of the edit by "keep_original"
+    # frames without the face raise an "error", are filled in by "interpolate", or stay unedited with "keep_original"
     on_missing: Literal["error", "interpolate", "keep_original"]
-    smoothing_s: float  # standard deviation in seconds of the smoothing over time; 0.067 is two frames at 30 per second
-    # the square follows the head's own motion, as the image shows it, and the landmarks after this many seconds; 0: the
-    # landmarks alone
+    smoothing_s: float  # standard deviation of the temporal smoothing in seconds; 0.067 is two frames at 30 fps
+    # the crop follows the head's optical flow in the short term, and the landmarks over this many seconds; 0 uses only
+    # the landmarks
     steady_s: float
-    scene_cuts: bool  # find the cuts of the clip; every scene is followed and smoothed on its own
-    # a .npy with (T, 68, 2) or (T, 5, 2) points instead of a detector: one row for each frame of the clip or of the
-    # source; NaN where there is no face. The depth of (T, 68, 3) from face-alignment or (T, 3, 68) from 3DDFA_V2 isn't
-    # used.
+    scene_cuts: bool  # detect cuts, and track and smooth each scene separately
+    # a .npy file of (T, 68, 2) or (T, 5, 2) landmarks that replaces the detector, with one row for each frame of the
+    # clip or of the source and NaN where there is no face. The depth in (T, 68, 3) from face-alignment or (T, 3, 68)
+    # from 3DDFA_V2 is ignored.
     landmarks_path: str | None
-    # "auto" and "largest" take the most prominent one of each scene; a number, by prominence from 0, is a person in the
-    # whole clip; "all" edits everybody
+    # "auto" and "largest" select the most prominent face of each scene; a number selects a person in the whole clip (0
+    # is the most prominent); "all" edits everybody
     face: str | int
-    # left, top, right, bottom around a person's face where it is first seen. Frames that show others alone stay as they
-    # are.
+    # left, top, right, bottom of a box around the person's face where it first appears. Frames that show only other
+    # people stay unedited.
     face_box: list[float] | None
 
     def __post_init__(self) -> None:

@@ -1,4 +1,4 @@
-"""Aligned frames for fits that learn a clip."""
+"""Selection and loading of the aligned frames that the inversion is fitted to."""
 
 import torch
 from torch import Tensor
@@ -7,12 +7,13 @@ from torch.utils.data import DataLoader, Dataset, DistributedSampler
 from tempcons.frames import Frames
 
 EPOCH_STEPS = 50  # between two checkpoints
-ENOUGH = 72  # frames that differ most: a longer clip is learned from them, in no more steps
-ALIKE, MOST_REPEATS = 0.7, 4  # distance of scores, which are about 1 long; of a rare frame
+MAX_FIT_FRAMES = 72  # a longer clip is fitted to this many of its most diverse frames, in the same number of steps
+SIMILARITY_RADIUS = 0.7  # distance between motion scores, whose norm is about 1
+MAX_REPEATS = 4  # of a rare frame
 
 
 class FrameDataset(Dataset):
-    """What goes with each frame, such as its code, and the frame; ``repeats`` times."""
+    """Pairs of a per-frame value, such as the code, and the frame; the clip is repeated ``repeats`` times."""
 
     def __init__(self, values: Tensor, frames: Frames, repeats: int) -> None:
         self.values, self.frames, self.repeats = values, frames, repeats
@@ -21,12 +22,12 @@ class FrameDataset(Dataset):
         return len(self.frames) * self.repeats
 
     def __getitem__(self, index: int) -> tuple[Tensor, Tensor]:
-        at = index % len(self.frames)
-        return self.values[at], self.frames.images([at])[0]
+        position = index % len(self.frames)
+        return self.values[position], self.frames.images([position])[0]
 
 
 def frame_loader(values: Tensor, frames: Frames, batch: int, seed: int) -> DataLoader:
-    """Batches in an order that depends on seed and epoch alone; an epoch has about ``EPOCH_STEPS``.
+    """Return a loader whose order depends only on seed and epoch; an epoch has about ``EPOCH_STEPS`` batches.
 
     Args:
         values: (T, ...), one for each frame.
@@ -35,8 +36,8 @@ def frame_loader(values: Tensor, frames: Frames, batch: int, seed: int) -> DataL
     return DataLoader(data, batch, sampler=DistributedSampler(data, 1, 0, seed=seed), drop_last=len(data) > batch)
 
 
-def most_different(values: Tensor, count: int) -> list[int]:
-    """Positions of ``count`` rows of (T, K), each as far as can be from those before it; ascending."""
+def farthest_point_sample(values: Tensor, count: int) -> list[int]:
+    """Select ``count`` rows of (T, K), each the farthest from those already selected; return their sorted indices."""
     chosen = [int((values - values.mean(0)).square().sum(1).argmin())]
     nearest = (values - values[chosen[0]]).square().sum(1)
     while len(chosen) < min(count, len(values)):
@@ -46,8 +47,8 @@ def most_different(values: Tensor, count: int) -> list[int]:
     return sorted(chosen)
 
 
-def with_rare_ones_repeated(scores: Tensor, positions: list[int]) -> list[int]:
-    """Positions in scores (T, K), each the more often the fewer are like it: a blink has two frames of a hundred."""
-    alike = torch.exp(-torch.cdist(scores[positions], scores[positions]).square() / ALIKE**2).sum(1)
-    repeats = (alike.median() / alike).round().clamp(1, MOST_REPEATS).long()
+def oversample_rare_frames(scores: Tensor, positions: list[int]) -> list[int]:
+    """Repeat positions whose motion scores (T, K) are rare: a blink may be only two frames in a hundred."""
+    density = torch.exp(-torch.cdist(scores[positions], scores[positions]).square() / SIMILARITY_RADIUS**2).sum(1)
+    repeats = (density.median() / density).round().clamp(1, MAX_REPEATS).long()
     return torch.tensor(positions).repeat_interleave(repeats).tolist()

@@ -1,7 +1,8 @@
-"""Glasses in the codes of a clip, which the frames' gradients alone get wrong.
+"""A prior on glasses in the codes of a clip, because the reconstruction loss alone gets them wrong.
 
-The encoder leaves thin glasses out, and no gradient leads to missing rims: so codes start with some where they are
-worn. Where none are, what decides their look is held fixed (:mod:`~tempcons.networks.readouts`).
+The encoder misses thin glasses, and no gradient leads to rims that are absent, so the codes of a person with glasses
+are initialised with a pair. For a person without, the components that determine the appearance of glasses are held
+fixed (:mod:`~tempcons.networks.readouts`).
 """
 
 import torch
@@ -13,12 +14,12 @@ from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.readouts import Readouts
 from tempcons.weights.assets import load_asset
 
-STRENGTH = 0.8  # of the edit that puts glasses on
+STRENGTH = 0.8  # of the eyeglasses direction that is added
 
 
 @torch.no_grad()
-def settle_glasses(frames: Frames, encoder: nn.Module | None) -> tuple[Tensor | float, nn.Module]:
-    """What to add (L, D) to the encoder's codes of aligned frames, and a constraint; neither with another encoder."""
+def glasses_prior(frames: Frames, encoder: nn.Module | None) -> tuple[Tensor | float, nn.Module]:
+    """Return an offset (L, D) for the encoder's codes and a constraint on them; no-ops for other encoders."""
     if not isinstance(encoder, FaceEncoder):
         return 0.0, nn.Identity()
     if shows(frames, "glasses"):

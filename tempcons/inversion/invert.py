@@ -1,4 +1,4 @@
-"""Aligned frames to W+ codes, and a generator tuned to the clip (Xu 2022, Section 3.1)."""
+"""Invert aligned frames to W+ codes, and tune the generator to the clip (Xu 2022, Section 3.1)."""
 
 import copy
 import logging
@@ -16,7 +16,7 @@ from tempcons.family import Family
 from tempcons.frames import Frames, spread
 from tempcons.inversion.frame_data import frame_loader
 from tempcons.inversion.joint_codes import Pass, project_clip, resume_draft
-from tempcons.inversion.learned_noise import learn_noise
+from tempcons.inversion.learned_noise import fit_noise
 from tempcons.inversion.pivotal import PivotalTuning
 from tempcons.inversion.projection import project
 from tempcons.inversion.settings import OPTIMISATION, InversionConfig, PivotalConfig, steps_for
@@ -28,38 +28,42 @@ from tempcons.weights.stored import save_codes, save_generator, saved_codes, sav
 log = logging.getLogger(__name__)
 
 BATCH = 8
-MEASURED = 16  # frames
+PSNR_FRAMES = 16  # frames on which the reconstruction is measured
 
 
 def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: bool = False) -> Latents:
-    """Codes of every aligned frame, and the generator that renders them; of a ``draft`` early codes alone.
+    """Return the codes of all aligned frames and the generator that renders them.
+
+    A ``draft`` stops early in the optimisation of the codes, and leaves the generator untuned.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family = context.family
-    in_two_passes = config.codes is not None and config.codes.rough_ratio and family.thumbnail_head is not None
-    if not in_two_passes:
-        last = find_codes(aligned, config, context, "codes")
+    has_coarse_pass = config.codes is not None and config.codes.rough_ratio and family.thumbnail_head is not None
+    if not has_coarse_pass:
+        codes_folder = cached_codes(aligned, config, context, "codes")
     elif draft:
-        last = find_codes(aligned, config, context, "draft_codes")
+        codes_folder = cached_codes(aligned, config, context, "draft_codes")
     else:
-        last = find_codes(aligned, config, context, "codes", find_codes(aligned, config, context, "rough_codes"))
-    codes, codes_key = saved_codes(last / "codes.safetensors"), last.name
+        codes_folder = cached_codes(
+            aligned, config, context, "codes", cached_codes(aligned, config, context, "rough_codes")
+        )
+    codes, codes_key = saved_codes(codes_folder / "codes.safetensors"), codes_folder.name
     if draft or (config.noise is None and config.pivotal is None):
         return Latents(codes, aligned.frame_ids, family.generator, codes_key)
 
     def make(folder: Path) -> dict[str, Any]:
         family.to_device()
-        generator, found = family.generator, codes
+        generator, fitted_codes = family.generator, codes
         if config.noise is not None:
             generator = copy.deepcopy(generator)
-            found = learn_noise(generator, found, aligned.frames, config.noise, context, folder)
+            fitted_codes = fit_noise(generator, fitted_codes, aligned.frames, config.noise, context, folder)
         if config.pivotal is not None:
-            generator = tune(found, aligned.frames, config.pivotal, context, folder)
-        save_codes(folder / "last_row.safetensors", found[:, -1:])  # the others stay
+            generator = tune(fitted_codes, aligned.frames, config.pivotal, context, folder)
+        save_codes(folder / "last_row.safetensors", fitted_codes[:, -1:])  # the other rows are unchanged
         save_generator(folder / "generator.safetensors", generator, family.generator)
-        psnr = reconstruction_psnr(generator, found, aligned.frames, family.device)
+        psnr = reconstruction_psnr(generator, fitted_codes, aligned.frames, family.device)
         log.info("invert: %s reconstructs the clip at %.2f dB PSNR", config.name, psnr)
         return {"psnr_db": psnr}
 
@@ -77,18 +81,18 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
     return Latents(codes, aligned.frame_ids, generator, folder.name)
 
 
-def find_codes(
-    aligned: Aligned, config: InversionConfig, context: Context, step: Pass, before: Path | None = None
+def cached_codes(
+    aligned: Aligned, config: InversionConfig, context: Context, stage: Pass, coarse_folder: Path | None = None
 ) -> Path:
-    """The folder of codes (T, L, D) that the family's own generator draws the frames from.
+    """Compute codes (T, L, D) for the family's untuned generator, and return their cache folder.
 
     Args:
-        step: "rough_codes" are learned on thumbnails, and continue "draft_codes" where the cache has them.
-        before: the folder of rough codes to go on from.
+        stage: "rough_codes" is the coarse pass on the low-resolution proxy; it resumes from "draft_codes" if cached.
+        coarse_folder: the result of the coarse pass to continue from.
     """
     family, trainer = context.family, context.trainer
 
-    def start(frames: Frames) -> Tensor:
+    def initial_codes(frames: Frames) -> Tensor:
         if config.source == OPTIMISATION:
             return project(frames, family, config.projection, trainer.checkpointing)
         return encode(frames, family)
@@ -96,13 +100,13 @@ def find_codes(
     def make(folder: Path) -> None:
         family.to_device()
         if config.codes is None:
-            codes = start(aligned.frames)
+            codes = initial_codes(aligned.frames)
         else:
-            if step == "rough_codes":
+            if stage == "rough_codes":
                 with suppress(NotCachedError):
                     resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
-            codes = project_clip(before or start, aligned.frames, config.codes, context, folder, step)
-        if step != "rough_codes":  # the next pass reads their state
+            codes = project_clip(coarse_folder or initial_codes, aligned.frames, config.codes, context, folder, stage)
+        if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
             save_codes(folder / "codes.safetensors", codes)
 
     depends = {
@@ -114,27 +118,27 @@ def find_codes(
         "seed": context.seed,
         **family.cache_key("networks", "perceptual"),
     }
-    return context.cache.get(step, depends, make, resumable=True)
+    return context.cache.get(stage, depends, make, resumable=True)
 
 
 @torch.no_grad()
 def encode(frames: Frames, family: Family) -> Tensor:
-    """(T, L, D) codes by the family's encoder, which ends on the CPU.
+    """Encode frames to codes (T, L, D) with the family's encoder, which is moved back to the CPU afterwards.
 
     Raises:
-        ConfigError: the family was loaded without one.
+        ConfigError: the family was loaded without an encoder.
     """
     if family.encoder is None:
         raise ConfigError("invert", f"family={family.name} was loaded without an encoder")
     encoder = family.encoder.to(family.device)
     starts = range(0, len(frames), BATCH)
-    codes = [encoder(frames.images(slice(at, at + BATCH)).to(family.device)).cpu() for at in starts]
+    codes = [encoder(frames.images(slice(index, index + BATCH)).to(family.device)).cpu() for index in starts]
     family.encoder.to("cpu")
     return torch.cat(codes)
 
 
 def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> FaceGenerator:
-    """A copy of the family's generator, tuned to draw the frames from their codes (T, L, D)."""
+    """Return a copy of the family's generator that is tuned to render the frames from their codes (T, L, D)."""
     family, seed, steps = context.family, context.seed, steps_for(len(frames), config.steps, growth=1)
     networks = (family.generator, family.sample_codes, family.alpha_interp, family.perceptual)
     module = PivotalTuning(*networks, config, steps, seed)
@@ -145,10 +149,12 @@ def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context,
 
 @torch.no_grad()
 def reconstruction_psnr(generator: FaceGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
-    """PSNR in dB of frames spread over the clip, from their mean squared error; the generator ends on the CPU."""
+    """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
     generator.to(device)
-    some = spread(len(codes), MEASURED)
-    drawn = (generator.synthesis(codes[[at]].to(device)).clamp(-1, 1).cpu() for at in some)
-    errors = [(image - aligned.images([at])).div(2).square().mean() for at, image in zip(some, drawn, strict=True)]
+    indices = spread(len(codes), PSNR_FRAMES)
+    rendered = (generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu() for index in indices)
+    errors = [
+        (image - aligned.images([index])).div(2).square().mean() for index, image in zip(indices, rendered, strict=True)
+    ]
     generator.to("cpu")
     return float(-10 * torch.log10(torch.stack(errors).mean()))

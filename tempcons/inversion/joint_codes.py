@@ -1,4 +1,4 @@
-"""Codes of a whole clip at once: who it is, and how the face moves.
+"""Joint optimisation of all codes of a clip, as a shared identity plus low-rank motion.
 
     z_t = z + sum_k s_tk d_k
 
@@ -6,7 +6,7 @@ z is shared by all frames. s_tk are principal components over time of the aligne
 face without jitter. Only z and the directions d_k are learned, from all frames together. All are kept close to the
 generator's own distribution (:mod:`~tempcons.training.typical_codes`), where edits work best.
 
-A rough pass on thumbnails goes most of the way; a shorter one with the generator itself follows.
+A coarse pass on the low-resolution proxy does most of the work; a shorter fine pass on the full generator follows.
 """
 
 import shutil
@@ -23,9 +23,9 @@ from tempcons.context import Context
 from tempcons.faces.region import rectangle
 from tempcons.frames import Frames
 from tempcons.inversion.face_distance import INNER, expression_distance, face_distance
-from tempcons.inversion.frame_data import ENOUGH, frame_loader, most_different, with_rare_ones_repeated
-from tempcons.inversion.glasses import settle_glasses
-from tempcons.inversion.motion import kinds_of_motion, motion_scores
+from tempcons.inversion.frame_data import MAX_FIT_FRAMES, farthest_point_sample, frame_loader, oversample_rare_frames
+from tempcons.inversion.glasses import glasses_prior
+from tempcons.inversion.motion import motion_rank, motion_scores
 from tempcons.inversion.settings import JointConfig, steps_for
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
@@ -38,14 +38,16 @@ from tempcons.training.typical_codes import TypicalCodes, atypicality, typical_c
 from tempcons.warp import at_size
 from tempcons.weights.assets import load_state, save_state
 
-FARTHEST, START = 3.0, 0.7  # an encoder's coordinates are cut at so many standard deviations; share of their mean
-RIDGE = 1.0  # of the fit of the directions to an encoder's codes, which jitter
-BATCH, ROUGH_BATCH = 3, 4  # frames: the first is drawn whole, of the others eyes and mouth, in a third of the time
-INNER_SHARE = 0.15  # what these count for the shared code, as they show neither hair nor outline
-CALM = 3.2  # kinds of motion; a face with more, as one that speaks, gets more steps of the generator itself
-MEMORY, WARM_UP = 128, 15  # gradients; steps until the preconditioner has seen enough of them
-LATER_RATE, LATER_WARM_UP = 0.6, 3  # after a rough pass: share of its rates; steps
-STATE, DRAFT = "state.safetensors", "draft.ckpt"  # of a rough pass; its checkpoint after one epoch
+MAX_DEVIATION = 3.0  # the encoder's whitened codes are clamped to this many standard deviations
+INITIAL_MEAN_WEIGHT = 0.7  # their mean is shrunk by this factor
+RIDGE = 1.0  # regularises the fit of the directions to the encoder's codes, which jitter
+# Frames per batch. The first is rendered in full; of the others only eyes and mouth, which takes a third of the time.
+BATCH, COARSE_BATCH = 3, 4
+INNER_WEIGHT = 0.15  # weight of those partial frames for the shared code, since they show neither hair nor outline
+CALM_MOTION_RANK = 3.2  # a face with a higher motion rank, such as a speaking one, gets a longer fine pass
+GRADIENT_HISTORY, WARM_UP = 128, 15  # gradients that the preconditioner keeps; steps until it has seen enough
+FINE_LR_FACTOR, FINE_WARM_UP = 0.6, 3  # learning rate factor and warm-up steps after a coarse pass
+STATE, DRAFT = "state.safetensors", "draft.ckpt"  # the coarse pass's final state; its checkpoint after one epoch
 
 Pass = Literal["draft_codes", "rough_codes", "codes"]
 
@@ -56,66 +58,71 @@ def project_clip(
     config: JointConfig,
     context: Context,
     folder: Path,
-    step: Pass = "codes",
+    stage: Pass = "codes",
 ) -> Tensor:
-    """Codes (T, L, D) that draw the person in aligned frames.
+    """Optimise codes (T, L, D) that reproduce the aligned frames.
 
     Args:
-        start: an encoder, or the folder of a rough pass.
-        step: "rough_codes" are learned on thumbnails, which the family must have; "draft_codes" are their first epoch.
+        start: a function that encodes frames, or the folder of a finished coarse pass.
+        stage: "rough_codes" is the coarse pass, which needs the family's low-resolution proxy; "draft_codes" is its
+            first epoch; "codes" is the fine pass.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family, scores = context.family, motion_scores(frames, config.components)
-    some, is_rough = most_different(scores, ENOUGH), step != "codes"
-    scores = scores - scores[some].mean(0)
-    scores /= scores[some].square().sum(1).mean().sqrt().clamp_min(1e-2)
-    fine = max(1.0, kinds_of_motion(scores[some]) / CALM)
-    # Where there is no rough pass, the generator itself takes its steps too.
-    share = config.rough_ratio if is_rough else fine if isinstance(start, Path) else fine + config.rough_ratio
-    steps, typical = steps_for(len(some), share * config.steps), typical_codes(family.generator)
-    glasses, constraint = settle_glasses(frames, family.encoder)
-    drawing = (is_rough and family.thumbnails(family.generator)) or family.generator
-    module = JointCodes(drawing, family.perceptual, typical, constraint, scores[some], config, steps)
+    selected, is_coarse = farthest_point_sample(scores, MAX_FIT_FRAMES), stage != "codes"
+    scores = scores - scores[selected].mean(0)
+    scores /= scores[selected].square().sum(1).mean().sqrt().clamp_min(1e-2)
+    fine_ratio = max(1.0, motion_rank(scores[selected]) / CALM_MOTION_RANK)
+    # Without a coarse pass, the fine pass takes over its steps.
+    step_ratio = (
+        config.rough_ratio if is_coarse else fine_ratio if isinstance(start, Path) else fine_ratio + config.rough_ratio
+    )
+    steps, typical = steps_for(len(selected), step_ratio * config.steps), typical_codes(family.generator)
+    glasses, constraint = glasses_prior(frames, family.encoder)
+    renderer = (is_coarse and family.thumbnails(family.generator)) or family.generator
+    module = JointCodes(renderer, family.perceptual, typical, constraint, scores[selected], config, steps)
     if isinstance(start, Path):
-        module.go_on_from(start / STATE)
+        module.continue_from(start / STATE)
     else:
-        encoded = typical.whiten(start(frames.only(some))).clamp(-FARTHEST, FARTHEST)
-        module.start_at(typical.whiten(typical(encoded - (1 - START) * encoded.mean(0)) + glasses), scores[some])
-    shown = with_rare_ones_repeated(scores, some)
-    loader = frame_loader(scores[shown], frames.only(shown), module.batch, context.seed)
-    done = min(steps, len(loader)) if step == "draft_codes" else steps
-    fit(module, loader, folder, context.trainer.alone(), step.replace("_", " "), steps=done, metric="distance")
-    if step == "draft_codes":
+        encoded = typical.whiten(start(frames.only(selected))).clamp(-MAX_DEVIATION, MAX_DEVIATION)
+        module.initialise(
+            typical.whiten(typical(encoded - (1 - INITIAL_MEAN_WEIGHT) * encoded.mean(0)) + glasses), scores[selected]
+        )
+    oversampled = oversample_rare_frames(scores, selected)
+    loader = frame_loader(scores[oversampled], frames.only(oversampled), module.batch, context.seed)
+    stop_step = min(steps, len(loader)) if stage == "draft_codes" else steps
+    fit(module, loader, folder, context.trainer.alone(), stage.replace("_", " "), steps=stop_step, metric="distance")
+    if stage == "draft_codes":
         shutil.copy(folder / LAST, folder / DRAFT)
-    elif is_rough:
+    elif is_coarse:
         save_state(folder / STATE, module.trained_state(), {})
     module.requires_grad_(False)
-    return torch.cat([module.to_codes(module.shared + module.motion(part)) for part in scores.split(ENOUGH)])
+    return torch.cat([module.to_codes(module.shared + module.motion(chunk)) for chunk in scores.split(MAX_FIT_FRAMES)])
 
 
 def resume_draft(draft: Path, folder: Path) -> None:
-    """Let the rough pass in a folder resume where a draft stopped; it ends as it would without one."""
+    """Copy a draft's checkpoint into the coarse pass's folder; the result is the same as without the draft."""
     if not (folder / LAST).exists():
         (folder / LAST).parent.mkdir(exist_ok=True)
         shutil.copy(draft / DRAFT, folder)
-        (folder / DRAFT).replace(folder / LAST)  # whole, or not at all
+        (folder / DRAFT).replace(folder / LAST)  # atomic
 
 
-def with_gradient_share(values: Tensor, shares: Tensor) -> Tensor:
-    """Values (B, L, D) as they are, whose gradients are multiplied by shares (B,)."""
-    return torch.lerp(values.detach(), values, shares[:, None, None])
+def scale_gradient(values: Tensor, factors: Tensor) -> Tensor:
+    """Return values (B, L, D) unchanged, but multiply their gradients by factors (B,)."""
+    return torch.lerp(values.detach(), values, factors[:, None, None])
 
 
 class JointCodes(PartialCheckpointModule):
-    """Learns the codes of a clip.
+    """Optimises the shared code and the motion directions of a clip.
 
     Args:
-        generator, lpips: stay as they are.
-        typical: coordinates of the codes.
-        constraint: projects codes (B, L, D) onto those that are allowed.
-        scores: (T, K) of the frames, of mean 0 and about length 1.
+        generator, lpips: frozen networks.
+        typical: maps whitened coordinates to codes.
+        constraint: projects codes (B, L, D) onto the allowed ones.
+        scores: (T, K) motion scores of the frames, with mean 0 and a norm of about 1.
     """
 
     trained = ("shared", "directions", "preconditioner")
@@ -135,54 +142,55 @@ class JointCodes(PartialCheckpointModule):
         self.config, self.steps = config, steps
         self.shared = nn.Parameter(torch.zeros(generator.n_latent, len(typical.mean)))
         self.directions = nn.Parameter(torch.zeros(scores.shape[1], *self.shared[: config.moving_rows].shape))
-        self.batch = ROUGH_BATCH if isinstance(generator, Thumbnails) else BATCH
-        self.rate, self.rise = 1.0, WARM_UP
-        self.kinds_of_motion = kinds_of_motion(scores)
-        self.preconditioner = Preconditioner(typical, generator.n_latent, MEMORY)
+        self.batch = COARSE_BATCH if isinstance(generator, Thumbnails) else BATCH
+        self.lr_factor, self.rise = 1.0, WARM_UP
+        self.motion_rank = motion_rank(scores)
+        self.preconditioner = Preconditioner(typical, generator.n_latent, GRADIENT_HISTORY)
 
     @torch.no_grad()
-    def start_at(self, coordinates: Tensor, scores: Tensor) -> None:
-        """Begin near an encoder's coordinates (T, L, D) of frames with scores (T, K)."""
-        coordinates = coordinates.clamp(-FARTHEST, FARTHEST)
+    def initialise(self, coordinates: Tensor, scores: Tensor) -> None:
+        """Fit the parameters to an encoder's whitened codes (T, L, D) of frames with motion scores (T, K)."""
+        coordinates = coordinates.clamp(-MAX_DEVIATION, MAX_DEVIATION)
         moving = (coordinates - self.shared.copy_(coordinates.mean(0)))[:, : self.config.moving_rows].flatten(1)
         directions = torch.linalg.solve(scores.T @ scores + RIDGE * torch.eye(scores.shape[1]), scores.T @ moving)
         self.directions.copy_(directions.view_as(self.directions))
 
-    def go_on_from(self, path: Path) -> None:
-        """Begin where a rough pass ended, with its gradients in mind and shorter steps."""
+    def continue_from(self, path: Path) -> None:
+        """Load the parameters and gradient history of a coarse pass, and lower the learning rate."""
         self.load_state_dict(load_state(path)[0], strict=False)
-        self.rate, self.rise = LATER_RATE, LATER_WARM_UP
+        self.lr_factor, self.rise = FINE_LR_FACTOR, FINE_WARM_UP
 
     def motion(self, scores: Tensor) -> Tensor:
-        """(B, L, D) sum_k s_tk d_k of frames with scores (B, K)."""
+        """Return the offsets sum_k s_tk d_k (B, L, D) for motion scores (B, K)."""
         rows = torch.tensordot(scores, self.directions, dims=1).float()
         return F.pad(rows, (0, 0, 0, len(self.shared) - rows.shape[1]))
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
-        """Distance of the drawn faces to the clip's, and how far the codes are from typical ones."""
+        """Return the reconstruction loss plus a penalty for atypical codes."""
         scores, frames = batch[0], at_size(batch[1], self.generator.size)
-        shared = with_gradient_share(self.shared[None], scores.new_tensor([1.0] + [INNER_SHARE] * (len(scores) - 1)))
-        # As in normalised least mean squares: a rare frame has long scores, and its step would go too far.
-        motion = with_gradient_share(self.motion(scores), 2 / (1 + scores.square().sum(1)))
+        shared = scale_gradient(self.shared[None], scores.new_tensor([1.0] + [INNER_WEIGHT] * (len(scores) - 1)))
+        # As in normalised least mean squares: a rare frame has large scores, and its step would overshoot.
+        motion = scale_gradient(self.motion(scores), 2 / (1 + scores.square().sum(1)))
         codes = self.to_codes(self.preconditioner(shared + motion))
 
-        def whole(w: Tensor) -> Tensor:
+        def full_face_loss(w: Tensor) -> Tensor:
             return face_distance(self.generator.synthesis(w).clamp(-1, 1), frames[:1], self.lpips)
 
-        def inner(w: Tensor) -> Tensor:
-            drawn = self.generator.draw_window(w, *rectangle(INNER, self.generator.size))
-            return expression_distance(drawn.clamp(-1, 1), frames[1:], self.lpips)
+        def inner_face_loss(w: Tensor) -> Tensor:
+            rendered = self.generator.draw_window(w, *rectangle(INNER, self.generator.size))
+            return expression_distance(rendered.clamp(-1, 1), frames[1:], self.lpips)
 
-        distance = sum_in_threads((whole, codes[:1]), (inner, codes[1:]))
+        distance = sum_in_threads((full_face_loss, codes[:1]), (inner_face_loss, codes[1:]))
         self.log("distance", distance.detach(), on_step=False, on_epoch=True, batch_size=len(frames))
         return distance + self.config.lambda_typical * (atypicality(shared) + motion.square().mean())
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        """Plain descent; a rate is how far one frame moves its coordinates, in standard deviations.
+        """Use plain SGD; a learning rate is how far one frame moves its coordinates, in standard deviations.
 
-        A face that moves in several ways shows each in few frames, and needs longer steps; on a calm one they jitter.
+        The rate of the directions grows with the motion rank: when a face moves in many ways, each occurs in few frames
+        and needs larger steps, which would cause jitter on a calm face.
         """
-        rates = {"shared": self.config.lr, "directions": self.config.motion_lr * self.kinds_of_motion}
-        count = self.batch * self.shared.numel()  # of the numbers that the gradient is a mean over
-        groups = [{"params": [getattr(self, name)], "lr": self.rate * lr * count} for name, lr in rates.items()]
+        rates = {"shared": self.config.lr, "directions": self.config.motion_lr * self.motion_rank}
+        count = self.batch * self.shared.numel()  # number of elements that the gradient is averaged over
+        groups = [{"params": [getattr(self, name)], "lr": self.lr_factor * lr * count} for name, lr in rates.items()]
         return scheduled(torch.optim.SGD(groups), self.steps, "cosine", rise=self.rise)

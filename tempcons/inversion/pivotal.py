@@ -18,13 +18,13 @@ class PivotalTuning(PartialCheckpointModule):
     """Tunes a copy of the generator so that it renders the aligned frames from their codes.
 
     Args:
-        generator: the base; stays as it is.
-        sample_codes: (n, random source) to (n, L, D) codes W_z, for the local regularisation.
-        alpha_interp: how far from a pivot it looks.
+        generator: the base generator, which is not modified.
+        sample_codes: maps a count n and a random generator to codes W_z (n, L, D) for the local regularisation.
+        alpha_interp: distance from a pivot at which the regularisation applies.
         lpips: perceptual network of the losses.
         config: settings.
-        steps: of the whole tuning.
-        seed: of the sampled codes; the step number is mixed in, so that a resumed run draws the same.
+        steps: total number of optimiser steps.
+        seed: seed of the sampled codes; it is combined with the step number, so a resumed run samples the same codes.
 
     Source: Roich et al., "Pivotal Tuning for Latent-based Editing of Real Images", 2021; here one generator for the
     whole clip, in batches.
@@ -52,7 +52,7 @@ class PivotalTuning(PartialCheckpointModule):
         self.config, self.steps, self.seed = config, steps, seed
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
-        """Squared error and LPIPS of the rendered frames, and the local regularisation."""
+        """Return the weighted sum of squared error, LPIPS and local regularisation."""
         codes, frames = batch
         config, images = self.config, self.generator.synthesis(codes)
         squared = (images - frames).square().mean()
@@ -66,7 +66,7 @@ class PivotalTuning(PartialCheckpointModule):
         return loss
 
     def local_regularisation(self, codes: Tensor) -> Tensor:
-        """L_r at one code near each pivot. Source: Roich et al. 2021, Section 3.3."""
+        """Compute L_r at one code near each pivot. Source: Roich et al. 2021, Section 3.3."""
         random = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
         near = nearby_codes(codes, self.sample_codes(len(codes), random).to(codes), self.alpha_interp)
         with torch.no_grad():

@@ -13,30 +13,34 @@ from tempcons.warp import at_size
 
 
 def project(frames: Frames, family: Family, config: ProjectionConfig, checkpointing: bool = False) -> Tensor:
-    """(T, L, D) codes of aligned frames, all starting at the mean code.
+    """Optimise codes (T, L, D) of aligned frames, each starting from the mean code.
 
     Source: the projector of Karras et al. 2020 and PTI; unlike them in W+ instead of W, and without noise on the codes,
-    so that the same frames give the same codes. With ``checkpointing`` the generator keeps less in memory.
+    so that the same frames give the same codes. ``checkpointing`` enables gradient checkpointing in the generator.
     """
     family.generator.checkpointing = checkpointing
-    parts = [range(at, min(at + config.batch, len(frames))) for at in range(0, len(frames), config.batch)]
+    batches = [range(start, min(start + config.batch, len(frames))) for start in range(0, len(frames), config.batch)]
     try:
-        return torch.cat([project_batch(frames.images(p), family, config) for p in track(parts, "optimising codes")])
+        return torch.cat(
+            [project_batch(frames.images(batch), family, config) for batch in track(batches, "optimising codes")]
+        )
     finally:
         family.generator.checkpointing = False
 
 
 def project_batch(images: Tensor, family: Family, config: ProjectionConfig) -> Tensor:
-    """(B, L, D) codes of images (B, 3, S, S) in [-1, 1]."""
+    """Optimise codes (B, L, D) of images (B, 3, S, S) in [-1, 1]."""
     target = at_size(images.to(family.device), config.size)
-    fixed = family.perceptual.features(target)
+    target_features = family.perceptual.features(target)
     codes = family.mean_code.to(target).expand(len(target), -1, -1).clone().requires_grad_(True)
     optimiser = torch.optim.Adam([codes])
     for step in range(config.steps):
-        optimiser.param_groups[0]["lr"] = config.lr * projector_rate(step / config.steps)
+        optimiser.param_groups[0]["lr"] = config.lr * projector_lr_factor(step / config.steps)
         rendered = at_size(family.generator.synthesis(codes), config.size)
-        distance = family.perceptual.distance_of_features(family.perceptual.features(rendered.clamp(-1, 1)), fixed)
-        # Sums over the batch: a frame's code doesn't depend on the others.
+        distance = family.perceptual.distance_of_features(
+            family.perceptual.features(rendered.clamp(-1, 1)), target_features
+        )
+        # Sum over the batch, so that a frame's code doesn't depend on the other frames.
         squared = (rendered - target).square().mean(dim=(1, 2, 3))
         loss = (config.lambda_lpips * distance + config.lambda_l2 * squared).sum()
         [codes.grad] = torch.autograd.grad(loss, [codes])
@@ -44,6 +48,6 @@ def project_batch(images: Tensor, family: Family, config: ProjectionConfig) -> T
     return codes.detach().cpu()
 
 
-def projector_rate(share: float) -> float:
-    """Share of the peak learning rate: a rise over the first 5 % of the steps, a cosine down over the last 25 %."""
-    return min(1.0, share / 0.05 + 0.05) * 0.5 * (1 - math.cos(math.pi * min(1.0, (1 - share) / 0.25)))
+def projector_lr_factor(progress: float) -> float:
+    """Return the learning rate factor: a linear warm-up over the first 5 %, a cosine decay over the last 25 %."""
+    return min(1.0, progress / 0.05 + 0.05) * 0.5 * (1 - math.cos(math.pi * min(1.0, (1 - progress) / 0.25)))

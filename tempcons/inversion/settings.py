@@ -5,53 +5,55 @@ from dataclasses import dataclass, field
 from tempcons.errors import ConfigError, check_number, near_names
 
 OPTIMISATION = "optimization"
-# Where codes come from; "encoder" comes with the package.
+# Sources of initial codes; "encoder" is the one that ships with the package.
 SOURCES = ("encoder", "e4e", "restyle_psp", "restyle_e4e", OPTIMISATION)
-WITH_A_START = ("joint", "pti")  # methods that start from the codes of ``pivot``
+PIVOT_METHODS = ("joint", "pti")  # methods that start from the codes of ``pivot``
 
 
 def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
-    """Optimiser steps for a clip of ``frames`` frames, where one of 32 takes ``steps``."""
+    """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
     return max(1, round(steps * (frames / 32) ** growth))
 
 
 @dataclass(frozen=True)
 class JointConfig:
-    """Codes of a whole clip at once (:mod:`tempcons.inversion.joint_codes`)."""
+    """Joint optimisation of all codes of a clip (:mod:`tempcons.inversion.joint_codes`)."""
 
     steps: int  # optimiser steps for a clip of 32 frames
     components: int  # principal components of the clip that the codes move along
-    moving_rows: int  # the first rows of the codes, which move; the others, mostly colours, are the same in all frames
-    lr: float  # peak learning rate of what all frames share
-    motion_lr: float  # of what moves, for each way in which it does
-    lambda_typical: float  # pull towards the generator's usual codes, where edits work best
-    rough_ratio: float = 0.0  # steps on thumbnails before them, for each of ``steps``; 0: there are none
+    # number of leading rows that vary per frame; the others, mostly colour, are the same in all frames
+    moving_rows: int
+    lr: float  # peak learning rate of the shared code
+    motion_lr: float  # peak learning rate of the motion directions, per unit of motion rank
+    lambda_typical: float  # weight of the pull towards the generator's typical codes, where edits work best
+    # steps of the coarse pass on the low-resolution proxy, as a multiple of ``steps``; 0 disables it
+    rough_ratio: float = 0.0
 
     def __post_init__(self) -> None:
-        _check("inversion.codes", self, ("steps", "components", "moving_rows"))
+        _check_numbers("inversion.codes", self, ("steps", "components", "moving_rows"))
 
 
 @dataclass(frozen=True)
 class NoiseConfig:
-    """Noise images of the generator, an own one for each channel, that learn what codes can't draw."""
+    """Per-channel noise maps of the generator, fitted to the detail that codes can't reproduce."""
 
     steps: int  # optimiser steps for a clip of 32 frames
     sizes: list[int]  # px of the layers whose noise is learned
-    # ways in which these images change as the face moves, more in a long clip; none where all rows of codes are read
+    # motion components of the noise maps (more in a long clip); unused if the generator reads all rows of the codes
     changes: int
-    finest_size: int  # px of a layer whose noise learns alone after the others
-    finest_ratio: float  # such steps for each of ``steps``, whatever the clip's length; 0: there are none
+    finest_size: int  # px of a layer whose noise is fitted on its own, after the others
+    finest_ratio: float  # steps for that layer as a multiple of ``steps``, whatever the clip's length; 0 disables it
     lr: float  # peak learning rate of Adam
     # weights of squared error and LPIPS
     lambda_l2: float
     lambda_lpips: float
 
     def __post_init__(self) -> None:
-        _check("inversion.noise", self, ("steps",))
+        _check_numbers("inversion.noise", self, ("steps",))
 
     @property
     def finest_steps(self) -> int:
-        """Steps in which the finest noise learns alone."""
+        """The number of steps in which the finest noise is fitted on its own."""
         return round(self.finest_ratio * self.steps)
 
 
@@ -59,7 +61,7 @@ class NoiseConfig:
 class PivotalConfig:
     """Pivotal tuning of the generator's weights (Roich et al. 2021) on the whole clip."""
 
-    steps: int  # optimiser steps for a clip of 32 frames; a longer one takes as many for each frame
+    steps: int  # optimiser steps for a clip of 32 frames; proportional to the clip's length
     batch: int  # frames in a step
     lr: float  # learning rate of Adam
     # weights of squared error and LPIPS
@@ -68,7 +70,7 @@ class PivotalConfig:
     lambda_r: float  # weight of the local regularisation, which keeps the generator as it was around the pivots
 
     def __post_init__(self) -> None:
-        _check("inversion.pivotal", self, ("steps", "batch"))
+        _check_numbers("inversion.pivotal", self, ("steps", "batch"))
 
 
 @dataclass(frozen=True)
@@ -78,7 +80,7 @@ class ProjectionConfig:
     steps: int = 450  # optimiser steps for each batch of frames
     batch: int = 4  # frames optimised together
     lr: float = 0.01  # peak learning rate of Adam
-    size: int = 256  # side in px, at most, at which images are compared
+    size: int = 256  # maximum side in px at which images are compared
     # weights of squared error and LPIPS
     lambda_l2: float = 0.1
     lambda_lpips: float = 1.0
@@ -90,13 +92,13 @@ class ProjectionConfig:
 
 @dataclass(frozen=True)
 class InversionConfig:
-    """How frames become codes."""
+    """How frames are inverted to codes."""
 
-    # "encoder" or an encoder's name (codes alone); "optimization"; "joint": codes of the whole clip, and learned noise;
-    # "pti": codes, then pivotal tuning
+    # "encoder" or an encoder's name: its codes alone; "optimization": per-frame optimisation; "joint": jointly
+    # optimised codes and fitted noise; "pti": codes, then pivotal tuning
     name: str
-    pivot: str = "encoder"  # where the codes of "joint" and "pti" begin
-    # settings of "joint"; without ``noise`` there is none
+    pivot: str = "encoder"  # source of the initial codes of "joint" and "pti"
+    # settings of "joint"; without ``noise``, the noise maps are not fitted
     codes: JointConfig | None = None
     noise: NoiseConfig | None = None
     pivotal: PivotalConfig | None = None  # settings of "pti"
@@ -104,21 +106,21 @@ class InversionConfig:
 
     @property
     def source(self) -> str:
-        """Where the codes come from."""
-        return self.pivot if self.name in WITH_A_START else self.name
+        """The source of the initial codes, one of SOURCES."""
+        return self.pivot if self.name in PIVOT_METHODS else self.name
 
     @property
     def encoder(self) -> str | None:
-        """Name of the encoder; None: none is needed."""
+        """The name of the encoder, or None if the method needs none."""
         return None if self.source == OPTIMISATION else self.source
 
     def __post_init__(self) -> None:
         if self.source not in SOURCES:
-            where = "inversion.pivot" if self.name in WITH_A_START else "inversion.name"
-            raise ConfigError("config", f"{where} = {self.source!r}", near_names(self.source, SOURCES))
+            setting = "inversion.pivot" if self.name in PIVOT_METHODS else "inversion.name"
+            raise ConfigError("config", f"{setting} = {self.source!r}", near_names(self.source, SOURCES))
 
 
-def _check(where: str, config: object, at_least_one: tuple[str, ...]) -> None:
+def _check_numbers(setting: str, config: object, at_least_one: tuple[str, ...]) -> None:
     for name, value in vars(config).items():
         if isinstance(value, int | float):
-            check_number(f"{where}.{name}", value, 1 if name in at_least_one else 0)
+            check_number(f"{setting}.{name}", value, 1 if name in at_least_one else 0)

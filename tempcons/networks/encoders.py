@@ -1,4 +1,4 @@
-"""Official inversion encoders: faces at 256 px to W+ codes.
+"""The official inversion encoders, which map faces at 256 px to W+ codes.
 
 Parameter names are those of the released checkpoints, without the prefix ``encoder.``.
 """
@@ -16,18 +16,18 @@ from tempcons.networks.stylegan2 import Generator, num_layers
 
 INPUT_SIZE = 256
 # Residual units in each of the four stages; squeeze-and-excitation has a sixteenth of the channels.
-UNITS, SQUEEZE = (3, 4, 14, 3), 16
-# e4e reads rows of W+ from here on in features of twice and four times the resolution.
+UNITS, SE_REDUCTION = (3, 4, 14, 3), 16
+# From these rows of W+ on, e4e uses features of twice and four times the resolution.
 FIRST_MIDDLE_ROW, FIRST_FINE_ROW = 3, 7
 ITERATIONS = 5
 
 
 class SqueezeExcite(nn.Module):
-    """Channels scaled by factors computed from the means of all channels (Hu et al. 2018)."""
+    """Scales each channel by a factor computed from the means of all channels (Hu et al. 2018)."""
 
     def __init__(self, channels: int) -> None:
         super().__init__()
-        hidden = max(1, channels // SQUEEZE)
+        hidden = max(1, channels // SE_REDUCTION)
         self.fc1 = nn.Conv2d(channels, hidden, 1, bias=False)
         self.fc2 = nn.Conv2d(hidden, channels, 1, bias=False)
 
@@ -59,7 +59,7 @@ class ResidualUnit(nn.Module):
 
 
 class IRBackbone(nn.Module):
-    """Residual network of face recognition, the body of all encoders.
+    """The residual network of ArcFace, which is the backbone of all these encoders.
 
     Args:
         input_nc: channels of the input.
@@ -70,18 +70,18 @@ class IRBackbone(nn.Module):
 
     def __init__(self, input_nc: int = 3, dim: int = 512) -> None:
         super().__init__()
-        before = dim // 8
+        in_channels = dim // 8
         self.input_layer = nn.Sequential(
-            nn.Conv2d(input_nc, before, 3, 1, 1, bias=False), nn.BatchNorm2d(before), nn.PReLU(before)
+            nn.Conv2d(input_nc, in_channels, 3, 1, 1, bias=False), nn.BatchNorm2d(in_channels), nn.PReLU(in_channels)
         )
         self.body = nn.Sequential()
         for channels, count in zip((dim // 8, dim // 4, dim // 2, dim), UNITS, strict=True):
             for index in range(count):
-                self.body.append(ResidualUnit(before, channels, 1 if index else 2))
-                before = channels
+                self.body.append(ResidualUnit(in_channels, channels, 1 if index else 2))
+                in_channels = channels
 
     def stages(self, images: Tensor) -> Iterator[Tensor]:
-        """Features at the end of each stage: 1/2, 1/4, 1/8 and 1/16 of the size."""
+        """Yield the features at the end of each stage, at 1/2, 1/4, 1/8 and 1/16 of the input size."""
         x = self.input_layer(images)
         for count, unit in enumerate(self.body, start=1):
             x = unit(x)
@@ -90,7 +90,7 @@ class IRBackbone(nn.Module):
 
 
 class StyleBlock(nn.Module):
-    """Features (B, C, S, S), halved until one row (B, D) of the codes is left."""
+    """Downsamples features (B, C, S, S) to one row (B, D) of the codes."""
 
     def __init__(self, channels: int, dim: int, side: int) -> None:
         super().__init__()
@@ -105,14 +105,14 @@ class StyleBlock(nn.Module):
 
 
 class E4EEncoder(IRBackbone):
-    """(B, 3, 256, 256) images in [-1, 1] to (B, L, D) codes relative to the mean code.
+    """Maps images (B, 3, 256, 256) in [-1, 1] to codes (B, L, D) relative to the mean code.
 
     Row 0 comes from the coarsest features; every other row is row 0 plus an offset, read from finer features
     for later rows.
 
     Args:
         size: resolution of the generator, which fixes the number of rows L.
-        dim: D.
+        dim: length D of a row.
 
     Source: Tov et al., "Designing an Encoder for StyleGAN Image Manipulation", SIGGRAPH 2021.
     """
@@ -136,13 +136,13 @@ class E4EEncoder(IRBackbone):
 
 
 class ReStyleEncoder(IRBackbone):
-    """Image and current reconstruction, (B, 6, 256, 256), to a change of the codes, (B, L, D).
+    """Maps an image and its current reconstruction (B, 6, 256, 256) to an update of the codes (B, L, D).
 
     Args:
-        n_styles: rows L.
+        n_styles: number of rows L.
         progressive: False for the pSp variant, whose rows are independent; True for the e4e variant, whose
             rows are row 0 plus an offset. Both have the same parameters.
-        dim: D.
+        dim: length D of a row.
 
     Source: Alaluf et al., "ReStyle: A Residual-Based StyleGAN Encoder via Iterative Refinement", ICCV 2021.
     """
@@ -161,7 +161,7 @@ class ReStyleEncoder(IRBackbone):
 
 
 class Inversion(nn.Module):
-    """Images (B, 3, S, S) in [-1, 1] of any size to codes (B, L, D), by an encoder and its mean code.
+    """Inverts images (B, 3, S, S) in [-1, 1] of any size to codes (B, L, D) with an encoder and its mean code.
 
     ReStyle's first step compares the images with the average image and starts from the mean code; each later
     one compares them with the last reconstruction.
@@ -169,7 +169,7 @@ class Inversion(nn.Module):
     Args:
         encoder: e4e's or ReStyle's.
         latent_avg: (L, D) mean code.
-        generator: that ReStyle's encoder was trained with; None for e4e.
+        generator: the generator that ReStyle's encoder was trained with; None for e4e.
         iterations: steps of ReStyle.
     """
 
@@ -188,23 +188,23 @@ class Inversion(nn.Module):
         self.requires_grad_(False).eval()
 
     def forward(self, images: Tensor) -> Tensor:
-        images = _reduced(images)
+        images = _resize_to_input(images)
         codes = self.latent_avg.expand(len(images), -1, -1)
         if self.generator is None:
             return self.encoder(images) + codes
-        current = _reduced(self.generator.synthesis(codes[:1])).expand_as(images)
+        current = _resize_to_input(self.generator.synthesis(codes[:1])).expand_as(images)
         for step in range(self.iterations):
             if step:
-                current = _reduced(self.generator.synthesis(codes))
+                current = _resize_to_input(self.generator.synthesis(codes))
             codes = codes + self.encoder(torch.cat([images, current], dim=1))
         return codes
 
 
-def _reduced(images: Tensor) -> Tensor:
-    """Images at the encoders' 256 px, by averaging over areas."""
+def _resize_to_input(images: Tensor) -> Tensor:
+    """Resize images to the encoders' 256 px by area averaging."""
     return F.adaptive_avg_pool2d(images, (INPUT_SIZE, INPUT_SIZE))
 
 
 def _upsample_add(coarse: Tensor, fine: Tensor) -> Tensor:
-    """One step of a feature pyramid."""
+    """Merge two levels of a feature pyramid."""
     return F.interpolate(coarse, size=fine.shape[2:], mode="bilinear", align_corners=True) + fine

@@ -1,7 +1,7 @@
-"""Encoder of the default family: an aligned face to a code of the generator.
+"""The default family's encoder, which maps an aligned face to a latent code.
 
 The trunk is EfficientNet-Lite0 (Tan and Le, "EfficientNet", ICML 2019; Lite: without squeeze-and-excitation, ReLU6),
-batch norms folded into the convolutions.
+with its batch norms folded into the convolutions.
 """
 
 from collections.abc import Sequence
@@ -11,14 +11,14 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 SIZE = 160  # px of the trunk's input
-COLOURS = (0.485, 0.456, 0.406), (0.229, 0.224, 0.225)  # mean and standard deviation of ImageNet's
-# Blocks of a stage, kernel, stride, expansion, channels.
+IMAGENET_STATS = (0.485, 0.456, 0.406), (0.229, 0.224, 0.225)  # mean and standard deviation per channel
+# For each stage: number of blocks, kernel size, stride, expansion, channels.
 STAGES = [(1, 3, 1, 1, 16), (2, 3, 2, 6, 24), (2, 5, 2, 6, 40), (3, 3, 2, 6, 80), (3, 5, 1, 6, 112), (4, 5, 2, 6, 192)]
-FEATURES, DETAILS = 9 * (40 + 112 + 192), 16 * 40 + 12 * 112 + 100 * 3  # lengths; see FaceEncoder
+FEATURES, DETAILS = 9 * (40 + 112 + 192), 16 * 40 + 12 * 112 + 100 * 3  # feature lengths; see FaceEncoder
 
 
 class SameConv(nn.Conv2d):
-    """A convolution whose output has 1 / stride of the input's size, as TensorFlow pads it."""
+    """A convolution with TensorFlow's "same" padding: the output has 1 / stride of the input's size."""
 
     def forward(self, x: Tensor) -> Tensor:
         total = self.kernel_size[0] - self.stride[0]
@@ -27,47 +27,47 @@ class SameConv(nn.Conv2d):
 
 
 class InvertedResidual(nn.Module):
-    """Widen, a depthwise convolution, narrow; added to the input where the shapes are the same."""
+    """An MBConv block: expansion, depthwise convolution, projection, and a skip connection if the shapes match."""
 
     def __init__(self, in_channel: int, out_channel: int, kernel: int, stride: int, expansion: int) -> None:
         super().__init__()
-        wide = in_channel * expansion
-        self.expand = SameConv(in_channel, wide, 1) if expansion > 1 else None
-        self.spatial = SameConv(wide, wide, kernel, stride, groups=wide)
-        self.project = SameConv(wide, out_channel, 1)
+        expanded = in_channel * expansion
+        self.expand = SameConv(in_channel, expanded, 1) if expansion > 1 else None
+        self.spatial = SameConv(expanded, expanded, kernel, stride, groups=expanded)
+        self.project = SameConv(expanded, out_channel, 1)
         self.residual = stride == 1 and in_channel == out_channel
 
     def forward(self, x: Tensor) -> Tensor:
-        wide = x if self.expand is None else F.relu6(self.expand(x))
-        result = self.project(F.relu6(self.spatial(wide)))
+        expanded = x if self.expand is None else F.relu6(self.expand(x))
+        result = self.project(F.relu6(self.spatial(expanded)))
         return result + x if self.residual else result
 
 
 def make_trunk(stages: Sequence[tuple[int, int, int, int, int]]) -> nn.ModuleList:
-    """The stem, and the blocks of the first ``STAGES``."""
-    trunk, before = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())]), 32
+    """Build the stem and the blocks of ``stages``, a prefix of ``STAGES``."""
+    trunk, in_channels = nn.ModuleList([nn.Sequential(SameConv(3, 32, 3, 2), nn.ReLU6())]), 32
     for count, kernel, stride, expansion, channels in stages:
-        for number in range(count):
-            trunk.append(InvertedResidual(before, channels, kernel, 1 if number else stride, expansion))
-            before = channels
+        for index in range(count):
+            trunk.append(InvertedResidual(in_channels, channels, kernel, 1 if index else stride, expansion))
+            in_channels = channels
     return trunk
 
 
 def normalise(images: Tensor) -> Tensor:
-    """Images (B, 3, H, W) in [-1, 1] as the trunk takes them."""
-    shift, scale = images.new_tensor(COLOURS)[..., None, None]
+    """Normalise images (B, 3, H, W) in [-1, 1] for the trunk, in channels-last layout."""
+    shift, scale = images.new_tensor(IMAGENET_STATS)[..., None, None]
     return (((images + 1) / 2 - shift) / scale).contiguous(memory_format=torch.channels_last)
 
 
 class FaceEncoder(nn.Module):
-    """(B, 3, S, S) images in [-1, 1] to (B, L, D) codes.
+    """Maps images (B, 3, S, S) in [-1, 1] to codes (B, L, D).
 
-    Rows fall into levels, which have a code each.
+    The rows are grouped into levels, and all rows of a level are equal.
 
     Args:
-        levels: number of rows of each.
+        levels: number of rows in each level.
         style_dim: length D of a row.
-        rank: of the linear layer from features to codes.
+        rank: rank of the linear map from features to codes.
     """
 
     TAPS = (5, 11, 15)  # layers of the trunk that the codes are read from: 20, 10 and 5 px
@@ -80,20 +80,20 @@ class FaceEncoder(nn.Module):
         self.codes = nn.Linear(rank, len(levels) * style_dim)
 
     def features(self, images: Tensor) -> Tensor:
-        """(B, FEATURES) of images (B, 3, S, S), on a grid of 3 x 3."""
-        return self.with_details(images)[:, :FEATURES]
+        """Return features (B, FEATURES) of images (B, 3, S, S), pooled on a 3 x 3 grid."""
+        return self.features_with_details(images)[:, :FEATURES]
 
-    def with_details(self, images: Tensor) -> Tensor:
-        """(B, FEATURES + DETAILS): after the features, finer ones of eyes, mouth and inner face, and the colours."""
+    def features_with_details(self, images: Tensor) -> Tensor:
+        """Return the features, then finer ones of eyes, mouth and inner face, and colours: (B, FEATURES + DETAILS)."""
         x, taps = normalise(F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)), []
-        for number, layer in enumerate(self.trunk):
+        for index, layer in enumerate(self.trunk):
             x = layer(x)
-            if number in self.TAPS:
+            if index in self.TAPS:
                 taps.append(x)
         eyes, mouth, inner = taps[0][..., 8:11, 6:14], taps[0][..., 13:18, 8:12], taps[1][..., 3:9, 3:7]
         grids = [(tap, (3, 3)) for tap in taps] + [(eyes, (3, 2)), (mouth, (5, 2)), (inner, (6, 2)), (images, (10, 10))]
         return torch.cat([F.adaptive_avg_pool2d(part, grid).flatten(1) for part, grid in grids], dim=1)
 
     def forward(self, images: Tensor) -> Tensor:
-        codes = self.codes(self.reduce(self.with_details(images))).unflatten(1, (-1, self.style_dim))
+        codes = self.codes(self.reduce(self.features_with_details(images))).unflatten(1, (-1, self.style_dim))
         return codes.repeat_interleave(torch.tensor(self.levels, device=codes.device), dim=1)

@@ -20,28 +20,28 @@ from tempcons.runtime.streams import opencv_in_one_thread
 
 
 class FlowNetwork(Protocol):
-    """Estimates flow both ways between two batches of images."""
+    """Estimates forward and backward flow between two batches of images."""
 
     name: str
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
-        """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1]."""
+        """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
         ...
 
 
 class OpenCVFlow(ABC):
-    """Flow of gray images, one pair at a time; no gradient."""
+    """Base class of OpenCV's estimators, which take one grayscale pair at a time and are not differentiable."""
 
     @abstractmethod
     def estimate(self, a: np.ndarray, b: np.ndarray) -> np.ndarray:
-        """Flow (H, W, 2) of two gray uint8 images (H, W)."""
+        """Estimate flow (H, W, 2) between two grayscale uint8 images (H, W)."""
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
-        """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1]."""
+        """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
         check_images(a, "images")
-        here, there = ([cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in to_frames(images)] for images in (a, b))
-        with ThreadPoolExecutor(2) as both_ways:
-            flows = np.stack(list(both_ways.map(self.estimate, here + there, there + here)))
+        gray_a, gray_b = ([cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in to_frames(images)] for images in (a, b))
+        with ThreadPoolExecutor(2) as pool:
+            flows = np.stack(list(pool.map(self.estimate, gray_a + gray_b, gray_b + gray_a)))
         forward, backward = torch.from_numpy(flows).permute(0, 3, 1, 2).contiguous().to(a).chunk(2)
         return forward, backward
 
@@ -54,15 +54,15 @@ class DISFlow(OpenCVFlow):
 
     def estimate(self, a: np.ndarray, b: np.ndarray) -> np.ndarray:
         height, width = a.shape
-        large = (width * self.upscale, height * self.upscale)
+        upscaled_size = (width * self.upscale, height * self.upscale)
         network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
-        with opencv_in_one_thread():  # it cuts the image into one stripe per thread, which the result would depend on
-            flow = network.calc(cv2.resize(a, large), cv2.resize(b, large), None)  # type: ignore[call-overload]
+        with opencv_in_one_thread():  # DIS splits the image into one stripe per thread, which changes the result
+            flow = network.calc(cv2.resize(a, upscaled_size), cv2.resize(b, upscaled_size), None)  # type: ignore[call-overload]
         return cv2.resize(flow, (width, height), interpolation=cv2.INTER_AREA) / self.upscale
 
 
 class FarnebackFlow(OpenCVFlow):
-    """Polynomial expansion (Farneback 2003), which makes other errors than DIS, to cross-check metrics."""
+    """Polynomial expansion (Farneback 2003); its errors differ from those of DIS, so it can cross-check metrics."""
 
     name = "farneback-w15-x1"
 

@@ -1,4 +1,4 @@
-"""The interface of face generators, whichever network is behind it.
+"""The common interface of face generators, and the layers that they have in common.
 
 Images are (B, 3, S, S), nominally in [-1, 1], not clamped. W+ codes are (B, L, D): row r drives the r-th layer.
 """
@@ -19,10 +19,10 @@ from tempcons.errors import check_shape
 
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
 
-CHANGES_UP_TO = 32  # px: what moves in finer noise is too little for its cost
+MAX_MOTION_NOISE_SIZE = 32  # px; motion components in finer noise maps gain too little for their cost
 
 Noise = Literal["const", "none"] | Sequence[Tensor]
-# (B, C, H, W) of a layer; some networks have the image so far next to them.
+# The activations (B, C, H, W) of a layer; in some networks followed by the RGB skip image.
 Features = tuple[Tensor, ...]
 
 
@@ -47,13 +47,14 @@ class EqualLinear(nn.Module):
         self.activate = activate
 
     def forward(self, x: Tensor) -> Tensor:
-        with torch.autocast(x.device.type, enabled=False):  # codes of neighbouring frames would be rounded to the same
+        # half precision would round the codes of neighbouring frames to the same values
+        with torch.autocast(x.device.type, enabled=False):
             out = F.linear(x.to(self.weight.dtype) * self.scale, self.weight, self.bias * self.lr_mul)
         return ACTIVATION_GAIN * F.leaky_relu(out, LEAKY_SLOPE) if self.activate else out
 
 
 class ConstantInput(nn.Module):
-    """The learned 4x4 start of the synthesis."""
+    """The learned 4x4 input of the synthesis network."""
 
     def __init__(self, channel: int) -> None:
         super().__init__()
@@ -64,7 +65,7 @@ class ConstantInput(nn.Module):
 
 
 class FaceGenerator(nn.Module, ABC):
-    """A mapping network, and a synthesis network that draws from its codes.
+    """A mapping network, and a synthesis network that renders images from its codes.
 
     Args:
         size: S, side of the images in px.
@@ -74,11 +75,11 @@ class FaceGenerator(nn.Module, ABC):
         z_dim: length of its input; None: ``style_dim``.
 
     Attributes:
-        input, conv1: start of the synthesis.
-        channels: of the features, by their size in px.
-        noises: holds the noise images.
-        checkpointing: compute blocks again in the backward pass: less memory, a third more time.
-        spare_row: the network doesn't read the last row of the codes, and learned noise images may.
+        input, conv1: the first layers of the synthesis network.
+        channels: number of feature channels by resolution in px.
+        noises: holds the noise maps.
+        checkpointing: enables gradient checkpointing, which saves memory and takes a third more time.
+        spare_row: whether the network ignores the last row of the codes, which can then drive fitted noise maps.
     """
 
     spare_row = False
@@ -101,12 +102,12 @@ class FaceGenerator(nn.Module, ABC):
         return {name: getattr(self, name) for name in signature(type(self)).parameters}
 
     def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
-        """Draw images (B, 3, S, S) from codes (B, L, D).
+        """Render images (B, 3, S, S) from codes (B, L, D).
 
-        Noise is "const" (stored with the network), "none", or one image (B, 1, H, W) for each noisy layer.
+        Noise is "const" (stored with the network), "none", or one map (B, 1, H, W) for each noisy layer.
 
         Raises:
-            ValueError: codes of another shape.
+            ValueError: the codes have the wrong shape.
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
         noises: Sequence[Tensor | None]
@@ -114,79 +115,80 @@ class FaceGenerator(nn.Module, ABC):
             noises = self._stored_noises(w)
         else:
             noises = [None] * len(self.convolutions()) if noise == "none" else noise
-        return self.draw(self._grown(w, noises, self.size), w)
+        return self.to_image(self._features_from_input(w, noises, self.size), w)
 
     def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
-        """(B, 3, h, w): these rows and columns of the images of codes (B, L, D)."""
+        """Render a window (B, 3, h, w) of the images of codes (B, L, D)."""
         return self.synthesis(w)[..., rows, columns]
 
-    def features(self, w: Tensor, size: int, smaller: Features | None = None) -> Features:
-        """Features of the layers up to ``size`` px for codes (B, L, D), with the stored noise; from ``smaller`` on."""
+    def features(self, w: Tensor, size: int, start: Features | None = None) -> Features:
+        """Compute the features at ``size`` px of codes (B, L, D) with the stored noise, optionally from ``start``."""
         noises = self._stored_noises(w)
-        return self._grown(w, noises, size) if smaller is None else self.grow(smaller, w, noises, size)
+        return self._features_from_input(w, noises, size) if start is None else self.run_blocks(start, w, noises, size)
 
-    def finish(self, features: Features, w: Tensor) -> Tensor:
-        """The images of :meth:`synthesis`, from the features that lead to them."""
-        return self.draw(self.features(w, self.size, features), w)
+    def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
+        """Render the images of :meth:`synthesis` from intermediate features."""
+        return self.to_image(self.features(w, self.size, features), w)
 
-    def _grown(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
-        return self.grow((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
+    def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
+        return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
 
     def _stored_noises(self, w: Tensor) -> list[Tensor]:
-        return [noise_at(images, w[:, -1]) for images in self.const_noises()]
+        return [noise_at(maps, w[:, -1]) for maps in self.const_noises()]
 
     @abstractmethod
-    def grow(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
-        """Features of up to ``size`` px from smaller ones, at first those of the first layer."""
+    def run_blocks(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
+        """Run the synthesis blocks from the resolution of ``features`` up to ``size`` px."""
 
     @abstractmethod
-    def draw(self, features: Features, w: Tensor) -> Tensor:
-        """Images from the last features, in full precision under autocast too: flow and warps need it."""
+    def to_image(self, features: Features, w: Tensor) -> Tensor:
+        """Convert the last features to images, in full precision even under autocast, as flow and warping need."""
 
     @abstractmethod
     def convolutions(self) -> list[Any]:
-        """The noisy layers, the first at 4 px, then two at each size; each has its noise's weight at ``noise``."""
+        """Return the noisy layers: one at 4 px, then two per resolution. Each has its noise weight in ``noise``."""
 
     @abstractmethod
     def layer_parameters(self, first: int) -> list[nn.Parameter]:
-        """Parameters of the layers that codes drive, from row ``first`` on, and of the outputs that follow them."""
+        """Return the parameters of the layers driven by row ``first`` and later, and of their RGB outputs."""
 
     @abstractmethod
     def row_styles(self) -> list[EqualLinear]:
-        """The affine layer that each row of the codes drives."""
+        """Return the affine layer that each row of the codes drives."""
 
     @abstractmethod
     def style_space(self, with_rgb: bool) -> list[EqualLinear]:
-        """All affine layers in the order of style space, those of RGB outputs only if asked for."""
+        """Return all affine layers in StyleSpace order; those of the RGB outputs only if ``with_rgb``."""
 
     def add_noises(self) -> None:
-        """Store a random noise image for each noisy layer."""
+        """Register a random noise map for each noisy layer."""
         self.noises = nn.Module()
-        for number in range(len(self.convolutions())):
-            side = 2 ** ((number + 5) // 2)
-            self.noises.register_buffer(f"noise_{number}", torch.randn(1, 1, side, side))
+        for index in range(len(self.convolutions())):
+            side = 2 ** ((index + 5) // 2)
+            self.noises.register_buffer(f"noise_{index}", torch.randn(1, 1, side, side))
 
     def const_noises(self) -> list[Tensor]:
-        """The noise stored with the network, for each noisy layer: (1, 1, H, W), or (1 + K, H, W, C) learned."""
-        return [getattr(self.noises, f"noise_{number}") for number in range(len(self.convolutions()))]
+        """Return each noisy layer's stored noise map: (1, 1, H, W), or (1 + K, H, W, C) if it is trainable."""
+        return [getattr(self.noises, f"noise_{index}") for index in range(len(self.convolutions()))]
 
     def learn_noises(self, sizes: Sequence[int], changes: int = 0) -> list[nn.Parameter]:
-        """Give the last layer of these sizes noise images of its own, to be learned: see :func:`noise_at`.
+        """Give the last layer of each of ``sizes`` a trainable per-channel noise map; see :func:`noise_at`.
 
-        They hold what all frames of a clip share, such as hair and a wall, and leave the weights as they are. Where the
-        codes have a spare row, those up to ``CHANGES_UP_TO`` have ``changes`` more.
+        The maps can hold what all frames of a clip have in common, such as hair and background, while the weights stay
+        unchanged. If the codes have a spare row, maps up to ``MAX_MOTION_NOISE_SIZE`` also get ``changes`` motion
+        components.
         """
         learned = []
-        for number, (layer, noise) in enumerate(zip(self.convolutions(), self.const_noises(), strict=True)):
+        for index, (layer, noise) in enumerate(zip(self.convolutions(), self.const_noises(), strict=True)):
             side = noise.shape[2]
-            if side in sizes and number % 2 == 0:
+            if side in sizes and index % 2 == 0:
                 weight = layer.noise["weight"]
-                count = 1 + changes if self.spare_row and side <= CHANGES_UP_TO else 1
-                images = nn.Parameter(noise.new_zeros(count, side, side, self.channels[side]))
-                images.data[0] = (weight * noise)[0, 0, :, :, None]
+                count = 1 + changes if self.spare_row and side <= MAX_MOTION_NOISE_SIZE else 1
+                maps = nn.Parameter(noise.new_zeros(count, side, side, self.channels[side]))
+                maps.data[0] = (weight * noise)[0, 0, :, :, None]
                 weight.data.fill_(1)
-                setattr(self.noises, f"noise_{number}", images)
-                learned.append(images)
+                setattr(self.noises, f"noise_{index}", maps)
+                learned.append(maps)
         return learned
 
     def mapping(self, z: Tensor, truncation: float = 1.0, mean: Tensor | None = None) -> Tensor:
@@ -202,7 +204,7 @@ class FaceGenerator(nn.Module, ABC):
     def sample_codes(
         self, count: int, random: torch.Generator, truncation: float = 1.0, mean: Tensor | None = None
     ) -> Tensor:
-        """Plausible codes (count, L, D), whose rows are all the same: see :meth:`mapping`."""
+        """Sample codes (count, L, D) whose rows are all equal; see :meth:`mapping`."""
         noise = torch.randn(count, self.z_dim, generator=random).to(self.input.input)
         return self.mapping(noise, truncation, mean)
 
@@ -211,17 +213,17 @@ class FaceGenerator(nn.Module, ABC):
         return checkpoint(block, *inputs, use_reentrant=False) if self.checkpointing else block(*inputs)
 
 
-def noise_at(images: Tensor, row: Tensor) -> Tensor:
-    """Noise (1 or B, 1 or C, H, W) of frames whose codes have the last row (B, D).
+def noise_at(maps: Tensor, row: Tensor) -> Tensor:
+    """Compute the noise (1 or B, 1 or C, H, W) for frames whose codes have the last row ``row`` (B, D).
 
     Args:
-        images: (1, 1, H, W) is the noise; or (1 + K, H, W, C), learned: first the noise of each channel, then what the
-            row's first K numbers, which get no gradient, add to it.
+        maps: a plain noise map (1, 1, H, W), or a trainable one (1 + K, H, W, C): a per-channel base, followed by K
+            motion components that are weighted by the row's first K entries. The row gets no gradient.
     """
-    if images.shape[1] == 1:
-        return images
-    if len(images) > 1:
-        shares = F.pad(row.detach()[:, : len(images) - 1], (1, 0), value=1.0).to(images)
+    if maps.shape[1] == 1:
+        return maps
+    if len(maps) > 1:
+        weights = F.pad(row.detach()[:, : len(maps) - 1], (1, 0), value=1.0).to(maps)
         with torch.autocast(row.device.type, enabled=False):  # casting would take longer than the sum
-            images = torch.tensordot(shares, images, dims=1)
-    return images.permute(0, 3, 1, 2)
+            maps = torch.tensordot(weights, maps, dims=1)
+    return maps.permute(0, 3, 1, 2)

@@ -13,7 +13,7 @@ EDITED_ROWS = 11
 
 
 class LatentTransformer(nn.Module):
-    """(B, L, D) codes to codes with one attribute moved by a coefficient."""
+    """Shifts one attribute of codes (B, L, D) by a coefficient."""
 
     def __init__(self, n_latent: int = 18, style_dim: int = 512) -> None:
         super().__init__()
@@ -21,9 +21,9 @@ class LatentTransformer(nn.Module):
         self.dense = nn.ModuleList(EqualLinear(style_dim, style_dim) for _ in range(n_latent))
 
     def forward(self, w: Tensor, coefficient: Tensor, rows: int | None = None) -> Tensor:
-        """w_i + coefficient (A_i w_i + b_i) for each row i of codes (B, L, D), or for the first ``rows`` alone.
+        """Return w_i + coefficient (A_i w_i + b_i) for each row i of codes (B, L, D), or only the first ``rows``.
 
-        There is a coefficient for each code, (B,).
+        ``coefficient`` is (B,), one for each code.
         """
         change = torch.stack([layer(w[:, i]) for i, layer in enumerate(self.dense)], dim=1)
         if rows is not None:

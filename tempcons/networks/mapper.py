@@ -19,12 +19,12 @@ ZERO_SCALE = 1e-3
 
 
 class LevelsMapper(nn.Module):
-    """(B, L, D) codes to (B, L, D) residuals; rows of a level that is off get zero.
+    """Maps codes (B, L, D) to residuals (B, L, D), which are zero in the rows of disabled levels.
 
     Args:
-        style_dim: D.
-        n_latent: L; levels without rows (fine, for L <= 8) have no parameters.
-        levels: in use, of ``LEVELS``: rows 0-3, 4-7 and 8 up.
+        style_dim: length D of a row.
+        n_latent: number of rows L; levels without rows (fine, for L <= 8) have no parameters.
+        levels: the enabled keys of ``LEVELS``, for rows 0-3, 4-7 and from 8.
         init: "random", or "zero" for residuals near zero.
     """
 

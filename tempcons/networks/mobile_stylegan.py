@@ -1,4 +1,4 @@
-"""MobileStyleGAN: a small student of StyleGAN2 that reads its teacher's codes.
+"""MobileStyleGAN: a small network distilled from StyleGAN2, which takes the same latent codes.
 
 Convolutions are separable: a depthwise 3x3 one, then a pointwise one. Upsampling is an inverse Haar transform, and so
 is the output.
@@ -23,31 +23,34 @@ from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear,
 from tempcons.networks.styled_mix import styled_mix
 
 HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # px, channels
-BEFORE_HEAD = HEAD_SIZE // 2  # px of the features that it draws from
-# What tuning changes above this size is texture, at half of the cost of a step.
-LEARNS_UP_TO = 128  # px
-# Learning rate of depthwise kernels and biases, as a share of the pointwise ones'. At the same rate, a generator tuned
-# on a clip can't draw glasses any more if the clip shows none.
-SLOW = 0.1
-REACH = 2  # px of a block's input: one for its two convolutions, and one for all that follow
+BEFORE_HEAD = HEAD_SIZE // 2  # px of the features that the head takes
+# Tuning the layers above this size changes only texture, and accounts for half of the cost of a step.
+MAX_TUNED_SIZE = 128  # px
+# Learning rate of depthwise kernels and biases, relative to the pointwise kernels. At the same rate, a generator that
+# is tuned on a clip without glasses can no longer render any.
+SLOW_LR_MUL = 0.1
+RECEPTIVE_MARGIN = 2  # px of a block's input: one for its two convolutions, and one for all later layers
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
 HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # from the four bands to 2x2 pixels
 
 
 def inverse_haar(bands: Tensor) -> Tensor:
-    """One level of wavelet bands (B, 4C, H, W) to images (B, C, 2H, 2W), with channels last in memory.
+    """Invert one level of Haar bands (B, 4C, H, W) to images (B, C, 2H, 2W) in channels-last layout.
 
-    The C low bands come first, then as many each of the steps between rows, between columns and both. They are halved:
-    the low one is the mean of 2x2 pixels.
+    The C low-pass bands come first, then C each of the vertical, horizontal and diagonal details. The bands are halved,
+    so the low-pass band is the mean of 2x2 pixels.
     """
     with torch.autocast(bands.device.type, enabled=False):  # images stay in full precision
         pixels = bands.new_tensor(HAAR) @ bands.permute(0, 2, 3, 1).unflatten(3, (4, -1))  # (B, H, W, 4, C)
     return pixels.unflatten(3, (2, 2)).transpose(2, 3).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
 
 
-def _reaching(part: slice, size: int, side: int) -> slice:
-    """Rows of features of ``side`` px on which some rows of an image of ``size`` px depend."""
-    return slice(max(0, part.start * side // size - REACH), min(side, math.ceil(part.stop * side / size) + REACH))
+def _receptive_range(window: slice, size: int, side: int) -> slice:
+    """Return the rows of a feature map of ``side`` px that a window of an image of ``size`` px depends on."""
+    return slice(
+        max(0, window.start * side // size - RECEPTIVE_MARGIN),
+        min(side, math.ceil(window.stop * side / size) + RECEPTIVE_MARGIN),
+    )
 
 
 class SeparableConv(nn.Module):
@@ -59,7 +62,7 @@ class SeparableConv(nn.Module):
     def __init__(self, in_channel: int, out_channel: int, style_dim: int) -> None:
         super().__init__()
         self.modulation = EqualLinear(style_dim, in_channel, bias_init=1.0)
-        self.spatial = nn.Parameter(torch.randn(in_channel, 1, 3, 3) / (3 * SLOW))
+        self.spatial = nn.Parameter(torch.randn(in_channel, 1, 3, 3) / (3 * SLOW_LR_MUL))
         self.weight = nn.Parameter(torch.randn(out_channel, in_channel, 1, 1))
         self.noise = nn.ParameterDict({"weight": torch.zeros(1)})
         self.bias = nn.Parameter(torch.zeros(out_channel))
@@ -67,14 +70,14 @@ class SeparableConv(nn.Module):
 
     def forward(self, x: Tensor, w: Tensor, noise: Tensor | None = None) -> Tensor:
         """(B, C, H, W) features and (B, D) codes to (B, C', H, W) features."""
-        x = F.conv2d(x, (self.spatial * SLOW).to(x.dtype), padding=1, groups=x.shape[1])
-        if noise is not None and noise.shape[1] == 1:  # a learned one is as strong as it should be
+        x = F.conv2d(x, (self.spatial * SLOW_LR_MUL).to(x.dtype), padding=1, groups=x.shape[1])
+        if noise is not None and noise.shape[1] == 1:  # a fitted noise map already includes its weight
             noise = self.noise["weight"] * noise
-        return styled_mix(x, self.weight.flatten(1), self.modulation(w) * self.scale, self.bias * SLOW, noise)
+        return styled_mix(x, self.weight.flatten(1), self.modulation(w) * self.scale, self.bias * SLOW_LR_MUL, noise)
 
 
 class FirstConv(nn.Module):
-    """The same with one ordinary 3x3 convolution, at 4x4."""
+    """The first layer, at 4x4: like :class:`SeparableConv`, but with one ordinary 3x3 convolution."""
 
     def __init__(self, channel: int, style_dim: int) -> None:
         super().__init__()
@@ -87,12 +90,12 @@ class FirstConv(nn.Module):
     def forward(self, x: Tensor, w: Tensor, noise: Tensor | None) -> Tensor:
         style = self.modulation(w)[:, :, None, None] * self.scale
         patches = F.unfold(x * style, 3, padding=1).mT  # conv2d would rearrange 2 million weights for 16 pixels
-        x = F.linear(patches.contiguous(), self.weight.flatten(1), self.bias * SLOW).mT.reshape(x.shape)
+        x = F.linear(patches.contiguous(), self.weight.flatten(1), self.bias * SLOW_LR_MUL).mT.reshape(x.shape)
         return F.leaky_relu(x if noise is None else x + self.noise["weight"] * noise, LEAKY_SLOPE)
 
 
 class Block(nn.Module):
-    """Features at twice the size, from two rows of the codes."""
+    """Doubles the resolution of the features, driven by two rows of the codes."""
 
     def __init__(self, in_channel: int, out_channel: int, style_dim: int) -> None:
         super().__init__()
@@ -108,7 +111,7 @@ class Block(nn.Module):
 
 
 class ToBands(nn.Module):
-    """Features to the wavelet bands of a colour image, the 3 low ones first."""
+    """Maps features to the wavelet bands of an RGB image; the 3 low-pass bands come first."""
 
     def __init__(self, in_channel: int, style_dim: int) -> None:
         super().__init__()
@@ -118,13 +121,13 @@ class ToBands(nn.Module):
         self.scale = 1 / math.sqrt(in_channel)
 
     def forward(self, x: Tensor, w: Tensor, bands: int) -> Tensor:
-        """The first ``bands`` wavelet bands, (B, bands, H, W), halved."""
+        """Return the first ``bands`` wavelet bands (B, bands, H, W), halved."""
         x = x * self.modulation(w)[:, :, None, None].to(x.dtype)
         return F.conv2d(x, self.weight[:bands] * (self.scale / 2), self.bias[:bands] / 2)
 
 
 class Head(nn.Module):
-    """Draws ``HEAD_SIZE`` px from the features at half of it, in place of the blocks that it has learned to imitate."""
+    """Renders ``HEAD_SIZE`` px from features of half that size; it is distilled from the blocks that it replaces."""
 
     def __init__(self, in_channel: int, style_dim: int) -> None:
         super().__init__()
@@ -139,18 +142,18 @@ class Head(nn.Module):
 
 
 class MobileStyleGAN(FaceGenerator):
-    """The student's generator.
+    """The MobileStyleGAN generator.
 
     Args:
         size: side of the images in px: twice that of the last features, the same, or ``HEAD_SIZE``.
         channels: channels by resolution; None: the published ones.
-        n_latent: its teacher's, the last of which it doesn't read.
+        n_latent: rows of the teacher's codes; the last one is not read.
         style_dim, n_mlp: see :class:`FaceGenerator`.
     """
 
     spare_row = True
     blocks: Any  # a ModuleList of Block
-    head: Any  # a Head; None where there are no features for it
+    head: Any  # a Head, or None if the network has no features of its input size
 
     def __init__(
         self,
@@ -171,68 +174,73 @@ class MobileStyleGAN(FaceGenerator):
         self.add_noises()
 
     @property
-    def with_head(self) -> bool:
-        """Whether the head draws the images."""
+    def uses_head(self) -> bool:
+        """Whether the head renders the images."""
         return self.size == HEAD_SIZE and self.head is not None
 
-    def grow(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
+    def run_blocks(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         (x,) = features
-        for row, _, block in self._blocks(x.shape[-1], min(size, BEFORE_HEAD) if self.with_head else size):
+        for row, _, block in self._blocks(x.shape[-1], min(size, BEFORE_HEAD) if self.uses_head else size):
             x = self.run(block, x, w[:, row : row + 2], noises[row : row + 2])
         return (x,)
 
     def _blocks(self, above: int, size: int) -> list[tuple[int, int, Block]]:
-        """First row, px and block of the features from ``above`` to ``size`` px."""
-        every = zip(count(1, 2), list(self.channels)[1:], self.blocks, strict=False)
-        return [found for found in every if above < found[1] <= size]
+        """Return first row, resolution and block for the resolutions after ``above``, up to ``size`` px."""
+        blocks = zip(count(1, 2), list(self.channels)[1:], self.blocks, strict=False)
+        return [entry for entry in blocks if above < entry[1] <= size]
 
     def draw_window(self, w: Tensor, rows: slice, columns: slice, size: int | None = None) -> Tensor:
-        """(B, 3, h, w): these rows and columns of the images, from only those features that reach them.
+        """Render a window (B, 3, h, w) of the images, computing only the features in its receptive field.
 
         Args:
             w: (B, L, D) codes.
-            size: of the whole images in px; None: the generator's own.
+            size: side of the full images in px; None for the generator's size.
         """
         size = size or self.size
-        last = BEFORE_HEAD if self.with_head and size == HEAD_SIZE else min(size, max(self.channels))
-        x, window = self.features_around(w, rows, columns, size, last)
+        last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
+        x, window = self.window_features(w, rows, columns, size, last)
         return self._image(x, w, last, size)[(..., *window)]
 
-    def features_around(
+    def window_features(
         self, w: Tensor, rows: slice, columns: slice, size: int, last: int
     ) -> tuple[Tensor, tuple[slice, slice]]:
-        """The features of ``last`` px that reach a window of images of ``size`` px, and its place in what they draw."""
+        """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
         noises = self._stored_noises(w)
-        (x,), top, left = self._grown(w, noises, 4), 0, 0
+        (x,), top, left = self._features_from_input(w, noises, 4), 0, 0
         for row, side, block in self._blocks(4, last):
-            down, across = (_reaching(part, size, side // 2) for part in (rows, columns))
-            x = x[..., down.start - top : down.stop - top, across.start - left : across.stop - left]
-            top, left = 2 * down.start, 2 * across.start
-            cut = [noise[..., top : 2 * down.stop, left : 2 * across.stop] for noise in noises[row : row + 2]]
-            x = self.run(block, x, w[:, row : row + 2], cut)
+            row_range, column_range = (_receptive_range(part, size, side // 2) for part in (rows, columns))
+            x = x[
+                ..., row_range.start - top : row_range.stop - top, column_range.start - left : column_range.stop - left
+            ]
+            top, left = 2 * row_range.start, 2 * column_range.start
+            window_noises = [
+                noise[..., top : 2 * row_range.stop, left : 2 * column_range.stop] for noise in noises[row : row + 2]
+            ]
+            x = self.run(block, x, w[:, row : row + 2], window_noises)
         top, left = top * size // last, left * size // last
         return x, (slice(rows.start - top, rows.stop - top), slice(columns.start - left, columns.stop - left))
 
-    def draw(self, features: Features, w: Tensor) -> Tensor:
+    def to_image(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features
         return self._image(x, w, x.shape[-1], self.size)
 
     def _image(self, x: Tensor, w: Tensor, side: int, size: int) -> Tensor:
-        """Images of ``size`` px from features of ``side`` px, or a part of them from a part."""
+        """Convert features of ``side`` px, or a window of them, to images of ``size`` px."""
         row = 2 * list(self.channels).index(side) + 1
-        if self.with_head and size == HEAD_SIZE:
+        if self.uses_head and size == HEAD_SIZE:
             image: Tensor = self.head(x, w[:, row : row + 3])
             return image
         image = self.output(x, w[:, row], 12 if size > side else 3).to(w.dtype)
         return (inverse_haar(image) if size > side else image).contiguous()
 
     def layer_parameters(self, first: int) -> list[nn.Parameter]:
-        """See :class:`FaceGenerator`; layers above 128 px stay as they are, and so does the strength of noise."""
+        """See :class:`FaceGenerator`; the layers above 128 px and the noise weights are excluded."""
         layers: list[nn.Module] = [self.conv1]
         for block, side in zip(self.blocks, list(self.channels)[1:], strict=True):
-            if side <= LEARNS_UP_TO:
+            if side <= MAX_TUNED_SIZE:
                 layers += [nn.ModuleList([block.modulation, block.conv1]), block.conv2]
-        last = [] if self.size == HEAD_SIZE else [self.output]  # a tuned head draws no glasses if the clip shows none
+        # a head that is tuned on a clip without glasses can no longer render any
+        last = [] if self.size == HEAD_SIZE else [self.output]
         named = (pair for layer in [*layers[first:], *last] for pair in layer.named_parameters())
         return [parameter for name, parameter in named if not name.endswith("noise.weight")]
 

@@ -24,17 +24,17 @@ SHIFT, SCALE = (-0.030, -0.088, -0.188), (0.458, 0.448, 0.450)
 
 
 class BlockConv(nn.Module):
-    """A strided convolution of images, as a plain one of their blocks of pixels, whose gradient is much faster."""
+    """A strided convolution, computed as a plain one on pixel-unshuffled images for a much faster gradient."""
 
     def __init__(self, conv: nn.Conv2d) -> None:
         super().__init__()
         self.kernel, self.stride, self.padding = conv.kernel_size[0], conv.stride[0], int(conv.padding[0])
-        spare = -self.kernel % self.stride
-        self.weight = nn.Parameter(F.pixel_unshuffle(F.pad(conv.weight, (0, spare, 0, spare)), self.stride))
+        extra = -self.kernel % self.stride
+        self.weight = nn.Parameter(F.pixel_unshuffle(F.pad(conv.weight, (0, extra, 0, extra)), self.stride))
         self.bias = conv.bias
 
     def forward(self, x: Tensor) -> Tensor:
-        """Images (B, C, H, W) to the features of the convolution that it stands for."""
+        """Apply the equivalent of the original convolution to images (B, C, H, W)."""
         outputs = [(side + 2 * self.padding - self.kernel) // self.stride + 1 for side in x.shape[2:]]
         height, width = (self.stride * (count + self.weight.shape[-1] - 1) - self.padding for count in outputs)
         x = F.pad(x, (self.padding, width - x.shape[3], self.padding, height - x.shape[2]))
@@ -70,9 +70,9 @@ class FeatureDistance(nn.Module):
         self.eval().requires_grad_(False)
 
     def features(self, images: Tensor) -> Features:
-        """Features (B, C_k, H_k, W_k) of images (B, 3, H, W) in [-1, 1]; keep those of images that don't change.
+        """Compute features (B, C_k, H_k, W_k) of images (B, 3, H, W) in [-1, 1]; cache those of fixed images.
 
-        They have unit length, and are scaled by how much each channel counts.
+        They are normalised to unit length, then scaled by the learned channel weights.
         """
         check_images(images, "images")
         shift, scale = images.new_tensor([SHIFT, SCALE])[..., None, None]
@@ -81,24 +81,25 @@ class FeatureDistance(nn.Module):
             x = layer(x)
             if index in LAYERS:
                 taps.append(x.to(images.dtype))
-        lengths = [(tap.square().sum(dim=1, keepdim=True) + 1e-10).rsqrt() for tap in taps]
+        inverse_norms = [(tap.square().sum(dim=1, keepdim=True) + 1e-10).rsqrt() for tap in taps]
         scales = self.channel_scales
-        return tuple(tap * length * scale for tap, length, scale in zip(taps, lengths, scales, strict=True))
+        return tuple(
+            tap * inverse_norm * scale for tap, inverse_norm, scale in zip(taps, inverse_norms, scales, strict=True)
+        )
 
     def distance_of_features(self, x: Features, y: Features) -> Tensor:
-        """(B,) distances of images with features x and y."""
+        """Return the distances (B,) between images with features x and y."""
         return torch.stack([layer.mean(dim=(1, 2, 3)) for layer in _squared_distances(x, y)]).sum(0)
 
     def map_of_features(self, x: Features, y: Features, size: tuple[int, int] | torch.Size) -> Tensor:
-        """(B, 1, H, W) distance at every pixel, for any size (H, W): all layers enlarged bilinearly and
-        added."""
+        """Return a distance map (B, 1, H, W) of any ``size``: the sum of all layers, upsampled bilinearly."""
         sums: dict[torch.Size, Tensor] = {}
-        for layer in _squared_distances(x, y):  # those of one size are enlarged together
+        for layer in _squared_distances(x, y):  # layers of the same size are upsampled together
             sums[layer.shape] = sums[layer.shape] + layer if layer.shape in sums else layer
         return torch.stack([F.interpolate(layer, size, mode="bilinear") for layer in sums.values()]).sum(0)
 
     def forward(self, x: Tensor, y: Tensor) -> Tensor:
-        """(B,) distances between images x and y, (B, 3, H, W).
+        """Return the distances (B,) between images x and y, (B, 3, H, W).
 
         Raises:
             ValueError: images of different shapes, or outside [-1, 1].
@@ -110,5 +111,5 @@ class FeatureDistance(nn.Module):
 
 
 def _squared_distances(x: Features, y: Features) -> list[Tensor]:
-    """(B, 1, H_k, W_k) squared distances of the features at every position."""
+    """Return the squared distances (B, 1, H_k, W_k) between the features at every position."""
     return [(a - b).square().sum(dim=1, keepdim=True) for a, b in zip(x, y, strict=True)]

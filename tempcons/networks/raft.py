@@ -18,10 +18,10 @@ from tempcons.errors import check_images
 from tempcons.warp import pixel_grid, warp
 
 # The network computes flow for cells of 8 x 8 px; its correlation pyramid needs 16 cells on a side.
-CELL, SMALLEST_SIDE = 8, 128
+CELL, MIN_SIDE = 8, 128
 
-# Lucas-Kanade steps of :func:`sharpen`: the standard deviation in px of each one's window, and that of the
-# blur of the flow after each.
+# Standard deviations in px for :func:`refine_flow`: of each Lucas-Kanade step's window, and of the blur of the flow
+# after each step.
 WINDOWS, SMOOTHNESS = (4.0, 3.0, 2.0), 2.5
 # Differences in [-1, 1] beyond which pixels count as outliers.
 OUTLIER = 0.02
@@ -44,16 +44,16 @@ class RaftFlow(nn.Module):
         self.updates, self.name = updates, f"{name}-{updates}"
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
-        """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1], of any size; each is encoded once."""
+        """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1] of any size; each is encoded once."""
         check_images(a, "images")
         flow, hidden = self._update(self._prepare(torch.cat([a, b])))
         forward, backward = self._to_pixels(flow, hidden, a.shape[-2], a.shape[-1]).chunk(2)
         return forward, backward
 
     def _update(self, images: Tensor) -> tuple[Tensor, Tensor]:
-        """Flow in cells (2B, 2, h, w) and the last hidden state, as in torchvision's ``RAFT.forward``.
+        """Return the flow in cells (2B, 2, h, w) and the last hidden state, as in torchvision's ``RAFT.forward``.
 
-        That one enlarges the flow after every update, and encodes images again for the way back.
+        That method is slower: it upsamples the flow after every update, and encodes the images again for backward flow.
         """
         model, block = self.model, self.model.update_block
         features = model.feature_encoder(images)
@@ -66,54 +66,54 @@ class RaftFlow(nn.Module):
         for _ in range(self.updates):
             flow = flow.detach()  # as in the paper
             correlation = volume.index_pyramid(cells + flow)
-            hidden, change = block(hidden, context, correlation, flow)
-            flow = flow + change
+            hidden, delta = block(hidden, context, correlation, flow)
+            flow = flow + delta
         return flow, hidden
 
     def _prepare(self, images: Tensor) -> Tensor:
-        """Images padded on all sides by their border to whole cells, enough of them."""
-        y, x = (max(SMALLEST_SIDE - side, -side % CELL) for side in images.shape[-2:])
+        """Pad images on all sides by replication, to a multiple of CELL and at least MIN_SIDE."""
+        y, x = (max(MIN_SIDE - side, -side % CELL) for side in images.shape[-2:])
         return F.pad(images, (x // 2, x - x // 2, y // 2, y - y // 2), mode="replicate")
 
     def _to_pixels(self, flow: Tensor, hidden: Tensor, height: int, width: int) -> Tensor:
-        """Flow in cells to flow in pixels (2B, 2, H, W)."""
+        """Upsample flow in cells to flow in pixels (2B, 2, H, W)."""
         predictor = self.model.mask_predictor
-        large = upsample_flow(flow, None if predictor is None else predictor(hidden))
-        top, left = (large.shape[-2] - height) // 2, (large.shape[-1] - width) // 2
-        return large[..., top : top + height, left : left + width]
+        upsampled = upsample_flow(flow, None if predictor is None else predictor(hidden))
+        top, left = (upsampled.shape[-2] - height) // 2, (upsampled.shape[-1] - width) // 2
+        return upsampled[..., top : top + height, left : left + width]
 
 
 class SmallImageRaftFlow(RaftFlow):
-    """RAFT-small for images of about 128 px: aligned with its cells, sharpened at full resolution.
+    """RAFT-small for images of about 128 px, with cell-aligned upsampling and refinement at full resolution.
 
-    The network says where a face has moved, and needs few updates, as the sharpening says where exactly. Gradients
-    reach the images through the sharpening alone.
+    The network needs few updates, because it only has to provide coarse flow for the Lucas-Kanade refinement. Gradients
+    reach the images only through the refinement.
 
-    Its strided convolutions look at every eighth pixel, cell i at pixel 8 i. The paper's enlargement moves
-    flow by up to 7 px from there, which matters little at its sizes and much at these.
+    RAFT's strided convolutions centre cell i at pixel 8 i. The paper's upsampling shifts the flow by up to 7 px from
+    there, which is negligible at its image sizes but not at these.
     """
 
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
-        """(F_{a->b}, F_{b->a}) of images (B, 3, H, W) in [-1, 1]."""
+        """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
         with torch.no_grad():
             flow = torch.cat(super().pair(a, b))
-        forward, backward = sharpen(flow, torch.cat([a, b]), torch.cat([b, a])).chunk(2)
+        forward, backward = refine_flow(flow, torch.cat([a, b]), torch.cat([b, a])).chunk(2)
         return forward, backward
 
     def _prepare(self, images: Tensor) -> Tensor:
-        """Images, padded so that there is a cell at or beyond the last pixel."""
-        below, right = (max(SMALLEST_SIDE - side, (1 - side) % CELL + CELL - 1) for side in images.shape[-2:])
+        """Pad images so that there is a cell at or beyond the last pixel."""
+        below, right = (max(MIN_SIDE - side, (1 - side) % CELL + CELL - 1) for side in images.shape[-2:])
         return F.pad(images, (0, right, 0, below), mode="replicate")
 
     def _to_pixels(self, flow: Tensor, hidden: Tensor, height: int, width: int) -> Tensor:
-        """Flow in cells to flow in pixels (2B, 2, H, W), cell i at pixel 8 i."""
+        """Upsample flow in cells to flow in pixels (2B, 2, H, W), with cell i at pixel 8 i."""
         size = [CELL * (cells - 1) + 1 for cells in flow.shape[-2:]]
-        large = CELL * F.interpolate(flow, size=size, mode="bilinear", align_corners=True)
-        return large[..., :height, :width]
+        upsampled = CELL * F.interpolate(flow, size=size, mode="bilinear", align_corners=True)
+        return upsampled[..., :height, :width]
 
 
-def sharpen(flow: Tensor, a: Tensor, b: Tensor) -> Tensor:
-    """Lucas-Kanade steps at full resolution for flow that is right to about two pixels.
+def refine_flow(flow: Tensor, a: Tensor, b: Tensor) -> Tensor:
+    """Refine flow that is accurate to about two pixels with Lucas-Kanade steps at full resolution.
 
     Args:
         flow: (B, 2, H, W) F_{a->b} in px.
@@ -124,27 +124,26 @@ def sharpen(flow: Tensor, a: Tensor, b: Tensor) -> Tensor:
     from adding up.
     """
     with torch.autocast(flow.device.type, enabled=False):  # half precision is too coarse for positions
-        slope_a = image_gradients(a)
+        gradient_a = image_gradients(a)
         for window in WINDOWS:
-            moved, _ = warp(b, flow, "border")
-            slope = (slope_a + image_gradients(moved)) / 2
-            step = lucas_kanade_step(moved - a, slope, window).clamp(-1, 1)
+            warped, _ = warp(b, flow, "border")
+            gradient = (gradient_a + image_gradients(warped)) / 2
+            step = lucas_kanade_step(warped - a, gradient, window).clamp(-1, 1)
             flow = gaussian_blur(flow + step, SMOOTHNESS)
     return flow
 
 
-def lucas_kanade_step(difference: Tensor, slope: Tensor, window: float) -> Tensor:
-    """(B, 2, H, W) step d in px: least squares of difference + slope . d + c in a Gaussian window about each
-    pixel.
+def lucas_kanade_step(difference: Tensor, gradient: Tensor, window: float) -> Tensor:
+    """Solve for the update d (B, 2, H, W) in px that minimises (difference + gradient . d + c)^2 in each window.
 
-    The constant c takes up changes of brightness.
+    The constant c absorbs changes of brightness.
 
     Args:
-        difference: (B, C, H, W) of the moved image from the fixed one.
-        slope: (B, C, 2, H, W) their gradients.
-        window: standard deviation in px.
+        difference: (B, C, H, W) warped image minus fixed image.
+        gradient: (B, C, 2, H, W) their spatial gradients.
+        window: standard deviation in px of the Gaussian window around each pixel.
     """
-    x, y = slope.unbind(2)
+    x, y = gradient.unbind(2)
     weight = (difference.square().mean(1, keepdim=True) + OUTLIER**2).rsqrt()
     products = [x, y, difference, x * x, x * y, y * y, x * difference, y * difference]
     means = torch.cat([product.mean(1, keepdim=True) for product in products], 1)
@@ -156,7 +155,7 @@ def lucas_kanade_step(difference: Tensor, slope: Tensor, window: float) -> Tenso
 
 
 def image_gradients(images: Tensor) -> Tensor:
-    """(B, C, 2, H, W) central differences along x and y."""
+    """Return the central differences (B, C, 2, H, W) along x and y."""
     padded = F.pad(images, (1, 1, 1, 1), mode="replicate")
     x = padded[..., 1:-1, 2:] - padded[..., 1:-1, :-2]
     y = padded[..., 2:, 1:-1] - padded[..., :-2, 1:-1]
@@ -164,12 +163,12 @@ def image_gradients(images: Tensor) -> Tensor:
 
 
 def gaussian_blur(values: Tensor, sigma: float) -> Tensor:
-    """Values (B, C, H, W) blurred by ``sigma`` px, borders repeated; on small images faster than a convolution."""
-    down, across = (_blur_matrix(side, sigma).to(values) for side in values.shape[-2:])
-    return down @ (values @ across.T)
+    """Blur (B, C, H, W) by ``sigma`` px with replicated borders; on small images, matrix products beat convolutions."""
+    vertical, horizontal = (_blur_matrix(side, sigma).to(values) for side in values.shape[-2:])
+    return vertical @ (values @ horizontal.T)
 
 
 @lru_cache
 def _blur_matrix(side: int, sigma: float) -> Tensor:
-    """(side, side): how much of each pixel of a line goes into each blurred one."""
+    """Return the (side, side) matrix of a one-dimensional Gaussian blur."""
     return torch.from_numpy(gaussian_filter1d(np.eye(side, dtype=np.float32), sigma, 0, mode="nearest", truncate=2.5))

@@ -1,7 +1,7 @@
-"""The few linear readouts of the codes that decide what glasses, or a beard, look like.
+"""Linear probes of the codes that determine the appearance of glasses or a beard.
 
-They matter much on a face that has such a thing, and little on one that hasn't. There nothing in the frames says what
-they are: they wander as the face moves, and what an edit adds would come and go with them.
+They have a large effect on a face that has the attribute, and little on one that doesn't. In that case the frames don't
+constrain them, so they drift as the face moves, and glasses or a beard added by an edit would flicker.
 """
 
 import torch
@@ -9,12 +9,12 @@ from torch import Tensor, nn
 
 
 class Readouts(nn.Module):
-    """Sets K readouts of codes (B, L, D) to the values that a face without the thing usually has.
+    """Projects codes (B, L, D) so that K linear probes take the typical values of a face without the attribute.
 
     Args:
-        readouts: (K, L D).
-        directions: (K, L D), each of which changes one readout alone, by 1.
-        usual: (K,).
+        readouts: (K, L D) weights of the probes.
+        directions: (K, L D); each changes one probe by 1 and leaves the others unchanged.
+        usual: (K,) target values.
     """
 
     def __init__(self, readouts: Tensor, directions: Tensor, usual: Tensor) -> None:

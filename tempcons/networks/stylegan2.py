@@ -24,7 +24,7 @@ from tempcons.networks.generator import (
     Features,
 )
 
-# By resolution, of the official networks: 512 up to 32 px, then half as many at each size.
+# Channels of the official networks by resolution: 512 up to 64 px, then half as many at each size.
 CHANNELS = {size: min(512, 32768 // size) for size in (4, 8, 16, 32, 64, 128, 256, 512, 1024)}
 
 
@@ -44,7 +44,7 @@ class Blur(nn.Module):
         self.register_buffer("kernel", torch.outer(taps, taps) / 16)  # sums to 4: three of four pixels are zero before
 
     def per_channel(self, x: Tensor) -> Tensor:
-        """The kernel once for each channel of x."""
+        """Return the kernel as depthwise weights for the channels of x."""
         return self.kernel.to(x.dtype).expand(x.shape[1], 1, 4, 4)
 
     def forward(self, x: Tensor) -> Tensor:
@@ -52,7 +52,7 @@ class Blur(nn.Module):
 
 
 class Upsample(Blur):
-    """Twice the size: zeros between pixels, then the low-pass filter."""
+    """Doubles the resolution by inserting zeros between pixels and low-pass filtering."""
 
     def forward(self, x: Tensor) -> Tensor:
         return F.conv_transpose2d(x, self.per_channel(x), stride=2, padding=1, groups=x.shape[1])
@@ -61,8 +61,8 @@ class Upsample(Blur):
 class ModulatedConv2d(nn.Module):
     """Convolution whose weights are modulated, and demodulated, by a style.
 
-    The style scales the channels before an ordinary convolution and after it. That equals modulating the
-    weights image by image, and needs no convolution in groups.
+    The style scales the channels before and after an ordinary convolution. This equals modulating the weights per
+    image, and needs no grouped convolution.
     """
 
     def __init__(
@@ -94,8 +94,8 @@ class ModulatedConv2d(nn.Module):
             x = F.conv2d(x, weight, padding=weight.shape[-1] // 2)
         if self.demodulate:
             energy = weight.square().sum(dim=(2, 3))
-            length = torch.rsqrt(F.linear(style.square(), energy) + 1e-8)
-            x = x * length[:, :, None, None].to(x.dtype)
+            inverse_norm = torch.rsqrt(F.linear(style.square(), energy) + 1e-8)
+            x = x * inverse_norm[:, :, None, None].to(x.dtype)
         return x
 
 
@@ -121,7 +121,7 @@ class StyledConv(nn.Module):
 
 
 class ToRGB(nn.Module):
-    """Features to an image, added to the upsampled image of the block before."""
+    """Converts features to an image, and adds the upsampled image of the previous block."""
 
     def __init__(self, in_channel: int, style_dim: int, upsample: bool, clamp: float | None) -> None:
         super().__init__()
@@ -165,14 +165,14 @@ class Generator(FaceGenerator):
         self.conv1 = StyledConv(first, first, style_dim, False, conv_clamp)
         self.to_rgb1 = ToRGB(first, style_dim, False, conv_clamp)
         self.convs, self.to_rgbs = nn.ModuleList(), nn.ModuleList()
-        for before, here in pairwise(self.channels.values()):
-            self.convs.append(StyledConv(before, here, style_dim, True, conv_clamp))
-            self.convs.append(StyledConv(here, here, style_dim, False, conv_clamp))
-            self.to_rgbs.append(ToRGB(here, style_dim, True, conv_clamp))
+        for in_channels, out_channels in pairwise(self.channels.values()):
+            self.convs.append(StyledConv(in_channels, out_channels, style_dim, True, conv_clamp))
+            self.convs.append(StyledConv(out_channels, out_channels, style_dim, False, conv_clamp))
+            self.to_rgbs.append(ToRGB(out_channels, style_dim, True, conv_clamp))
         self.add_noises()
 
-    def grow(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
-        """See :class:`FaceGenerator`; with the image so far."""
+    def run_blocks(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
+        """See :class:`FaceGenerator`; the features include the RGB skip image."""
         x, image = features if len(features) > 1 else (*features, self.to_rgb1(*features, w[:, 1]))
         for block in range(len(self.to_rgbs)):
             row = 2 * block + 1
@@ -180,13 +180,13 @@ class Generator(FaceGenerator):
                 x, image = self.run(self._block, block, x, image, w[:, row : row + 3], noises[row : row + 2])
         return x, image
 
-    def draw(self, features: Features, w: Tensor) -> Tensor:
+    def to_image(self, features: Features, w: Tensor) -> Tensor:
         return features[1].to(w.dtype)
 
     def _block(
         self, block: int, x: Tensor, image: Tensor, w: Tensor, noises: Sequence[Tensor | None]
     ) -> tuple[Tensor, Tensor]:
-        """Features and image at twice the size, from three rows of the codes (B, 3, D)."""
+        """Double the resolution of features and image, driven by three rows of the codes (B, 3, D)."""
         x = self.convs[2 * block](x, w[:, 0], noises[0])
         x = self.convs[2 * block + 1](x, w[:, 1], noises[1])
         return x, self.to_rgbs[block](x, w[:, 2], image)
@@ -204,7 +204,7 @@ class Generator(FaceGenerator):
         return [layer.conv.modulation for layer in [*self.convolutions(), self.to_rgbs[-1]]]
 
     def style_space(self, with_rgb: bool) -> list[EqualLinear]:
-        """Per resolution its convolutions, then its RGB output."""
+        """Return, for each resolution, the affine layers of its convolutions and then of its RGB output."""
         layers: list[Any] = [self.conv1, self.to_rgb1]
         for block, output in enumerate(self.to_rgbs):
             layers += [*self.convs[2 * block : 2 * block + 2], output]

@@ -1,7 +1,8 @@
-"""Thumbnails of the small generator's images, in a fifth of the time.
+"""A low-resolution proxy of the default generator, which renders in a fifth of the time.
 
-Pose, shape and expression are settled in its features of 32 px; most of the arithmetic comes after them. A narrow
-network has learned to imitate those blocks at 128 px, closely enough to lead codes most of their way.
+Pose, shape and expression are determined by the generator's features at 32 px, but most of the computation comes after
+them. A narrow network, distilled from those later blocks, renders 128 px closely enough to do most of the optimisation
+of the codes.
 """
 
 import torch
@@ -10,13 +11,13 @@ from torch import Tensor, nn
 from tempcons.networks.generator import EqualLinear, Features
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
 
-SIZE, FEATURES = 128, 32  # px of the images, and of the features that they are drawn from
-ROW, COLOUR_ROWS = 7, slice(8, 14)  # of the codes: the first after these features; those of which it reads the mean
+SIZE, FEATURE_SIZE = 128, 32  # px of the images, and of the features that they are rendered from
+ROW, COLOUR_ROWS = 7, slice(8, 14)  # the first row after those features; the rows whose mean sets the colours
 WIDTHS = (96, 64, 48)  # channels
 
 
 class ThumbnailHead(nn.Module):
-    """Features (B, C, H, W) and codes (B, L, D) to images (B, 3, 4H, 4W), nominally in [-1, 1]."""
+    """Maps features (B, C, H, W) and codes (B, L, D) to images (B, 3, 4H, 4W), nominally in [-1, 1]."""
 
     def __init__(self, in_channel: int = 512, style_dim: int = 512) -> None:
         super().__init__()
@@ -35,7 +36,7 @@ class ThumbnailHead(nn.Module):
 
 
 class Thumbnails(nn.Module):
-    """Stands in for a generator whose blocks after ``FEATURES`` px are the published ones."""
+    """Replaces a generator whose blocks above ``FEATURE_SIZE`` px have the published weights."""
 
     size = SIZE
 
@@ -44,20 +45,20 @@ class Thumbnails(nn.Module):
         self.generator, self.head, self.n_latent = generator, head, generator.n_latent
 
     def synthesis(self, w: Tensor) -> Tensor:
-        """Images (B, 3, SIZE, SIZE) of codes (B, L, D)."""
-        return self.finish(self.features(w, FEATURES), w)
+        """Render images (B, 3, SIZE, SIZE) from codes (B, L, D)."""
+        return self.synthesis_from(self.features(w, FEATURE_SIZE), w)
 
     def features(self, w: Tensor, size: int) -> Features:
-        """The generator's own for codes (B, L, D), of at most ``FEATURES`` px; for :meth:`finish`."""
+        """Compute the generator's features of codes (B, L, D) at ``size`` px, at most ``FEATURE_SIZE``."""
         return self.generator.features(w, size)
 
-    def finish(self, features: Features, w: Tensor) -> Tensor:
-        """The images of :meth:`synthesis`, from the features that lead to them."""
-        image: Tensor = self.head(*self.generator.features(w, FEATURES, features), w)
+    def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
+        """Render the images of :meth:`synthesis` from intermediate features."""
+        image: Tensor = self.head(*self.generator.features(w, FEATURE_SIZE, features), w)
         return image
 
     def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
-        """(B, 3, h, w): these rows and columns of the same."""
-        x, window = self.generator.features_around(w, rows, columns, SIZE, FEATURES)
+        """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
+        x, window = self.generator.window_features(w, rows, columns, SIZE, FEATURE_SIZE)
         image: Tensor = self.head(x, w)[(..., *window)]
         return image

@@ -14,7 +14,7 @@ SLOPE = 0.2
 
 
 class VideoPriorNet(nn.Module):
-    """Maps an original frame to its edited one; flicker is learnt last.
+    """Maps an original frame to its edited frame; flicker is the last thing that it learns.
 
     Differs from the released code: frames of any size are padded and cropped back (there, they lose their
     right and lower border), and bilinear enlargement has half-pixel centres.
@@ -42,7 +42,7 @@ class VideoPriorNet(nn.Module):
                 nn.init.zeros_(module.bias)
 
     def forward(self, frames: Tensor) -> Tensor:
-        """(B, 3, H, W) frames on [0, 1] to (B, 3, H, W), about [0, 1] but not bounded."""
+        """Map frames (B, 3, H, W) in [0, 1] to frames of the same shape, about in [0, 1] but not clamped."""
         check_shape(frames, (None, 3, None, None), "frames")
         height, width = frames.shape[-2:]
         padding = (0, -width % STRIDE, 0, -height % STRIDE)

@@ -1,4 +1,4 @@
-"""Weights that come with the package or are written by runs: safetensors with settings in the header."""
+"""Weights that ship with the package or are written by runs: safetensors files with settings in the header."""
 
 import json
 from dataclasses import dataclass
@@ -24,15 +24,15 @@ class Asset:
 
 
 def list_assets() -> list[str]:
-    """Names of the files that come with the package."""
+    """Return the names of the weights that ship with the package."""
     return sorted(path.stem for path in ASSETS.glob("*.safetensors"))
 
 
 def load_asset(name: str, kind: str | None = None) -> Asset:
-    """Read a file that comes with the package, which must be of ``kind`` if one is given.
+    """Load weights that ship with the package, and check their ``kind`` if one is given.
 
     Raises:
-        WeightsError: no such file, damaged, or of another kind.
+        WeightsError: the file is missing, damaged, or of another kind.
     """
     if name not in list_assets():
         raise WeightsError("weights", f"no weights named {name!r}", near_names(name, list_assets()))
@@ -43,7 +43,7 @@ def read_asset(path: Path, kind: str | None = None) -> Asset:
     """Read a file written by :func:`save_asset`.
 
     Raises:
-        WeightsError: no such file, damaged, or of another kind.
+        WeightsError: the file is missing, damaged, or of another kind.
     """
     try:
         with safe_open(path, "pt") as file:
@@ -55,7 +55,7 @@ def read_asset(path: Path, kind: str | None = None) -> Asset:
         raise WeightsError("weights", f"{path} holds {header['kind']}, not {kind}")
     record = {"name": path.stem, "kind": header["kind"], "sha256": hash_file(path)}
     record |= {"licence": header["licence"], "card": header["card"]}
-    # Copied, as products of matrices depend in their last bits on where in memory these begin.
+    # Clone, because the last bits of a matrix product depend on the memory alignment of its operands.
     tensors = {n: value.float().clone() if value.is_floating_point() else value for n, value in tensors.items()}
     return Asset(tensors, json.loads(header["config"]), record)
 
@@ -69,13 +69,13 @@ def save_asset(
     half: bool = True,
 ) -> None:
     """Write tensors, as float16 unless ``half`` is off, with settings and licence in the header."""
-    kept = {
+    stored = {
         name: (value.half() if half and value.is_floating_point() else value).detach().cpu().contiguous()
         for name, value in tensors.items()
     }
     header = {"kind": kind, "config": json.dumps(config), "licence": licence, "card": f"{path.stem}.md"}
     temporary = path.with_suffix(".tmp")
-    temporary.write_bytes(save(kept, metadata=header))  # save_file lets nobody but the owner read it
+    temporary.write_bytes(save(stored, metadata=header))  # save_file would make the file readable only by its owner
     temporary.replace(path)
 
 
@@ -85,6 +85,6 @@ def save_state(path: Path, tensors: dict[str, Tensor], config: dict[str, Any]) -
 
 
 def load_state(path: Path) -> tuple[dict[str, Tensor], dict[str, Any]]:
-    """Tensors and settings written by :func:`save_state`."""
+    """Read the tensors and settings written by :func:`save_state`."""
     asset = read_asset(path, "run")
     return asset.tensors, asset.config

@@ -1,4 +1,4 @@
-"""Tells which network a file holds by its tensors' names, and renames them to those of this package."""
+"""Recognise the network in a checkpoint by its tensor names, and convert them to this package's names."""
 
 import re
 from collections.abc import Mapping
@@ -8,7 +8,7 @@ from typing import Any
 from torch import Tensor
 
 from tempcons.errors import WeightsError
-from tempcons.weights.pickles import StandIn, as_tensor
+from tempcons.weights.pickles import Placeholder, as_tensor
 
 State = dict[str, Tensor]
 
@@ -16,8 +16,8 @@ GENERATOR, RAFT, MAPPER = "stylegan2", "raft", "styleclip-mapper"
 E4E, RESTYLE_PSP, RESTYLE_E4E = "e4e", "restyle-psp", "restyle-e4e"
 TRANSFORMER, CLIP, SIGLIP = "latent-transformer", "clip", "siglip-text"
 TRUNK, COMPONENTS, TENSOR = "image-features", "ganspace", "tensor"
-# A tensor that only this network has.
-SIGNS = {
+# For each network, the name of a tensor that only it has.
+SIGNATURE_KEYS = {
     "conv1.conv.modulation.weight": GENERATOR,
     "latlayer1.weight": E4E,
     "feature_encoder.convnormrelu.0.weight": RAFT,
@@ -42,14 +42,14 @@ class Checkpoint:
 
     kind: str  # which network it is, one of the names above
     state: State  # its tensors, without prefixes
-    # the generator's tensors; of encoders and mappers the one that they were trained with
+    # the generator's tensors; for encoders and mappers, those of the generator that they were trained with
     generator: State = field(default_factory=dict)
     latent_avg: Tensor | None = None  # mean code, (D,) or (L, D)
     options: dict[str, Any] = field(default_factory=dict)  # settings stored with it
 
     @property
     def resolution(self) -> int | None:
-        """Side in px of the images of the generator that it is or belongs to, if the file has it."""
+        """The image size in px of the generator that the file contains or belongs to, if known."""
         if self.generator:
             return generator_settings(self.generator)["size"]
         rows = count_layers(self.state, r"(?:styles|dense)\.")
@@ -60,85 +60,85 @@ def recognise(root: Any) -> Checkpoint:
     """Find out which network a file's contents belong to.
 
     Raises:
-        WeightsError: none that this package has.
+        WeightsError: the network is not supported.
     """
-    if isinstance(root, Tensor) or (isinstance(root, StandIn) and root.name.endswith("_reconstruct")):
+    if isinstance(root, Tensor) or (isinstance(root, Placeholder) and root.name.endswith("_reconstruct")):
         return Checkpoint(TENSOR, {"": as_tensor(root)})
-    if isinstance(root, StandIn):
+    if isinstance(root, Placeholder):
         root = {"G_ema": root}
     mean = None if root.get("latent_avg") is None else as_tensor(root["latent_avg"])
     if "state_dict" in root:  # an encoder or a mapper, saved with its generator ("decoder") and options
         state, options = tensors(root["state_dict"]), root.get("opts")
-        options = (options.state if isinstance(options, StandIn) else options) or {}
+        options = (options.state if isinstance(options, Placeholder) else options) or {}
         network = with_prefix(state, "encoder.") or with_prefix(state, "mapper.") or state
-        kind = RESTYLE_TYPES.get(options.get("encoder_type", "")) or _kind(network)
+        kind = RESTYLE_TYPES.get(options.get("encoder_type", "")) or _detect_kind(network)
         return Checkpoint(kind, network, with_prefix(state, "decoder."), mean, options)
     network = next((root[key] for key in GENERATOR_KEYS if root.get(key) is not None), root)
-    if isinstance(network, StandIn):
+    if isinstance(network, Placeholder):
         state, options = module_state(network), network.args[0]["state"].get("_init_kwargs", {})
     else:
         state, options = tensors({key: value for key, value in network.items() if key != "latent_avg"}), {}
     if "synthesis.b4.const" in state:
         state, mean = from_nvidia(state), state.get("mapping.w_avg", mean)
-    kind = _kind(state)
+    kind = _detect_kind(state)
     return Checkpoint(kind, state, state if kind == GENERATOR else {}, mean, options)
 
 
-def _kind(state: State) -> str:
-    kind = next((kind for sign, kind in SIGNS.items() if sign in state), None)
+def _detect_kind(state: State) -> str:
+    kind = next((kind for key, kind in SIGNATURE_KEYS.items() if key in state), None)
     if kind is None:
-        some = ", ".join(sorted(state)[:3])
-        raise WeightsError("weights", f"{len(state)} tensors of no supported network ({some}, ...)")
+        examples = ", ".join(sorted(state)[:3])
+        raise WeightsError("weights", f"{len(state)} tensors of no supported network ({examples}, ...)")
     return kind
 
 
 def tensors(state: Mapping[str, Any]) -> State:
-    """A dictionary of tensors, without the prefix of DataParallel."""
+    """Convert a mapping's values to tensors, and strip DataParallel's prefix from its keys."""
     return {key.removeprefix("module."): as_tensor(value) for key, value in state.items()}
 
 
 def with_prefix(state: State, prefix: str) -> State:
-    """The tensors whose name starts with ``prefix``, without it."""
+    """Return the tensors whose names start with ``prefix``, with the prefix removed."""
     return {key.removeprefix(prefix): value for key, value in state.items() if key.startswith(prefix)}
 
 
 def count_layers(state: State, name: str) -> int:
-    """How many layers there are whose names begin with ``name`` and a number."""
-    return len({found[1] for key in state if (found := re.match(rf"{name}(\d+)\.", key))})
+    """Count the layers whose names start with the pattern ``name`` followed by a number."""
+    return len({match[1] for key in state if (match := re.match(rf"{name}(\d+)\.", key))})
 
 
-def module_state(module: StandIn) -> State:
-    """Parameters and buffers of a pickled network of NVIDIA's, under their usual names."""
+def module_state(module: Placeholder) -> State:
+    """Collect the state dict of one of NVIDIA's pickled networks."""
     attributes = module.args[0]["state"]
-    own = {**attributes["_parameters"], **attributes["_buffers"]}
-    state = {key: as_tensor(value) for key, value in own.items() if value is not None}
+    direct = {**attributes["_parameters"], **attributes["_buffers"]}
+    state = {key: as_tensor(value) for key, value in direct.items() if value is not None}
     for name, part in attributes["_modules"].items():
         state |= {f"{name}.{key}": value for key, value in module_state(part).items()}
     return state
 
 
 def from_nvidia(state: State) -> State:
-    """NVIDIA's generator with the names and shapes of the PyTorch port, which all other projects use.
+    """Convert NVIDIA's generator to the names and shapes of the PyTorch port, which all other projects use.
 
     The port keeps the gain of the zero insertion in its filters; NVIDIA applies it when they are called.
     """
     ported = {"input.input": state["synthesis.b4.const"][None]}
-    for number in range(count_layers(state, r"mapping\.fc")):
-        layer = with_prefix(state, f"mapping.fc{number}.")
-        ported |= {f"style.{number + 1}.{name}": value for name, value in layer.items()}
+    for index in range(count_layers(state, r"mapping\.fc")):
+        layer = with_prefix(state, f"mapping.fc{index}.")
+        ported |= {f"style.{index + 1}.{name}": value for name, value in layer.items()}
     noises = 0
     for block in range(count_layers(state, r"synthesis\.b")):  # of 4 px, 8 px, ...
         part = with_prefix(state, f"synthesis.b{2 ** (block + 2)}.")
         convs = {f"conv{i}": f"convs.{2 * block - 2 + i}" for i in (0, 1)} if block else {"conv1": "conv1"}
         rgb = f"to_rgbs.{block - 1}" if block else "to_rgb1"
-        for theirs, ours in (convs | {"torgb": rgb}).items():
-            ported[f"{ours}.conv.weight"] = part[f"{theirs}.weight"][None]
-            ported[f"{ours}.conv.modulation.weight"] = part[f"{theirs}.affine.weight"]
-            ported[f"{ours}.conv.modulation.bias"] = part[f"{theirs}.affine.bias"]
-        for theirs, ours in convs.items():
-            ported[f"{ours}.activate.bias"] = part[f"{theirs}.bias"]
-            ported[f"{ours}.noise.weight"] = part[f"{theirs}.noise_strength"][None]
-            ported[f"noises.noise_{noises}"] = part[f"{theirs}.noise_const"][None, None]
+        for source, target in (convs | {"torgb": rgb}).items():
+            ported[f"{target}.conv.weight"] = part[f"{source}.weight"][None]
+            ported[f"{target}.conv.modulation.weight"] = part[f"{source}.affine.weight"]
+            ported[f"{target}.conv.modulation.bias"] = part[f"{source}.affine.bias"]
+        for source, target in convs.items():
+            ported[f"{target}.activate.bias"] = part[f"{source}.bias"]
+            ported[f"{target}.noise.weight"] = part[f"{source}.noise_strength"][None]
+            ported[f"noises.noise_{noises}"] = part[f"{source}.noise_const"][None, None]
             noises += 1
         ported[f"{rgb}.bias"] = part["torgb.bias"].reshape(1, -1, 1, 1)
         if block:
@@ -148,7 +148,7 @@ def from_nvidia(state: State) -> State:
 
 
 def generator_settings(state: State) -> dict[str, Any]:
-    """Arguments of :class:`tempcons.networks.stylegan2.Generator`, read from the shapes of its tensors."""
+    """Infer the arguments of :class:`tempcons.networks.stylegan2.Generator` from the shapes of its tensors."""
     last_of_blocks = [f"convs.{index}" for index in range(1, count_layers(state, r"convs\."), 2)]
     convs = [state[f"{name}.conv.weight"] for name in ("conv1", *last_of_blocks)]
     return {

@@ -1,4 +1,4 @@
-"""Load networks from files: sizes are read from the tensors, all of which must fit; float32, evaluation mode.
+"""Load networks from files, in float32 and evaluation mode. Sizes are inferred from the tensors, which must all fit.
 
 All functions raise a WeightsError that names the file if it is missing, damaged, refused or of another network, or if a
 package that it needs is not installed.
@@ -34,14 +34,14 @@ from tempcons.weights.pickles import as_tensor, read_pickle
 if TYPE_CHECKING:  # torchvision takes seconds to load
     from torchvision.models.optical_flow import RAFT
 
-MEAN_OF = 4096  # codes, for a mean that the file doesn't have
+MEAN_SAMPLES = 4096  # codes that are averaged if the file has no mean code
 
 Network = TypeVar("Network", bound=nn.Module)
 
 
 @dataclass(frozen=True)
 class LoadedGenerator:
-    """A generator, its mean code (D,) where the file has one, and records of weights of ours in it."""
+    """A generator, its mean code (D,) if the file has one, and manifest records of packaged weights in it."""
 
     generator: FaceGenerator
     latent_avg: Tensor | None
@@ -50,122 +50,122 @@ class LoadedGenerator:
 
 @contextmanager
 def reading(path: Path) -> Iterator[None]:
-    """Name the file in errors; a damaged file can raise nearly any exception."""
+    """Turn any error into a WeightsError that names the file; a damaged file can raise nearly any exception."""
     try:
         yield
     except WeightsError as error:
         raise WeightsError(error.stage, f"{path}: {error.what}", error.hint or "choose another file") from error
     except Exception as error:
         reason = " ".join(f"{type(error).__name__} {error}".split())[:200]
-        what = f"{path}: damaged, or of another network ({reason})"
-        raise WeightsError("weights", what, "get it again") from error
+        finding = f"{path}: damaged, or of another network ({reason})"
+        raise WeightsError("weights", finding, "get it again") from error
 
 
 def read_file(path: Path) -> Any:
-    """Contents of a weights file: tensors, and stand-ins for saved networks. Nothing in it is run."""
+    """Read a weights file without executing any of it; pickled networks become placeholders."""
     if not path.is_file():
         raise WeightsError("weights", "no such file", "see python -m tempcons.weights list")
     with path.open("rb") as file:
         start = file.read(64)
     if not start or start.lstrip().startswith(b"<"):
         raise WeightsError("weights", "a web page, no weights" if start else "an empty file", "get it again")
-    if path.suffix == ".npy":  # mapped, so that a false header can't ask for memory
+    if path.suffix == ".npy":  # memory-mapped, so that a corrupt header can't allocate memory
         return torch.from_numpy(np.array(np.load(path, mmap_mode="r", allow_pickle=False)))
     is_safetensors = start[8:9] == b"{"  # a header in JSON, after its length
     return load_file(path) if is_safetensors else read_pickle(path)
 
 
 def inspect(path: Path) -> Checkpoint:
-    """What a file holds."""
+    """Read a weights file, and recognise its network."""
     with reading(path):
         return recognise(read_file(path))
 
 
 @contextmanager
-def checkpoint(path: Path, *kinds: str, size: int | None = None) -> Iterator[Checkpoint]:
-    """Read a file of one of ``kinds``, for a generator of ``size`` px; errors until the end name it.
+def open_checkpoint(path: Path, *kinds: str, size: int | None = None) -> Iterator[Checkpoint]:
+    """Read a file of one of ``kinds`` for a generator of ``size`` px; errors inside the block name the file.
 
-    Networks made until then take no memory before :func:`fill` gives them their weights.
+    Networks created inside the block are on the meta device until :func:`load_into` gives them their weights.
     """
     with reading(path):
-        found = recognise(read_file(path))
-        if found.kind not in kinds:
-            raise WeightsError("weights", f"holds {found.kind}, not {' or '.join(kinds)}")
-        if size is not None and found.resolution not in (None, size):
-            raise WeightsError("weights", f"made for {found.resolution} px, this run needs {size} px")
+        contents = recognise(read_file(path))
+        if contents.kind not in kinds:
+            raise WeightsError("weights", f"holds {contents.kind}, not {' or '.join(kinds)}")
+        if size is not None and contents.resolution not in (None, size):
+            raise WeightsError("weights", f"made for {contents.resolution} px, this run needs {size} px")
         with torch.device("meta"):
-            yield found
+            yield contents
 
 
-def fill(network: Network, state: State) -> Network:
-    """Give a network made on the meta device its weights; PyTorch names missing, unexpected and misshapen ones."""
+def load_into(network: Network, state: State) -> Network:
+    """Load weights into a network on the meta device; PyTorch reports missing, unexpected and misshapen tensors."""
     network.to_empty(device="cpu").load_state_dict(state)
     return network.eval()
 
 
-def build_generator(found: Checkpoint) -> Generator:
-    """The generator in a checkpoint."""
-    clamp = found.options.get("synthesis_kwargs", {}).get("conv_clamp")
-    return fill(Generator(**generator_settings(found.generator), conv_clamp=clamp), found.generator)
+def build_generator(contents: Checkpoint) -> Generator:
+    """Build the generator that a checkpoint contains."""
+    clamp = contents.options.get("synthesis_kwargs", {}).get("conv_clamp")
+    return load_into(Generator(**generator_settings(contents.generator), conv_clamp=clamp), contents.generator)
 
 
 def load_generator(path: Path, size: int | None = None) -> LoadedGenerator:
-    """Load StyleGAN2 for ``size`` px from any layout; files of encoders and mappers have the one they belong to."""
-    holders = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
-    with checkpoint(path, *holders, size=size) as found:
-        generator, mean = build_generator(found), found.latent_avg
+    """Load StyleGAN2 for ``size`` px from any supported layout, including checkpoints of encoders and mappers."""
+    kinds = (layouts.GENERATOR, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, layouts.MAPPER)
+    with open_checkpoint(path, *kinds, size=size) as contents:
+        generator, mean = build_generator(contents), contents.latent_avg
         if mean is not None:  # stored once, or for each row of the codes
             mean = mean.reshape(-1, generator.style_dim)[0].float()
         return LoadedGenerator(generator, mean)
 
 
 def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:
-    """Load MobileStyleGAN from the archive of the package that has it, to draw ``size`` px."""
+    """Load MobileStyleGAN for ``size`` px from the wheel of the package ``random-face``."""
     with reading(path):
         generator = generator_from_package(path, size)
     head = load_asset("head", "head")
     generator.head.load_state_dict(head.tensors)
-    z = torch.randn(MEAN_OF, generator.z_dim, generator=torch.Generator().manual_seed(0))
+    z = torch.randn(MEAN_SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
     return LoadedGenerator(generator, generator.style(z).mean(0), [head.record])
 
 
 def load_encoder(path: Path, size: int | None = None) -> Inversion:
     """Load e4e, ReStyle-pSp or ReStyle-e4e, for a generator of ``size`` px."""
-    with checkpoint(path, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, size=size) as found:
-        if found.latent_avg is None:
+    with open_checkpoint(path, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, size=size) as contents:
+        if contents.latent_avg is None:
             raise WeightsError("weights", "no latent_avg, which the encoder's codes are relative to")
-        rows, dim = count_layers(found.state, r"styles\."), len(found.state["styles.0.linear.weight"])
-        mean = found.latent_avg.float().reshape(-1, dim).expand(rows, dim).clone()
-        if found.kind == layouts.E4E:
-            return Inversion(fill(E4EEncoder(2 ** (rows // 2 + 1), dim), found.state), mean)
-        restyle = ReStyleEncoder(rows, found.kind == layouts.RESTYLE_E4E, dim)
+        rows, dim = count_layers(contents.state, r"styles\."), len(contents.state["styles.0.linear.weight"])
+        mean = contents.latent_avg.float().reshape(-1, dim).expand(rows, dim).clone()
+        if contents.kind == layouts.E4E:
+            return Inversion(load_into(E4EEncoder(2 ** (rows // 2 + 1), dim), contents.state), mean)
+        restyle = ReStyleEncoder(rows, contents.kind == layouts.RESTYLE_E4E, dim)
         # Its files have tensors that the encoder doesn't use.
-        state = {key: value for key, value in found.state.items() if key in restyle.state_dict()}
-        iterations = int(found.options.get("n_iters_per_batch", ITERATIONS))
-        return Inversion(fill(restyle, state), mean, build_generator(found), iterations)
+        state = {key: value for key, value in contents.state.items() if key in restyle.state_dict()}
+        iterations = int(contents.options.get("n_iters_per_batch", ITERATIONS))
+        return Inversion(load_into(restyle, state), mean, build_generator(contents), iterations)
 
 
 def load_mapper(path: Path, n_latent: int) -> LevelsMapper:
     """Load StyleCLIP's levels mapper for codes of ``n_latent`` rows; levels that the file lacks are off."""
-    with checkpoint(path, layouts.MAPPER, size=2 ** (n_latent // 2 + 1)) as found:
-        levels, dim = {key.partition(".")[0] for key in found.state}, len(next(iter(found.state.values())))
-        return fill(LevelsMapper(dim, n_latent, levels), found.state)
+    with open_checkpoint(path, layouts.MAPPER, size=2 ** (n_latent // 2 + 1)) as contents:
+        levels, dim = {key.partition(".")[0] for key in contents.state}, len(next(iter(contents.state.values())))
+        return load_into(LevelsMapper(dim, n_latent, levels), contents.state)
 
 
 def load_raft(path: Path) -> RAFT:
     """Load RAFT, large or small, from torchvision's file."""
     from torchvision.models.optical_flow import raft_large, raft_small
 
-    with checkpoint(path, layouts.RAFT) as found:
-        is_large = "mask_predictor.conv.weight" in found.state
-        return fill((raft_large if is_large else raft_small)(weights=None), found.state)
+    with open_checkpoint(path, layouts.RAFT) as contents:
+        is_large = "mask_predictor.conv.weight" in contents.state
+        return load_into((raft_large if is_large else raft_small)(weights=None), contents.state)
 
 
 def load_latent_transformer(path: Path) -> LatentTransformer:
     """Load one attribute's latent transformer."""
-    with checkpoint(path, layouts.TRANSFORMER) as found:
-        rows, dim = count_layers(found.state, r"dense\."), len(found.state["dense.0.weight"])
-        return fill(LatentTransformer(rows, dim), found.state)
+    with open_checkpoint(path, layouts.TRANSFORMER) as contents:
+        rows, dim = count_layers(contents.state, r"dense\."), len(contents.state["dense.0.weight"])
+        return load_into(LatentTransformer(rows, dim), contents.state)
 
 
 def load_clip(path: Path) -> TextImageModel:

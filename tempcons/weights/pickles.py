@@ -1,7 +1,7 @@
-"""Pickled weights, read without running them.
+"""Read pickled weights without executing their code.
 
-NVIDIA's snapshots and PTI's generators are whole modules: they name classes of the authors' code, for which
-:class:`WeightsUnpickler` puts stand-ins. ``torch.load(weights_only=True)`` refuses them.
+NVIDIA's snapshots and PTI's generators are pickled modules that refer to classes of the authors' code, so
+``torch.load(weights_only=True)`` refuses them. :class:`WeightsUnpickler` replaces those classes with placeholders.
 """
 
 import io
@@ -19,14 +19,14 @@ from torch import Tensor
 
 from tempcons.errors import WeightsError
 
-# How files of torch.save begin: a zip archive, or before PyTorch 1.6 a pickled number.
+# Magic bytes of torch.save: a zip archive, or before PyTorch 1.6 a pickled number.
 ZIP, OLD_FORMAT = b"PK", b"\x80\x02\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19"
-# More operations than any weights need.
-MOST_OPERATIONS = 1 << 18
+# More pickle opcodes than any weights file needs.
+MAX_OPCODES = 1 << 18
 
 
-class StandIn:
-    """An object of a class that is never imported: its name, the arguments it was made with and its state."""
+class Placeholder:
+    """Replaces an object whose class is never imported; it records the class name, arguments and state."""
 
     name: str
     state: Any = None
@@ -46,12 +46,12 @@ ALLOWED: dict[str, Any] = {
     "dnnlib.EasyDict": dict,
     "dnnlib.util.EasyDict": dict,
     "_codecs.encode": lambda text, _: text.encode("latin1"),
-    # A storage inside a plain pickle is a file of torch.save of its own.
+    # A storage inside a plain pickle is itself a file written by torch.save.
     "torch.storage._load_from_bytes": lambda data: torch.load(io.BytesIO(data), map_location="cpu", weights_only=True),
     "torch._utils._rebuild_tensor_v2": torch._utils._rebuild_tensor_v2,
     "torch._utils._rebuild_parameter": lambda data, *_: data,
 }
-STAND_INS = {
+PLACEHOLDERS = {
     "argparse.Namespace",
     "numpy.dtype",
     "numpy.ndarray",
@@ -66,35 +66,35 @@ STAND_INS = {
 
 
 class WeightsUnpickler(pickle.Unpickler):
-    """Allows the names that weights need; any other ends the reading before it is called."""
+    """An unpickler that allows only the globals that weights need, and rejects any other before it is called."""
 
     def __init__(self, file: IO[bytes], **options: Any) -> None:
         super().__init__(file, **options)
         self.file = file
 
     def load(self) -> Any:
-        """Look at the operations first: Python reserves memory up to the highest place that one names."""
+        """Scan the opcodes before loading, because Python allocates memory up to the highest memo index."""
         start = self.file.tell()
         for count, (operation, argument, _) in enumerate(pickletools.genops(self.file)):
-            place: Any = argument if operation.name in ("PUT", "LONG_BINPUT") else 0
-            if count > MOST_OPERATIONS or place > MOST_OPERATIONS:
+            memo_index: Any = argument if operation.name in ("PUT", "LONG_BINPUT") else 0
+            if count > MAX_OPCODES or memo_index > MAX_OPCODES:
                 raise WeightsError("weights", "a pickle larger than any of weights", "get the official file")
         self.file.seek(start)
         return super().load()
 
     def find_class(self, module: str, name: str) -> Any:
-        full = f"{module}.{name}"
-        if full in STAND_INS:
-            return type("StandIn", (StandIn,), {"name": full})
-        if full not in ALLOWED:
+        qualified_name = f"{module}.{name}"
+        if qualified_name in PLACEHOLDERS:
+            return type("Placeholder", (Placeholder,), {"name": qualified_name})
+        if qualified_name not in ALLOWED:
             remedy = "nothing in it was run; get the official file"
-            raise WeightsError("weights", f"the file names {full}, which weights have no use for", remedy)
-        allowed = ALLOWED[full]
+            raise WeightsError("weights", f"the file names {qualified_name}, which weights have no use for", remedy)
+        allowed = ALLOWED[qualified_name]
         # A pickle can set attributes of functions, but not of their bound call.
         return allowed if isinstance(allowed, type) else allowed.__call__
 
 
-# What torch.load takes from a module for pickles.
+# The ``pickle_module`` argument of torch.load.
 PICKLE_MODULE = SimpleNamespace(
     __name__=__name__,
     Unpickler=WeightsUnpickler,
@@ -103,11 +103,11 @@ PICKLE_MODULE = SimpleNamespace(
 
 
 def read_pickle(path: Path) -> Any:
-    """Contents of a .pt, .pth, .ckpt or .pkl file: plain values, tensors on the CPU, and stand-ins.
+    """Read a .pt, .pth, .ckpt or .pkl file as plain values, tensors on the CPU, and placeholders.
 
     Raises:
-        WeightsError: the file names something that weights have no use for.
-        Exception: of nearly any type, where the file is damaged.
+        WeightsError: the file refers to a global that weights don't need.
+        Exception: a damaged file can raise nearly any type.
     """
     with path.open("rb") as file:
         start = file.read(len(OLD_FORMAT))
@@ -123,21 +123,21 @@ def _check_archive(path: Path) -> None:
     """Raise WeightsError unless torch.save wrote a zip archive, which unpacks to no more than its size."""
     with zipfile.ZipFile(path) as archive:
         names = {name.partition("/")[2] for name in archive.namelist()}
-        claimed = sum(member.file_size for member in archive.infolist())
-    if "data.pkl" not in names or "constants.pkl" in names or claimed > path.stat().st_size:
+        unpacked_size = sum(member.file_size for member in archive.infolist())
+    if "data.pkl" not in names or "constants.pkl" in names or unpacked_size > path.stat().st_size:
         raise WeightsError("weights", "an archive that torch.save did not write", "get the official file")
 
 
 def as_tensor(value: Any) -> Tensor:
-    """A tensor from a tensor or a pickled NumPy array.
+    """Convert a tensor or a pickled NumPy array to a tensor.
 
     Raises:
-        WeightsError: anything else, or a tensor that repeats few numbers to fill the memory.
+        WeightsError: the value is neither, or the tensor is larger than its storage and could exhaust memory.
     """
-    if isinstance(value, StandIn) and value.name.endswith("_reconstruct"):
+    if isinstance(value, Placeholder) and value.name.endswith("_reconstruct"):
         _, shape, dtype, column_major, data = value.state
-        numbers = np.frombuffer(data, np.dtype(dtype.args[0]).newbyteorder(dtype.state[1]))
-        array = numbers.reshape(shape, order="F" if column_major else "C")
+        values = np.frombuffer(data, np.dtype(dtype.args[0]).newbyteorder(dtype.state[1]))
+        array = values.reshape(shape, order="F" if column_major else "C")
         return torch.from_numpy(array.astype(array.dtype.newbyteorder("=")))
     if not isinstance(value, Tensor):
         raise WeightsError("weights", f"a {type(value).__name__} where a tensor was expected")

@@ -45,7 +45,7 @@ def make_clip(total: int = 10, first: int = 0, dark: int = 0) -> Clip:
 
 
 def missing(*positions: int, points: np.ndarray = MOVING[:10]) -> np.ndarray:
-    """The same without a face in some frames."""
+    """Return the landmarks without a face at the given positions."""
     points = points.copy()
     points[list(positions)] = np.nan
     return points
@@ -53,7 +53,7 @@ def missing(*positions: int, points: np.ndarray = MOVING[:10]) -> np.ndarray:
 
 def jumping() -> np.ndarray:
     """A still face of 11 frames that is elsewhere from frame 5 on."""
-    return np.stack([FACE + ([20, 10] if at >= 5 else [0, 0]) for at in range(11)])
+    return np.stack([FACE + ([20, 10] if index >= 5 else [0, 0]) for index in range(11)])
 
 
 def context(cache: Path | Cache, size: int) -> Context:
@@ -111,10 +111,10 @@ def test_the_depth_of_landmarks_is_left_out(run, axes) -> None:
     np.testing.assert_array_equal(run(make_clip(), deep).landmarks, flat)
 
 
-def test_smoothing_calms_the_crop(run) -> None:
+def test_smoothing_reduces_jitter_of_the_crop(run) -> None:
     shaken = MOVING + np.random.default_rng(0).standard_normal(MOVING.shape)
-    rough, calm = (run(make_clip(30), shaken, smoothing_s=s).quads for s in (0.0, 0.12))
-    assert np.diff(calm, 2, axis=0).std() < 0.3 * np.diff(rough, 2, axis=0).std()
+    unsmoothed, smooth = (run(make_clip(30), shaken, smoothing_s=s).quads for s in (0.0, 0.12))
+    assert np.diff(smooth, 2, axis=0).std() < 0.3 * np.diff(unsmoothed, 2, axis=0).std()
 
 
 def test_missing_faces_are_an_error_that_lists_them(run) -> None:
@@ -172,7 +172,7 @@ def test_a_small_face_and_one_that_leaves_give_warnings(run, caplog) -> None:
         (np.array(["text"], dtype=object), r"not a \.npy file"),
     ],
 )
-def test_landmarks_that_do_not_fit(run, points, message: str) -> None:
+def test_invalid_landmarks_are_refused(run, points, message: str) -> None:
     with pytest.raises(InputError, match=message):
         run(make_clip(), points)
     with pytest.raises(InputError, match="no such file"):
@@ -197,29 +197,29 @@ class KnownFaces:
         return [Detection(np.concatenate([p.min(0) - 5, p.max(0) + 5]), 1.0, p) for p in faces]
 
 
-class LooksByPlace:
+class EmbedderByPosition:
     """Faces that start in the left half look alike, and so do those on the right."""
 
     def __init__(self, frames: Frames, faces: object, family: object) -> None:
         pass
 
-    def __call__(self, pieces: Sequence[Track]) -> np.ndarray:
-        return np.eye(2)[[int(piece[min(piece)].centre[0] > 50) for piece in pieces]]
+    def __call__(self, tracklets: Sequence[Track]) -> np.ndarray:
+        return np.eye(2)[[int(tracklet[min(tracklet)].centre[0] > 50) for tracklet in tracklets]]
 
 
-def test_a_person_behind_another_is_followed_and_left_alone_meanwhile(monkeypatch, run, caplog) -> None:
-    monkeypatch.setattr("tempcons.faces.choice.Looks", LooksByPlace)
+def test_an_occluded_person_is_tracked_and_not_edited_while_occluded(monkeypatch, run, caplog) -> None:
+    monkeypatch.setattr("tempcons.faces.choice.FaceEmbedder", EmbedderByPosition)
     front = [(4.0 + 8 * t, 10.0) for t in range(10)]
     back = [(80.0 - 8 * t, 10.0) for t in range(10)]
     offsets = [[front[t]] if 3 <= t <= 6 else [front[t], back[t]] for t in range(10)]
     monkeypatch.setattr("tempcons.faces.choice.MtcnnDetector", lambda device: KnownFaces(offsets))
 
-    def looks(self: object, pieces: Sequence[Track]) -> np.ndarray:
-        """Who moves to the right is one of them."""
-        steps = [piece[max(piece)].centre[0] - piece[min(piece)].centre[0] for piece in pieces]
+    def embed(self: object, tracklets: Sequence[Track]) -> np.ndarray:
+        """Tell the two people apart by whether they move to the right."""
+        steps = [tracklet[max(tracklet)].centre[0] - tracklet[min(tracklet)].centre[0] for tracklet in tracklets]
         return np.eye(2)[[int(step > 0) for step in steps]]
 
-    monkeypatch.setattr(LooksByPlace, "__call__", looks)
+    monkeypatch.setattr(EmbedderByPosition, "__call__", embed)
     aligned = run(make_clip(), FACE, landmarks_path=None, face="1")
     assert aligned.frame_ids.tolist() == [0, 1, 2, 7, 8, 9]
     np.testing.assert_allclose(aligned.landmarks[:, 2, 0], [25 + back[t][0] for t in (0, 1, 2, 7, 8, 9)])
@@ -229,7 +229,7 @@ def test_a_person_behind_another_is_followed_and_left_alone_meanwhile(monkeypatc
 
 
 def test_a_face_is_chosen_in_every_scene(monkeypatch, run) -> None:
-    monkeypatch.setattr("tempcons.faces.choice.Looks", LooksByPlace)
+    monkeypatch.setattr("tempcons.faces.choice.FaceEmbedder", EmbedderByPosition)
     left, right = (2.0, 10.0), (60.0, 10.0)
     offsets = [[left, right]] * 5 + [[right]] * 6
     monkeypatch.setattr("tempcons.faces.choice.MtcnnDetector", lambda device: KnownFaces(offsets))
@@ -246,11 +246,11 @@ def test_a_face_is_chosen_in_every_scene(monkeypatch, run) -> None:
 
 
 @pytest.mark.parametrize("quarters", [1, 2, 3])
-def test_a_face_that_lies_on_its_side_is_set_upright(tmp_path, caplog, quarters: int) -> None:
+def test_a_rotated_video_gives_upright_crops(tmp_path, caplog, quarters: int) -> None:
     clip = read_clip(ClipConfig("demo", start=40, num_frames=2), Cache(tmp_path))
     upright = align(clip, ALIGN, context(tmp_path, 64))
-    lying = Frames(np.ascontiguousarray(np.rot90(clip.frames.array, -quarters, axes=(1, 2))))
-    turned = align(replace(clip, frames=lying, key="lying"), ALIGN, context(tmp_path, 64))
+    rotated = Frames(np.ascontiguousarray(np.rot90(clip.frames.array, -quarters, axes=(1, 2))))
+    turned = align(replace(clip, frames=rotated, key="lying"), ALIGN, context(tmp_path, 64))
     assert f"after a turn by {90 * quarters} degrees" in caplog.text
     difference = np.abs(turned.frames.array.astype(int) - upright.frames.array)
     assert difference.mean() < 0.5
@@ -266,30 +266,30 @@ def test_mtcnn_sees_mirrored_faces_alike_and_none_in_noise(tmp_path) -> None:
     assert torch.get_num_threads() == threads
 
 
-def test_faces_are_followed_between_every_third_frame_unless_one_comes_or_leaps() -> None:
+def test_faces_are_interpolated_between_every_third_frame_unless_one_appears_or_jumps() -> None:
     steady = [(4.0 + t, 10.0) for t in range(10)]
-    calm, coming = (
-        KnownFaces([[at] for at in steady]),
-        KnownFaces([[at] if t >= 5 else [] for t, at in enumerate(steady)]),
+    smooth, appearing = (
+        KnownFaces([[index] for index in steady]),
+        KnownFaces([[index] if t >= 5 else [] for t, index in enumerate(steady)]),
     )
-    found = detect_faces(calm, 0, make_clip().frames)
-    assert sorted(calm.seen) == [0, 3, 6, 9]
-    np.testing.assert_allclose([face.points[2] - DETECTED[2] for [face] in found], steady)
-    assert [len(faces) for faces in detect_faces(coming, 0, make_clip().frames)] == [0] * 5 + [1] * 5
-    assert sorted(coming.seen) == [0, 3, 4, 5, 6, 9]
+    detections = detect_faces(smooth, 0, make_clip().frames)
+    assert sorted(smooth.seen) == [0, 3, 6, 9]
+    np.testing.assert_allclose([face.points[2] - DETECTED[2] for [face] in detections], steady)
+    assert [len(faces) for faces in detect_faces(appearing, 0, make_clip().frames)] == [0] * 5 + [1] * 5
+    assert sorted(appearing.seen) == [0, 3, 4, 5, 6, 9]
 
 
 def test_small_faces_are_searched_for_in_every_twelfth_frame_and_around_those_that_show_one() -> None:
     asked = {}
 
     def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
-        asked[at := int(frame[0, 0, 0])] = smallest_px
-        boxes = [[0, 0, 100, 100], *([[200, 0, 210, 10]] if at >= 17 and smallest_px <= 10 else [])]
+        asked[index := int(frame[0, 0, 0])] = smallest_px
+        boxes = [[0, 0, 100, 100], *([[200, 0, 210, 10]] if index >= 17 and smallest_px <= 10 else [])]
         return [Detection(np.array(box, float), 1.0, DETECTED) for box in boxes]
 
-    found = detect_faces(detect, 0, make_clip(25).frames)
-    assert [len(faces) for faces in found] == [1] * 17 + [2] * 8
-    assert [asked[at] for at in (0, 3, 9, 12, 15, 24)] == [0, 40, 40, 0, 4, 0]
+    detections = detect_faces(detect, 0, make_clip(25).frames)
+    assert [len(faces) for faces in detections] == [1] * 17 + [2] * 8
+    assert [asked[index] for index in (0, 3, 9, 12, 15, 24)] == [0, 40, 40, 0, 4, 0]
 
 
 def test_a_large_face_is_found_at_the_same_place_without_the_small_scales(tmp_path) -> None:

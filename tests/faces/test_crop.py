@@ -1,4 +1,4 @@
-"""Quads, crops and the faded surround, by hand and against FFHQ's preparation."""
+"""Quads, crops and the faded padding, by hand and against FFHQ's preparation."""
 
 from pathlib import Path
 
@@ -13,7 +13,7 @@ from tempcons.faces.crop import (
     corners,
     crop_face,
     crop_to_source,
-    outside_share,
+    outside_fraction,
     sample,
     side_px,
     source_to_crop,
@@ -45,8 +45,8 @@ def test_68_points_agree_with_5_and_others_are_refused() -> None:
 
 
 @given(st.floats(-3, 3), st.floats(4, 900), st.floats(-99, 2000), st.integers(8, 1024))
-def test_transforms_are_inverse(turn: float, half: float, at: float, size: int) -> None:
-    quad = square(at, 2 * at, half, turn)
+def test_transforms_are_inverse(turn: float, half: float, offset: float, size: int) -> None:
+    quad = square(offset, 2 * offset, half, turn)
     there, back = source_to_crop(quad, size), crop_to_source(quad, size)
     points = np.array([[0.0, 0], [size - 1, 3], [size / 2, size]])
     np.testing.assert_allclose(transform(there, transform(back, points)), points, atol=1e-6 * size)
@@ -70,9 +70,9 @@ def test_outside_the_frame_is_its_reflection() -> None:
     np.testing.assert_allclose(got[:, 1:40], got[:, :40:-1], atol=1)
 
 
-def test_outside_share() -> None:
+def test_outside_fraction() -> None:
     quads = np.stack([square(50, 50, 10), square(-0.5, 50, 10), square(-100, 50, 10)])
-    np.testing.assert_allclose(outside_share(quads, (100, 100)), [0, 0.5, 1], atol=1e-4)
+    np.testing.assert_allclose(outside_fraction(quads, (100, 100)), [0, 0.5, 1], atol=1e-4)
 
 
 def test_beyond_the_edge_the_image_fades_and_inside_it_stays() -> None:

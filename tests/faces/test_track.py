@@ -45,8 +45,8 @@ def test_a_face_that_does_not_exist(wrong: str) -> None:
 
 @given(st.integers(1, 40), st.floats(0, 1), st.floats(-1e3, 1e3))
 @settings(deadline=None, max_examples=30)
-def test_a_still_face_stays_still(total: int, sigma_s: float, at: float) -> None:
-    still = np.full((total, 5, 2), at)
+def test_a_still_face_stays_still(total: int, sigma_s: float, value: float) -> None:
+    still = np.full((total, 5, 2), value)
     np.testing.assert_array_equal(smooth(still, np.arange(total) / 25, sigma_s), still)
 
 

@@ -15,12 +15,12 @@ from tempcons.errors import ConfigError
 from tempcons.family import Family
 from tempcons.frames import Frames, to_frames
 from tempcons.inversion import frame_data
-from tempcons.inversion.frame_data import most_different, with_rare_ones_repeated
+from tempcons.inversion.frame_data import farthest_point_sample, oversample_rare_frames
 from tempcons.inversion.invert import encode, invert
 from tempcons.inversion.joint_codes import JointCodes
-from tempcons.inversion.learned_noise import LearnedNoise, length_of, with_motion
-from tempcons.inversion.motion import MOST_KINDS, kinds_of_motion, motion_scores
-from tempcons.inversion.projection import projector_rate
+from tempcons.inversion.learned_noise import LearnedNoise, encode_motion, length_factor
+from tempcons.inversion.motion import MAX_MOTION_RANK, motion_rank, motion_scores
+from tempcons.inversion.projection import projector_lr_factor
 from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
 from tempcons.results import Aligned, Latents
 from tempcons.training.callbacks import SaveEpoch
@@ -35,7 +35,7 @@ def family() -> Family:
 
 @pytest.fixture(scope="module")
 def aligned(family) -> Aligned:
-    """Frames that another generator of the same shape draws."""
+    """Frames that another generator of the same shape renders."""
     other = tiny_generator(seed=8)
     with torch.no_grad():
         frames = Frames(to_frames(other.synthesis(tiny_codes(other))))
@@ -56,14 +56,14 @@ def inverted(
 def error(latents: Latents, aligned: Aligned) -> float:
     """Mean squared error of the reconstruction."""
     with torch.no_grad():
-        drawn = latents.generator.synthesis(latents.codes).clamp(-1, 1)
-    return (drawn - aligned.frames.images()).square().mean().item()
+        rendered = latents.generator.synthesis(latents.codes).clamp(-1, 1)
+    return (rendered - aligned.frames.images()).square().mean().item()
 
 
 def test_an_encoder_gives_codes_and_leaves_the_generator(tmp_path, family, aligned):
-    found = inverted(tmp_path, family, aligned, "encoder")
-    torch.testing.assert_close(found.codes, family.encoder(aligned.frames.images()))
-    assert same_state(found.generator, state_copy(family.generator))
+    latents = inverted(tmp_path, family, aligned, "encoder")
+    torch.testing.assert_close(latents.codes, family.encoder(aligned.frames.images()))
+    assert same_state(latents.generator, state_copy(family.generator))
     with pytest.raises(ConfigError, match="without an encoder"):
         encode(aligned.frames, replace(family, encoder=None))
 
@@ -91,8 +91,8 @@ def stop_after(patch, last):
     patch.setattr(SaveEpoch, "on_train_epoch_end", save_and_stop)
 
 
-def test_pivotal_tuning_resumes_and_draws_the_clip(tmp_path, monkeypatch, family, aligned):
-    """Stopped after an epoch of ten steps, it ends like an unbroken one."""
+def test_pivotal_tuning_resumes_and_reconstructs_the_clip(tmp_path, monkeypatch, family, aligned):
+    """A run that is stopped after an epoch of ten steps ends like an uninterrupted one."""
     monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
     before, epochs = state_copy(family.generator), []
 
@@ -113,27 +113,27 @@ def test_pivotal_tuning_resumes_and_draws_the_clip(tmp_path, monkeypatch, family
     assert torch.equal(resumed.codes, plain.codes) and error(resumed, aligned) < 0.6 * error(plain, aligned)
 
 
-def test_codes_of_a_whole_clip_draw_it_better_than_the_encoders(tmp_path, family, aligned):
+def test_joint_codes_reconstruct_the_clip_better_than_the_encoder(tmp_path, family, aligned):
     """All frames share one code and move along the clip's own components; the generator stays."""
     plain = inverted(tmp_path, family, aligned, "encoder")
-    found = inverted(tmp_path, family, aligned, "joint", codes=JOINT)
-    assert error(found, aligned) < 0.7 * error(plain, aligned)
-    assert same_state(found.generator, state_copy(family.generator))
-    moving = (found.codes - found.codes.mean(0)).abs().amax((0, 2))
+    latents = inverted(tmp_path, family, aligned, "joint", codes=JOINT)
+    assert error(latents, aligned) < 0.7 * error(plain, aligned)
+    assert same_state(latents.generator, state_copy(family.generator))
+    moving = (latents.codes - latents.codes.mean(0)).abs().amax((0, 2))
     assert (moving[: JOINT.moving_rows] > 1e-3).all() and (moving[JOINT.moving_rows :] < 1e-5).all()
 
 
-def test_a_long_clip_is_learned_from_the_frames_that_differ_most(tmp_path, monkeypatch, family, aligned):
+def test_a_long_clip_is_fitted_to_its_most_diverse_frames(tmp_path, monkeypatch, family, aligned):
     seen, step = [], JointCodes.training_step
 
     def watched(self: JointCodes, batch: Any, batch_idx: int) -> torch.Tensor:
         seen.append(batch[0])
         return step(self, batch, batch_idx)
 
-    monkeypatch.setattr("tempcons.inversion.joint_codes.ENOUGH", 3)
+    monkeypatch.setattr("tempcons.inversion.joint_codes.MAX_FIT_FRAMES", 3)
     monkeypatch.setattr(JointCodes, "training_step", watched)
-    found = inverted(tmp_path, family, aligned, "joint", codes=JOINT)
-    assert len(torch.cat(seen).unique(dim=0)) == 3 < len(found.codes) == len(aligned.frames)
+    latents = inverted(tmp_path, family, aligned, "joint", codes=JOINT)
+    assert len(torch.cat(seen).unique(dim=0)) == 3 < len(latents.codes) == len(aligned.frames)
     assert len(seen) == steps_for(3, JOINT.steps)
 
 
@@ -146,7 +146,7 @@ def test_typical_codes_are_a_unit_ball(family):
 
 
 @pytest.mark.parametrize("tiny", [tiny_mobile, tiny_generator])
-def test_noise_alone_learns_and_the_finest_last(tmp_path, monkeypatch, family, aligned, tiny):
+def test_only_noise_is_fitted_and_the_finest_last(tmp_path, monkeypatch, family, aligned, tiny):
     """A run that is stopped there resumes, and ends like an unbroken one."""
     family = replace(family, generator=tiny())
     short = inverted(tmp_path / "short", family, aligned, "joint", noise=NOISE)
@@ -166,31 +166,31 @@ def test_noise_alone_learns_and_the_finest_last(tmp_path, monkeypatch, family, a
         inverted(tmp_path, family, aligned, "joint", noise=replace(longer, finest_size=8))
 
 
-def test_the_last_row_of_the_codes_says_how_the_face_moves():
-    shares = torch.tensor([-2.0, 1.0, 0.0, 1.0])
-    codes = torch.randn(1, 3, 8) + shares[:, None, None] * torch.randn(3, 8)
-    moving = with_motion(codes, 2)
+def test_the_last_row_of_the_codes_encodes_motion():
+    weights = torch.tensor([-2.0, 1.0, 0.0, 1.0])
+    codes = torch.randn(1, 3, 8) + weights[:, None, None] * torch.randn(3, 8)
+    moving = encode_motion(codes, 2)
     assert torch.equal(moving[:, :-1], codes[:, :-1])
     first, second, *others = moving[:, -1].T
-    torch.testing.assert_close((first / first[1]).abs(), shares.abs())
+    torch.testing.assert_close((first / first[1]).abs(), weights.abs())
     assert all(numbers.abs().max() < 1e-4 for numbers in (second, *others))
 
 
-def test_longer_clips_are_learned_for_more_steps():
+def test_longer_clips_get_more_steps():
     assert [steps_for(frames, 300, 0.5) for frames in (8, 32, 128)] == [150, 300, 600]
 
 
-def test_frames_that_differ_most_are_taken():
+def test_farthest_point_sampling():
     values = torch.tensor([[0.0], [0.1], [5.0], [0.2], [-5.0], [4.9]])
-    assert most_different(values, 3) in ([0, 2, 4], [1, 2, 4], [2, 3, 4])
-    assert most_different(values, 9) == list(range(6))
+    assert farthest_point_sample(values, 3) in ([0, 2, 4], [1, 2, 4], [2, 3, 4])
+    assert farthest_point_sample(values, 9) == list(range(6))
 
 
 def test_the_rate_of_the_projector():
-    assert [projector_rate(share) for share in (0, 0.05, 0.5, 1)] == pytest.approx([0.05, 1, 1, 0], abs=1e-6)
+    assert [projector_lr_factor(progress) for progress in (0, 0.05, 0.5, 1)] == pytest.approx([0.05, 1, 1, 0], abs=1e-6)
 
 
-def test_stopped_codes_end_like_unbroken_ones(tmp_path, monkeypatch, family, aligned):
+def test_resumed_codes_equal_uninterrupted_ones(tmp_path, monkeypatch, family, aligned):
     monkeypatch.setattr(frame_data, "EPOCH_STEPS", 10)
     with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
         stop_after(patch, lambda trainer, module: True)
@@ -210,7 +210,7 @@ def test_gradients_are_divided_by_the_second_moment_of_the_latest():
     torch.testing.assert_close(coordinates.grad[0], expected / expected.norm() / 12**0.5, atol=1e-4, rtol=0)
 
 
-def test_a_faint_blink_has_a_component_next_to_a_restless_wall():
+def test_a_faint_blink_has_a_component_next_to_a_noisy_background():
     frames = torch.randint(256, (30, 64, 64, 3), dtype=torch.uint8).numpy()
     frames[:, 20:60, 10:54] = 150
     frames[17, 29:32, 22:28] = 140
@@ -218,18 +218,18 @@ def test_a_faint_blink_has_a_component_next_to_a_restless_wall():
     assert eyes.argmax() == 17 and eyes.max() > 0.9 and mouth.max() < 0.01
 
 
-def test_a_blink_is_shown_more_often_than_the_frames_around_it():
+def test_a_blink_is_sampled_more_often_than_the_frames_around_it():
     scores = torch.zeros(10, 2)
     scores[4, 0] = 3
-    assert with_rare_ones_repeated(scores, [0, 2, 4, 6, 8, 9]) == [0, 2, 4, 4, 4, 4, 6, 8, 9]
+    assert oversample_rare_frames(scores, [0, 2, 4, 6, 8, 9]) == [0, 2, 4, 4, 4, 4, 6, 8, 9]
 
 
-def test_kinds_of_motion_count_components_that_are_about_as_strong():
+def test_motion_rank_counts_components_of_similar_strength():
     scores = torch.eye(20)
-    assert kinds_of_motion(scores[:, :3]) == pytest.approx(3, abs=1e-3)
-    assert kinds_of_motion(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
-    assert kinds_of_motion(scores) == MOST_KINDS and kinds_of_motion(0 * scores) == 0
+    assert motion_rank(scores[:, :3]) == pytest.approx(3, abs=1e-3)
+    assert motion_rank(scores[:, :3] * torch.tensor([1, 0.1, 0.1])) == pytest.approx(1.02, abs=1e-3)
+    assert motion_rank(scores) == MAX_MOTION_RANK and motion_rank(0 * scores) == 0
 
 
-def test_the_length_of_a_clip_is_counted_in_short_ones():
-    assert [length_of(frames) for frames in (1, 72, 90, 91, 175, 300, 1800)] == [1, 1, 1, 2, 3, 4, 8]
+def test_the_length_factor_of_a_clip():
+    assert [length_factor(frames) for frames in (1, 72, 90, 91, 175, 300, 1800)] == [1, 1, 1, 2, 3, 4, 8]

@@ -9,7 +9,7 @@ SIGNS = torch.tensor([[[1, 1], [1, 1]], [[1, 1], [-1, -1]], [[1, -1], [1, -1]], 
 
 
 def bands(images: torch.Tensor) -> torch.Tensor:
-    """Means of 2x2 pixels, and of their steps between rows, between columns and both."""
+    """Means of 2x2 pixels, and their vertical, horizontal and diagonal details."""
     kernels = (SIGNS / 4).to(images)[:, None]
     channels = [F.conv2d(channel, kernels, stride=2) for channel in images.split(1, dim=1)]
     return torch.stack(channels, dim=2).flatten(1, 2)
@@ -17,9 +17,9 @@ def bands(images: torch.Tensor) -> torch.Tensor:
 
 def test_it_undoes_the_transform():
     images = torch.randn(2, 3, 8, 6)
-    found = inverse_haar(bands(images))
-    torch.testing.assert_close(found, images)
-    assert found.is_contiguous(memory_format=torch.channels_last)
+    restored = inverse_haar(bands(images))
+    torch.testing.assert_close(restored, images)
+    assert restored.is_contiguous(memory_format=torch.channels_last)
 
 
 def test_its_gradient():

@@ -1,4 +1,4 @@
-"""Noise images that a clip's generator has learned, for each channel."""
+"""The generator's trainable per-channel noise maps."""
 
 import pytest
 import torch

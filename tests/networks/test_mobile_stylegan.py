@@ -26,7 +26,7 @@ def published() -> MobileStyleGAN:
 
 
 @torch.no_grad()
-def test_the_published_weights_draw_what_their_own_runtime_does(published):
+def test_the_published_weights_render_what_their_own_runtime_does(published):
     if not ORACLE.is_file():
         pytest.skip(f"no {ORACLE}")
     oracle = load_file(ORACLE)
@@ -37,7 +37,7 @@ def test_the_published_weights_draw_what_their_own_runtime_does(published):
 
 
 @torch.no_grad()
-def test_the_head_draws_what_the_whole_network_does(published):
+def test_the_head_renders_what_the_full_network_does(published):
     loaded = load_mobile_generator(entry("mobilestylegan-ffhq").path, HEAD_SIZE)
     noise = torch.randn(1, 512, generator=torch.Generator().manual_seed(0))
     codes = published.mapping(noise, 0.7, loaded.latent_avg)  # an ordinary face
@@ -56,42 +56,44 @@ def test_half_the_size_is_the_mean_of_2x2_pixels():
 
 @torch.no_grad()
 @pytest.mark.parametrize("size", [4, 8, 16])
-def test_later_features_draw_the_same_image(size):
+def test_intermediate_features_render_the_same_image(size):
     generator = tiny_mobile()
     codes = tiny_codes(generator)
-    torch.testing.assert_close(generator.finish(generator.features(codes, size), codes), generator.synthesis(codes))
+    torch.testing.assert_close(
+        generator.synthesis_from(generator.features(codes, size), codes), generator.synthesis(codes)
+    )
 
 
 def test_tuning_leaves_the_head_as_it_is():
     thin = dict.fromkeys((4, 8, 16, 32, 64, 128, 256), 8)
     generator = MobileStyleGAN(HEAD_SIZE, thin, STYLE_DIM, n_mlp=2, n_latent=16)
     assert generator.synthesis(tiny_codes(generator, 1)).shape == (1, 3, HEAD_SIZE, HEAD_SIZE)
-    learnt = {id(parameter) for parameter in generator.layer_parameters(9)}
-    assert {name.split(".")[0] for name, p in generator.named_parameters() if id(p) in learnt} == {"blocks"}
+    tuned = {id(parameter) for parameter in generator.layer_parameters(9)}
+    assert {name.split(".")[0] for name, p in generator.named_parameters() if id(p) in tuned} == {"blocks"}
 
 
 @pytest.mark.parametrize(
-    ("first", "learnt"),
+    ("first", "tuned"),
     [
         (0, {"conv1", "blocks.0", "blocks.1", "blocks.2", "output"}),
         (3, {"blocks.1", "blocks.2", "output"}),
         (5, {"blocks.2", "output"}),
     ],
 )
-def test_parameters_from_a_layer_on(first, learnt):
+def test_parameters_from_a_layer_on(first, tuned):
     generator = tiny_mobile()
     names = {id(parameter): name for name, parameter in generator.named_parameters()}
-    found = [names[id(parameter)] for parameter in generator.layer_parameters(first)]
-    assert {".".join(name.split(".")[: 1 + name.startswith("blocks")]) for name in found} == learnt
-    assert len(found) == len(set(found))
+    results = [names[id(parameter)] for parameter in generator.layer_parameters(first)]
+    assert {".".join(name.split(".")[: 1 + name.startswith("blocks")]) for name in results} == tuned
+    assert len(results) == len(set(results))
 
 
 def test_gradients_reach_all_codes_with_checkpoints_and_without():
-    generator, found = tiny_mobile(), []
+    generator, results = tiny_mobile(), []
     for checkpointing in (False, True):
         generator.checkpointing = checkpointing
         codes = tiny_codes(generator, 2).requires_grad_()
         generator.synthesis(codes).square().sum().backward()
-        found.append(gradient(codes))
-    assert (found[0].abs().amax(dim=(0, 2)) > 0).all()
-    torch.testing.assert_close(*found)
+        results.append(gradient(codes))
+    assert (results[0].abs().amax(dim=(0, 2)) > 0).all()
+    torch.testing.assert_close(*results)

@@ -51,8 +51,8 @@ def test_the_map_shows_where_images_differ(distance):
     y = x.clone()
     y[..., 32:64, 32:64] *= -1
     with torch.no_grad():
-        found = spatial(distance, x, y)[0, 0]
-    assert found[32:64, 32:64].mean() > 5 * found[96:, 96:].mean()
+        distances = spatial(distance, x, y)[0, 0]
+    assert distances[32:64, 32:64].mean() > 5 * distances[96:, 96:].mean()
 
 
 def test_gradients_reach_images_only_and_stay_finite(distance):

@@ -9,7 +9,7 @@ from tiny import gradient
 from torchvision.models.optical_flow import raft_large, raft_small
 
 from tempcons.family import FlowConfig, load_flow
-from tempcons.networks.raft import RaftFlow, SmallImageRaftFlow, lucas_kanade_step, sharpen
+from tempcons.networks.raft import RaftFlow, SmallImageRaftFlow, lucas_kanade_step, refine_flow
 from tempcons.warp import pixel_grid, warp
 
 
@@ -37,13 +37,13 @@ def test_flow_and_gradients_are_torchvisions(build):
     network = RaftFlow(build(weights=None), updates=2)
     a, b = (x.clone().requires_grad_() for x in moved_pair(128, 3.0)[:2])
     upstream = torch.randn(2, 1, 2, 128, 128)
-    found = []
+    result = []
     for flows in (
         network.pair(a, b),
         [network.model(*pair, num_flow_updates=2)[-1] for pair in ((a, b), (b, a))],
     ):
-        found.append([*flows, *torch.autograd.grad((torch.stack(list(flows)) * upstream).sum(), (a, b))])
-    for ours, theirs in zip(*found, strict=True):
+        result.append([*flows, *torch.autograd.grad((torch.stack(list(flows)) * upstream).sum(), (a, b))])
+    for ours, theirs in zip(*result, strict=True):
         assert (ours - theirs).norm() < 1e-3 * theirs.norm()
 
 
@@ -65,8 +65,8 @@ def test_cells_of_the_small_image_network_are_at_every_eighth_pixel(size):
     position = 8 * pixel_grid(cells, cells, truth)
     turn = torch.tensor([[0.03, -0.02], [0.02, 0.01]])
     at_cells = torch.einsum("ij,bjhw->bihw", turn, position - size / 2) + 1.5
-    found = network._to_pixels(at_cells / 8, torch.empty(0), size, size)
-    torch.testing.assert_close(found, truth, atol=1e-4, rtol=1e-4)
+    result = network._to_pixels(at_cells / 8, torch.empty(0), size, size)
+    torch.testing.assert_close(result, truth, atol=1e-4, rtol=1e-4)
 
 
 @pytest.fixture(scope="module")
@@ -95,25 +95,25 @@ def test_gradients_reach_the_images_and_not_the_weights(packaged):
     assert not any(p.requires_grad for p in packaged.parameters())
 
 
-def test_sharpening_shrinks_an_error_of_half_a_pixel_to_a_tenth():
+def test_refinement_shrinks_an_error_of_half_a_pixel_to_a_tenth():
     a, b, flow = moved_pair(48, 0.7)
     wrong = flow + torch.tensor([0.4, -0.3]).view(1, 2, 1, 1)
-    assert error(sharpen(wrong, a, b), flow) < 0.05
-    assert error(sharpen(wrong, a, b + 0.1), flow) < 0.08  # a brighter frame has not moved
-    assert error(sharpen(flow, a, b), flow) < 0.02
+    assert error(refine_flow(wrong, a, b), flow) < 0.05
+    assert error(refine_flow(wrong, a, b + 0.1), flow) < 0.08  # a brighter frame has not moved
+    assert error(refine_flow(flow, a, b), flow) < 0.02
 
 
-def test_sharpening_leaves_flow_where_the_image_is_flat():
+def test_refinement_leaves_flow_where_the_image_is_flat():
     flat, flow = torch.full((1, 3, 48, 48), 0.3), torch.full((1, 2, 48, 48), 1.5)
-    torch.testing.assert_close(sharpen(flow, flat, flat), flow)
+    torch.testing.assert_close(refine_flow(flow, flat, flat), flow)
 
 
 def test_a_step_solves_the_normal_equations():
     x, y = pixel_grid(48, 48, torch.zeros(1)).split(1, 1)
     slope = torch.stack([torch.sin(x / 3), torch.cos(y / 2)], 2)
     step = torch.tensor([0.2, -0.1]).view(1, 2, 1, 1).expand(1, 2, 48, 48)
-    found = lucas_kanade_step(-(slope * step[:, None]).sum(2), slope, 6.0)
-    assert error(found, step) < 2e-3
+    result = lucas_kanade_step(-(slope * step[:, None]).sum(2), slope, 6.0)
+    assert error(result, step) < 2e-3
 
 
 def test_one_network_serves_two_threads_at_once():

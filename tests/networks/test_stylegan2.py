@@ -17,10 +17,10 @@ def modulated_weights(layer: ModulatedConv2d, x: Tensor, w: Tensor) -> Tensor:
         if layer.demodulate:
             weight = weight / (weight.square().sum(dim=(1, 2, 3), keepdim=True) + 1e-8).sqrt()
         if layer.upsample:
-            made = layer.blur(F.conv_transpose2d(image[None], weight.transpose(0, 1), stride=2))
+            output = layer.blur(F.conv_transpose2d(image[None], weight.transpose(0, 1), stride=2))
         else:
-            made = F.conv2d(image[None], weight, padding="same")
-        images.append(made)
+            output = F.conv2d(image[None], weight, padding="same")
+        images.append(output)
     return torch.cat(images)
 
 
@@ -28,10 +28,10 @@ def modulated_weights(layer: ModulatedConv2d, x: Tensor, w: Tensor) -> Tensor:
 def test_scaling_activations_equals_modulating_weights(kernel, demodulate, upsample):
     layer = ModulatedConv2d(6, 5, kernel, 8, demodulate, upsample)
     x, w = torch.randn(3, 6, 7, 7), torch.randn(3, 8, requires_grad=True)
-    found, expected = layer(x, w), modulated_weights(layer, x, w)
-    torch.testing.assert_close(found, expected, rtol=1e-5, atol=1e-5)
-    upstream = torch.randn_like(found)
-    gradients = (torch.autograd.grad(made, (w, layer.weight), upstream) for made in (found, expected))
+    actual, expected = layer(x, w), modulated_weights(layer, x, w)
+    torch.testing.assert_close(actual, expected, rtol=1e-5, atol=1e-5)
+    upstream = torch.randn_like(actual)
+    gradients = (torch.autograd.grad(output, (w, layer.weight), upstream) for output in (actual, expected))
     for ours, theirs in zip(*gradients, strict=True):
         assert (ours - theirs).norm() < 1e-5 * theirs.norm()
 
@@ -57,5 +57,5 @@ def test_gradients_reach_codes_of_a_frozen_generator():
 def test_freezing_the_last_layers_freezes_the_images_they_write():
     generator = tiny_generator()
     names = {id(parameter): name for name, parameter in generator.named_parameters()}
-    learnt = {".".join(names[id(p)].split(".")[:2]) for p in generator.layer_parameters(5)}
-    assert learnt == {"convs.4", "convs.5", "to_rgbs.2"}
+    tuned = {".".join(names[id(p)].split(".")[:2]) for p in generator.layer_parameters(5)}
+    assert tuned == {"convs.4", "convs.5", "to_rgbs.2"}

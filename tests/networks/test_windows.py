@@ -1,4 +1,4 @@
-"""A part of an image, drawn from only the features that reach it."""
+"""A window of an image, rendered from only the features in its receptive field."""
 
 import pytest
 import torch

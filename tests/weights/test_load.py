@@ -45,14 +45,14 @@ def prefixed(prefix: str, network: nn.Module) -> dict[str, Tensor]:
 
 
 @pytest.mark.parametrize(
-    ("protocol", "made"),
+    ("protocol", "sizes"),
     [(2, {"size": 8}), (3, {"size": 64}), (4, {"size": 16, "z_dim": 5, "style_dim": 8, "n_mlp": 4})],
 )
-def test_nvidias_snapshot_gives_the_same_image(protocol, made, tmp_path, monkeypatch):
+def test_nvidias_snapshot_gives_the_same_image(protocol, sizes, tmp_path, monkeypatch):
     install_names(monkeypatch)
-    g = tiny_generator(**made)
+    g = tiny_generator(**sizes)
     mean = torch.randn(g.style_dim)
-    loaded = load_generator(write_snapshot(tmp_path / "g.pkl", g, mean, protocol), made["size"])
+    loaded = load_generator(write_snapshot(tmp_path / "g.pkl", g, mean, protocol), sizes["size"])
     assert loaded.generator.conv_clamp == 256
     assert loaded.latent_avg is not None and torch.equal(loaded.latent_avg, mean)
     assert torch.equal(loaded.generator.synthesis(codes(g)), g.synthesis(codes(g)))
@@ -143,13 +143,13 @@ def test_restyle_refines_step_by_step_and_may_have_more_tensors(kind, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("changes", "words"),
+    ("changes", "message"),
     [({"latent_avg": None}, "no latent_avg"), ({"opts": {"encoder_type": "ResNet"}}, "no supported network")],
 )
-def test_an_encoder_that_lacks_something_is_refused(changes, words, tmp_path):
+def test_an_encoder_that_lacks_something_is_refused(changes, message, tmp_path):
     g = tiny_generator(16)
     encoder = ReStyleEncoder(g.n_latent, dim=16)
-    with pytest.raises(WeightsError, match=words):
+    with pytest.raises(WeightsError, match=message):
         load_encoder(encoder_file(tmp_path / "r.pt", encoder, g, "BackboneEncoder", **changes))
 
 

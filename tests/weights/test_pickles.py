@@ -50,9 +50,9 @@ def proof(tmp_path: Path) -> Path:
     return tmp_path / "it_ran"
 
 
-def refused(path: Path, proof: Path, words: str = "weights: ") -> None:
+def refused(path: Path, proof: Path, message: str = "weights: ") -> None:
     began = time.monotonic()
-    with pytest.raises(WeightsError, match=words) as caught:
+    with pytest.raises(WeightsError, match=message) as caught:
         load_generator(path)
     assert str(path) in str(caught.value)
     assert not proof.exists(), "the file's code was executed"
@@ -168,15 +168,15 @@ def test_damaged_files_give_one_error(kind, tmp_path, monkeypatch):
     load_generator(whole)
     data = whole.read_bytes()
     damaged = tmp_path / f"damaged{whole.suffix}"
-    for share in (0.001, 0.1, 0.5, 0.9, 0.999):
-        damaged.write_bytes(data[: int(len(data) * share)])
+    for fraction in (0.001, 0.1, 0.5, 0.9, 0.999):
+        damaged.write_bytes(data[: int(len(data) * fraction)])
         with pytest.raises(WeightsError, match="damaged"):
             load_generator(damaged)
     random = np.random.default_rng(0)
     for _ in range(30):
         flipped = bytearray(data)
-        for place in random.integers(0, len(data), 3):
-            flipped[place] = random.integers(0, 256)
+        for position in random.integers(0, len(data), 3):
+            flipped[position] = random.integers(0, 256)
         damaged.write_bytes(flipped)
         try:
             load_generator(damaged)
@@ -195,14 +195,14 @@ def test_files_that_are_no_weights_say_so(tmp_path):
         "page.pt": "a web page",
         "images.zip": "torch.save",
     }
-    for name, words in cases.items():
-        with pytest.raises(WeightsError, match=words):
+    for name, message in cases.items():
+        with pytest.raises(WeightsError, match=message):
             inspect(tmp_path / name)
 
 
 @pytest.mark.parametrize("write", [plain, torch_zip, torch_legacy])
 def test_what_else_a_training_saves_is_read(write, tmp_path):
     write(tmp_path / "last.pt", {"state": {"a": torch.ones(2)}, "milestones": Counter([3]), "precision": torch.float16})
-    found = read_pickle(tmp_path / "last.pt")
-    assert found["milestones"][3] == 1
-    torch.testing.assert_close(found["state"]["a"], torch.ones(2))
+    contents = read_pickle(tmp_path / "last.pt")
+    assert contents["milestones"][3] == 1
+    torch.testing.assert_close(contents["state"]["a"], torch.ones(2))
