@@ -97,9 +97,8 @@ def count_people(clip: Clip, config: AlignConfig, context: Context) -> int:
     _check_has_faces(faces)
     scenes = find_scenes(clip, faces, config, context.family)
     tracklets = [tracklet for scene in scenes for tracklet in _link_scene(faces, scene)]
-    prominences = [
-        prominence(person) for person in group_by_identity(tracklets, FaceEmbedder(clip.frames, faces, context.family))
-    ]
+    people = group_by_identity(tracklets, FaceEmbedder(clip.frames, faces, context.family))
+    prominences = [prominence(person) for person in people]
     return sum(value > LEAST * max(prominences) for value in prominences)
 
 

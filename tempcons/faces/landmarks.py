@@ -112,11 +112,8 @@ def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
     list(track(two_passes(), "finding the face", len({*range(0, len(frames), DETECTION_STRIDE), *fully_searched})))
     uncertain = []
     for first, last in pairwise(sorted(detections)):
-        pairs = (
-            match_detections(detections[first], detections[last])
-            if new_share(thumbnails[first], thumbnails[last]) < LIKELY
-            else None
-        )
+        same_scene = new_share(thumbnails[first], thumbnails[last]) < LIKELY
+        pairs = match_detections(detections[first], detections[last]) if same_scene else None
         for index in range(first + 1, last):
             fraction = (index - first) / (last - first)
             if pairs is None:

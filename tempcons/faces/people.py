@@ -126,10 +126,8 @@ def frames_showing_others(chosen: Track, faces: Sequence[Sequence[Detection]], s
         centres = np.array([chosen[index].centre for index in visible])
         sides = [chosen[index].side for index in visible]
         for index in set(scene) - set(visible):
-            centre, side = (
-                [np.interp(index, visible, column) for column in centres.T],
-                float(np.interp(index, visible, sides)),
-            )
+            centre = [np.interp(index, visible, column) for column in centres.T]
+            side = float(np.interp(index, visible, sides))
             large = [face for face in faces[index] if face.side > side / 2]
             shows_others[index] = any(
                 np.linalg.norm(face.centre - centre) < OCCLUSION_DISTANCE * side for face in large

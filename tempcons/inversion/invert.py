@@ -46,9 +46,8 @@ def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: b
     elif draft:
         codes_folder = cached_codes(aligned, config, context, "draft_codes")
     else:
-        codes_folder = cached_codes(
-            aligned, config, context, "codes", cached_codes(aligned, config, context, "rough_codes")
-        )
+        coarse_folder = cached_codes(aligned, config, context, "rough_codes")
+        codes_folder = cached_codes(aligned, config, context, "codes", coarse_folder)
     codes, codes_key = saved_codes(codes_folder / "codes.safetensors"), codes_folder.name
     if draft or (config.noise is None and config.pivotal is None):
         return Latents(codes, aligned.frame_ids, family.generator, codes_key)

@@ -75,10 +75,12 @@ def project_clip(
     scores = scores - scores[selected].mean(0)
     scores /= scores[selected].square().sum(1).mean().sqrt().clamp_min(1e-2)
     fine_ratio = max(1.0, motion_rank(scores[selected]) / CALM_MOTION_RANK)
-    # Without a coarse pass, the fine pass takes over its steps.
-    step_ratio = (
-        config.rough_ratio if is_coarse else fine_ratio if isinstance(start, Path) else fine_ratio + config.rough_ratio
-    )
+    if is_coarse:
+        step_ratio = config.rough_ratio
+    elif isinstance(start, Path):
+        step_ratio = fine_ratio
+    else:  # without a coarse pass, the fine pass takes over its steps
+        step_ratio = fine_ratio + config.rough_ratio
     steps, typical = steps_for(len(selected), step_ratio * config.steps), typical_codes(family.generator)
     glasses, constraint = glasses_prior(frames, family.encoder)
     renderer = (is_coarse and family.thumbnails(family.generator)) or family.generator

@@ -101,13 +101,8 @@ def fit_noise(
     noises = [maps for size, count in components.items() for maps in generator.learn_noises([size], count)]
     if proxy is not None and length > 1:
         coarse = [maps for maps in noises if maps.shape[1] <= FEATURE_SIZE]
-        fit_maps(
-            proxy,
-            coarse,
-            math.ceil(COARSE_STEP_RATIO * length * config.steps),
-            length * NUM_FRAMES_COARSE,
-            COARSE_BATCH,
-        )
+        coarse_steps = math.ceil(COARSE_STEP_RATIO * length * config.steps)
+        fit_maps(proxy, coarse, coarse_steps, length * NUM_FRAMES_COARSE, COARSE_BATCH)
         # Rescale so that the noise is unchanged, but an Adam step affects its motion components less.
         codes[:, -1] *= FINE_MOTION_FACTOR
         for maps in coarse:
