@@ -37,7 +37,7 @@ venv-rebuild:
 
 $(INSTALLED): pyproject.toml requirements.txt $(REBUILD)
 	$(RUN)/python -m pip install --disable-pip-version-check -c requirements.txt -e ".[dev]"
-	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip face-detector face-mesh mobilestylegan-ffhq
+	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
 	touch $@
 
 demo: $(INSTALLED)

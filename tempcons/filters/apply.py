@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.errors import InputError, id_ranges
-from tempcons.faces import detection, mesh
+from tempcons.faces import detection, mesh, open_parser
 from tempcons.faces.following import Follower, TrackedHead
 from tempcons.faces.head_tracking import Parser, trained_parser
 from tempcons.filters.filter import Filter, Frame, paint_frames
@@ -21,6 +21,8 @@ from tempcons.weights.fetch import fetch_packaged
 
 log = logging.getLogger(__name__)
 
+OPEN_WEIGHTS = mesh.WEIGHTS, detection.WEIGHTS, *open_parser.WEIGHTS  # all that a filter for commercial use loads
+
 
 def parser_for(filter_: Filter) -> Callable[[], Parser]:
     """What makes the masks for a filter, with all networks that following a face needs at hand.
@@ -28,6 +30,9 @@ def parser_for(filter_: Filter) -> Callable[[], Parser]:
     Raises:
         WeightsError: one can't be fetched.
     """
+    if filter_.commercial_use:  # the trained parser's data doesn't allow it
+        fetch_packaged(OPEN_WEIGHTS)
+        return open_parser.OpenParser
     fetch_packaged([mesh.WEIGHTS, detection.WEIGHTS])
     return trained_parser
 

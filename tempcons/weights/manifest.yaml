@@ -56,6 +56,33 @@ face-detector:
   sha256: 2c3728e6da56f21e21a320433396fb06d40d9088f2247c05e5635a688d45dfe1
   sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_detection/face_detection_full_range_sparse.tflite"]
 
+palm-detector:
+  what: MediaPipe's palm detector, for painted filters; 2.0 MB out of a wheel of 36 MB
+  file: palm_detection_lite.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: e9a4aaddf90dda56a87235303cf00e4c2d3fb28725f68fd88772997dac905c18
+  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/palm_detection/palm_detection_lite.tflite"]
+
+hand-landmarks:
+  what: MediaPipe's 21 points of a hand, for painted filters; 2.1 MB out of a wheel of 36 MB
+  file: hand_landmark_lite.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: 048edd3645c9bf7397d19a9f6e3a42957d6e414c9bea6598030a2e9b624156e6
+  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/hand_landmark/hand_landmark_lite.tflite"]
+
+person-segmenter:
+  what: MediaPipe's mask of a person, for painted filters; 0.3 MB out of a wheel of 36 MB
+  file: selfie_segmentation_landscape.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: a77d03f4659b9f6b6c1f5106947bf40e99d7655094b6527f214ea7d451106edd
+  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/selfie_segmentation/selfie_segmentation_landscape.tflite"]
+
 e4e-ffhq:
   what: e4e encoder for faces; 1.2 GB
   file: e4e_ffhq_encode.pt
