@@ -4,7 +4,7 @@ import json
 import os
 import platform
 import sys
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from importlib.metadata import version
@@ -39,7 +39,7 @@ from tempcons.video.write import VideoSettings, write_video
 
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
-FULL_TITLES = {"source": "Source", "direct": "Edited frame by frame", "result": "Result"}
+FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
 # Chart -> metric in the rows, and the factor that it is shown with.
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
@@ -74,7 +74,7 @@ class Run:
     slice_row: float = 0.68  # row of the x-t slices, as a share of the height
     # flow and masks of some frames, by phase and frame id
     masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
-    # small videos of source, direct edit and result as whole frames, with metrics of the face
+    # small copies of the source and of the delivered video without and with the phases, with metrics of the face
     full: Mapping[Path, Metrics] = field(default_factory=dict)
 
     @property
@@ -154,7 +154,9 @@ def print_tables(run: Run) -> None:
     """Print the metrics of all variants, and of whole frames."""
     print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
     if run.full:
-        print_table("the face in the delivered video", run.face, FULL_COLUMNS, baseline="source")
+        print_table(
+            "the delivered video (direct: the same without the phases)", run.face, FULL_COLUMNS, baseline="source"
+        )
 
 
 def metrics_document(run: Run) -> dict[str, Any]:
@@ -196,7 +198,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
         variants=list(measured),
-        charts=[draw_chart(title, *of, measured.values()) for title, of in CHARTS.items()],
+        charts=[draw_chart(title, *of, [one.per_frame for one in measured.values()]) for title, of in CHARTS.items()],
         conditions=to_yaml(run.conditions),
         masks=masks,
         settings=to_yaml(run.settings),
@@ -232,9 +234,9 @@ def table(rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baselin
     return {title_of(name): texts for name, texts in cells(rows, columns, baseline).items()}
 
 
-def draw_chart(title: str, key: str, factor: float, metrics: Collection[VideoMetrics]) -> dict[str, Any]:
-    """A metric of each frame as lines, one for each variant, from 100 at the bottom to 0 at the highest value."""
-    lines = [[(t, row[key]) for t, row in enumerate(of.per_frame) if row.get(key) is not None] for of in metrics]
+def draw_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
+    """A line for each variant's rows of metrics, one row a frame, from 100 at the bottom to 0 at the highest value."""
+    lines = [[(t, row[key]) for t, row in enumerate(rows) if row.get(key) is not None] for rows in variants]
     top = 1.05 * max((value for line in lines for _, value in line), default=0) or 1
     points = [" ".join(f"{t},{100 - 100 * value / top:.2f}" for t, value in line) for line in lines]
     return {"title": title, "top": f"{factor * top:.3g}", "lines": points}
