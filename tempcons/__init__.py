@@ -4,9 +4,9 @@ import os
 import sys
 
 from tempcons import old_names
-from tempcons.api import Result, apply, edit, steady
+from tempcons.api import Result, apply, edit, frame, paint, steady
 
-__all__ = ["Result", "apply", "edit", "steady"]
+__all__ = ["Result", "apply", "edit", "frame", "paint", "steady"]
 __version__ = "0.1.0"
 
 # Read when torch loads: threads that spin while they wait take the cores from those that work, next to other programs.

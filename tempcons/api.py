@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:  # "import tempcons" doesn't wait for torch
     from tempcons.config import Config
     from tempcons.filters.batch import Applied
+    from tempcons.painting.run import Painted
 
 
 @dataclass(frozen=True)
@@ -110,6 +111,38 @@ def apply(
     names, paths = ([given] if isinstance(given, str | Path) else given for given in (filters, clips))
     stacked = stack([find_filter(str(name)) for name in names])
     return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
+
+
+def frame(clip: str | Path, *settings: str) -> list[Path]:
+    """Write a good frame to paint on, as ``tempcons frame CLIP`` does; returns its file, or those of several.
+
+    Args:
+        settings: as on the command line: "poses=true", "frame=4.5s", "align.face=1", "output.root=FOLDER".
+
+    Raises:
+        TempconsError: something the user can fix.
+    """
+    from tempcons.painting.canvas import write_frames
+    from tempcons.painting.settings import OF_FRAME, parse_paint_settings
+
+    return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, OF_FRAME))
+
+
+def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
+    """Put what was painted on a frame's face on the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
+
+    Args:
+        pictures: painted frames, or transparent layers with the paint alone.
+        settings: those of :func:`apply`, and "frame=ID" for a layer.
+
+    Raises:
+        TempconsError: something the user can fix, such as a picture that is no frame of the clip.
+    """
+    from tempcons.painting import run
+    from tempcons.painting.settings import OF_PAINT, parse_paint_settings
+
+    paths = [Path(path).expanduser() for path in ([pictures] if isinstance(pictures, str | Path) else pictures)]
+    return run.paint(Path(clip).expanduser(), paths, parse_paint_settings(settings, OF_PAINT))
 
 
 def new_folder(root: str, name: str) -> Path:

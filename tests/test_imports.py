@@ -23,6 +23,7 @@ LAYERS = """
     faces
     compositing
     filters
+    painting
     metrics
     consistency
     inversion

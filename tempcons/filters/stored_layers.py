@@ -11,6 +11,7 @@ from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement
 from tempcons.compositing.glasses_model import LensShape
 from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.paint import Paint
 from tempcons.compositing.surface import CHART, Surface
 from tempcons.faces import mesh
 
@@ -65,6 +66,17 @@ def _decode_surface(arrays: Arrays) -> Surface:
     return Surface(-decode_texture(arrays["darken"]), peak * decode_texture(arrays["brighten"]) ** 2, displacement)
 
 
+def _encode_paint(paint: Paint) -> Arrays:
+    return {**_encode_surface(paint), "skin": paint.skin, "white": np.array([paint.white])}
+
+
+def _decode_paint(arrays: Arrays) -> Paint:
+    surface, skin = _decode_surface(arrays), checked(arrays, "skin", (3,), 0.5, 257)
+    return Paint(
+        surface.darken, surface.brighten, surface.displacement, skin, checked(arrays, "white", (1,), 1, 256).item()
+    )
+
+
 def _encode_glasses(glasses: Glasses) -> Arrays:
     return {"lens": np.array(glasses.model.lens), "colour": glasses.colour, "transmission": glasses.transmission}
 
@@ -83,6 +95,7 @@ class Codec(NamedTuple):
 
 
 KINDS = {
+    "paint": Codec(Paint, _encode_paint, _decode_paint),  # before the class that it extends
     "surface": Codec(Surface, _encode_surface, _decode_surface),
     "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
 }

@@ -72,13 +72,17 @@ def write_edited(
     edited = replace(clip, frames=Frames(StreamedFrames((len(clip.frames), *clip.frames.size), in_rgb)))
     if len(clip.frames) == 1:
         return save_photo(targets, edited, config)
-    planar = None if config.lossless or config.label else planar_frames(clip, config.keep_depth)
-    if planar is None:
+    if (planar := editable_planes(clip, config)) is None:
         return write_full(targets, edited, clip, config, made_by, is_draft)
     settings = _video_settings(clip, config, made_by, is_draft)
     frames = track(prefetch(edit(planar)), targets.title, len(clip.frames))
     files = {"full": write_video(targets.folder / f"{targets.full}.mp4", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
+
+
+def editable_planes(clip: Clip, config: RenderConfig) -> Iterator[YuvBuffer] | None:
+    """The frames that :func:`write_edited` gives to an edit; None where it gives RGB."""
+    return None if config.lossless or config.label else planar_frames(clip, config.keep_depth)
 
 
 def planar_frames(clip: Clip, keep_depth: bool = True) -> Iterator[YuvBuffer] | None:

@@ -1,0 +1,46 @@
+"""``tempcons frame``: write a frame to paint on."""
+
+import argparse
+import logging
+import os
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+
+from tempcons.commands.apply import split_settings
+from tempcons.errors import ConfigError
+from tempcons.painting.canvas import write_frames
+from tempcons.painting.settings import EXPECTED, OF_FRAME, parse_paint_settings
+
+DESCRIPTION = """Write a good frame to paint on: frontal, sharp, uncovered, with open eyes.
+
+tempcons frame talk.mp4
+tempcons frame talk.mp4 poses=true
+tempcons frame talk.mp4 frame=4.5s
+
+It goes to outputs/painted. Paint on it in any program, then run tempcons paint."""
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Write the frames, and print the command that comes next.
+
+    Raises:
+        TempconsError: a wrong clip or setting.
+    """
+    parser = argparse.ArgumentParser(
+        "tempcons frame",
+        usage="tempcons frame CLIP [NAME=VALUE]...",
+        description=DESCRIPTION,
+        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in OF_FRAME)]),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
+    clips, settings = split_settings(parser.parse_args(arguments).arguments)
+    if len(clips) != 1:
+        raise ConfigError("frame", f"{len(clips)} clips are given", "one is needed: tempcons frame talk.mp4")
+    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    paths = write_frames(Path(os.path.expanduser(clips[0])), parse_paint_settings(settings, OF_FRAME))
+    for path in paths:
+        print(f"frame: {path}")
+    shared = [setting for setting in settings if not setting.startswith(("frame=", "poses="))]
+    print(f"paint on it, then: {shlex.join(['tempcons', 'paint', *clips, *map(str, paths), *shared])}")

@@ -1,0 +1,50 @@
+"""``tempcons paint``: put what was painted on one frame on the whole video."""
+
+import argparse
+import logging
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from tempcons.allocator import keep_freed_memory
+from tempcons.commands.apply import split_settings
+from tempcons.errors import ConfigError
+from tempcons.painting.run import paint
+from tempcons.painting.settings import EXPECTED, OF_PAINT, parse_paint_settings
+
+DESCRIPTION = """Put what was painted on a frame's face on the whole video: make-up, a scar, a tattoo, a mole removed.
+
+tempcons paint talk.mp4 painted.png
+tempcons paint talk.mp4 left.png right.png
+tempcons paint talk.mp4 transparent_layer.png frame=120
+
+tempcons frame writes a frame to paint on. The video and its filter go to outputs/painted.
+All networks that this uses allow commercial use."""
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Write the video and the filter.
+
+    Raises:
+        TempconsError: a wrong clip, picture or setting.
+    """
+    parser = argparse.ArgumentParser(
+        "tempcons paint",
+        usage="tempcons paint CLIP PICTURE... [NAME=VALUE]...",
+        description=DESCRIPTION,
+        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in OF_PAINT)]),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
+    files, settings = split_settings(parser.parse_args(arguments).arguments)
+    if len(files) < 2:
+        raise ConfigError(
+            "paint", "a clip and a painted picture are needed", "tempcons frame CLIP writes one to paint on"
+        )
+    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    keep_freed_memory()
+    clip, *pictures = (Path(os.path.expanduser(text)) for text in files)
+    painted = paint(clip, pictures, parse_paint_settings(settings, OF_PAINT))
+    for path in filter(None, (painted.result, painted.layer)):
+        print(f"result: {path}")
+    print(f"filter: {painted.filter}")

@@ -1,0 +1,102 @@
+"""Which frame a painted picture was made from, and where it lies on it.
+
+The picture may be scaled, shifted, slightly cropped, recoloured and compressed. Corners are tracked from it into each
+frame (Lucas-Kanade), an affine map is fitted by RANSAC, for which paint is an outlier, and the detail is compared.
+"""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.painting.footage import Footage
+from tempcons.progress import track
+from tempcons.video.buffer import whole
+
+COARSE_PX, FINE_PX = 384, 1280  # longer side at which all frames are compared, and the likeliest again
+SHORTLIST = 8
+CORNERS, LEAST_CORNERS, INLIER_PX = 160, 8, 1.0
+DETAIL_PX = 0.8, 4.0  # blurs between which structure is compared
+MOST_STRETCH = 0.35  # by which an entry of the map may differ from that of the whole frame
+
+
+class Match(NamedTuple):
+    """A picture on a frame."""
+
+    position: int  # in the clip
+    to_frame: np.ndarray  # (2, 3) from px of the picture to those of the frame
+    mismatch: float  # of their detail: 0 for the same, about 1 for unrelated images
+
+
+def find_frames(footage: Footage, pictures: Sequence[np.ndarray], given: Sequence[int | None]) -> list[Match]:
+    """The best match for each picture (H, W, 3) uint8: among all frames, or at the position that is ``given``."""
+    size = footage.clip.frames.size
+    coarse = [_Template(picture, size, COARSE_PX) for picture in pictures]
+    mismatches: list[list[float]] = [[] for _ in pictures]
+    if None in given:
+        step = int(np.clip(max(size) // (2 * COARSE_PX), 1, min(size)))
+        for frame in track(footage.frames(), "finding the painted frame", len(footage.clip.frames)):
+            detail = _detail(frame.read(whole(frame), step), coarse[0].size)
+            for template, values, position in zip(coarse, mismatches, given, strict=True):
+                values += [template.register(detail)[1]] if position is None else []
+    matches = []
+    for picture, template, values, position in zip(pictures, coarse, mismatches, given, strict=True):
+        shortlist = sorted(np.argsort(values, kind="stable")[:SHORTLIST].tolist()) if position is None else [position]
+        fine = _Template(picture, size, FINE_PX)
+        attempts = (_match(footage.clip.frames.take(index), index, template, fine) for index in shortlist)
+        matches.append(min(attempts, key=lambda match: match.mismatch))
+    return matches
+
+
+def resizing(source: Sequence[int], target: Sequence[int]) -> np.ndarray:
+    """(3, 3) from px of an image of size (H, W) to those of it at another size."""
+    y, x = np.divide(target[:2], source[:2])
+    return np.array([[x, 0, (x - 1) / 2], [0, y, (y - 1) / 2], [0, 0, 1]])
+
+
+class _Template:
+    """A picture, stretched to the shape of the frames at a working size."""
+
+    def __init__(self, picture: np.ndarray, frame_size: tuple[int, int], longer_px: int) -> None:
+        height, width = (max(16, round(side * min(1, longer_px / max(frame_size)))) for side in frame_size)
+        self.size, self.own_size = (height, width), picture.shape[:2]
+        self.detail = _detail(picture, self.size)
+        self.corners = cv2.goodFeaturesToTrack(self.detail, CORNERS, 0.01, max(self.size) / 48)
+
+    def register(self, detail: np.ndarray, guess: np.ndarray | None = None) -> tuple[np.ndarray, float]:
+        """The map (3, 3) onto a frame's detail at the working size, and the mismatch under it."""
+        matrix = np.eye(3) if guess is None else guess
+        if self.corners is not None and len(self.corners) >= LEAST_CORNERS:
+            start = cv2.transform(self.corners, matrix[:2])
+            options = {"winSize": (15, 15), "maxLevel": 3, "flags": cv2.OPTFLOW_USE_INITIAL_FLOW}
+            ends = cv2.calcOpticalFlowPyrLK(self.detail, detail, self.corners, start, **options)[0]  # type: ignore[call-overload]
+            fitted = cv2.estimateAffine2D(self.corners, ends, ransacReprojThreshold=INLIER_PX, maxIters=300)[0]
+            if fitted is not None and np.abs(fitted[:, :2] - np.eye(2)).max() < MOST_STRETCH:
+                matrix = np.vstack([fitted, [0, 0, 1]])
+        # Paint that ends next to a corner pulls at it; a picture that wasn't moved must not be resampled.
+        return min(((one, self._mismatch(detail, one)) for one in (np.eye(3), matrix)), key=lambda pair: pair[1])
+
+    def _mismatch(self, detail: np.ndarray, matrix: np.ndarray) -> float:
+        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        warped = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags, borderMode=cv2.BORDER_REFLECT)
+        contrast = sum(cv2.norm(cv2.absdiff(one, np.full_like(one, 128)), cv2.NORM_L1) for one in (warped, self.detail))
+        return cv2.norm(warped, self.detail, cv2.NORM_L1) / (0.75 * contrast) if contrast else 1.0
+
+
+def _match(frame: np.ndarray, position: int, coarse: _Template, fine: _Template) -> Match:
+    rough, up = coarse.register(_detail(frame, coarse.size))[0], resizing(coarse.size, fine.size)
+    matrix, mismatch = fine.register(_detail(frame, fine.size), up @ rough @ np.linalg.inv(up))
+    return Match(
+        position, (resizing(fine.size, frame.shape) @ matrix @ resizing(fine.own_size, fine.size))[:2], mismatch
+    )
+
+
+def _detail(image: np.ndarray, size: tuple[int, int]) -> np.ndarray:
+    """(h, w) uint8 around 128: the structure of an image (H, W, 3), with strong edges compressed."""
+    grey = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)
+    method = cv2.INTER_AREA if grey.shape[1] > size[1] else cv2.INTER_CUBIC
+    grey = cv2.resize(grey, size[::-1], interpolation=method).astype(np.float32)
+    detail = cv2.subtract(*(cv2.GaussianBlur(grey, (0, 0), sigma) for sigma in DETAIL_PX))
+    detail /= np.abs(detail) + np.float32(0.1 * grey.mean() + 1)
+    return cv2.convertScaleAbs(detail, alpha=127, beta=128)

@@ -1,0 +1,64 @@
+"""A painted picture: its file, and its paint on a part of its frame."""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.viewport import Viewport
+from tempcons.errors import InputError
+from tempcons.painting.matching import resizing
+from tempcons.video.image_file import read_image
+
+CLEAR = 0.2  # fraction of a picture that is transparent, from which it is a layer with the paint alone
+SAME_SHAPE = 0.02  # relative difference of aspect ratios
+
+
+@dataclass(frozen=True)
+class Picture:
+    """A painted frame, or a layer with the paint alone."""
+
+    path: Path
+    pixels: np.ndarray  # (H, W, 3) uint8; a layer has (H, W, 4), with colours that are multiplied by alpha
+
+    @classmethod
+    def read(cls, path: Path, frame_size: tuple[int, int]) -> "Picture":
+        """Raises InputError for a file that is no image, or a layer that hasn't the shape of the frames (H, W)."""
+        if not path.exists():
+            raise InputError("paint", f"no such file: {path}", f"looked from {Path.cwd()}")
+        try:
+            pixels = read_image(path)
+        except InputError as error:
+            raise InputError("paint", error.what, "give the clip first, then the painted pictures") from error
+        if pixels.shape[2] == 3 or (pixels[..., 3] < 250).mean() < CLEAR:
+            return cls(path, np.ascontiguousarray(pixels[..., :3]))
+        (height, width), (frame_height, frame_width) = pixels.shape[:2], frame_size
+        if abs(width * frame_height / (height * frame_width) - 1) > SAME_SHAPE:
+            finding = (
+                f"{path} is a transparent layer of {width}x{height}, and the frames are {frame_width}x{frame_height}"
+            )
+            raise InputError("paint", finding, "export it with the size of the frame, not trimmed to the paint")
+        return cls(path, cv2.cvtColor(pixels, cv2.COLOR_RGBA2mRGBA))
+
+    @property
+    def is_layer(self) -> bool:
+        """Whether it has the paint alone."""
+        return self.pixels.shape[2] == 4
+
+    def on_grid(self, to_frame: np.ndarray, view: Viewport) -> tuple[np.ndarray, np.ndarray]:
+        """Its pixels (h, w, C) float32 on the grid of a viewport, and (h, w) bool where it has any.
+
+        Args:
+            to_frame: (2, 3) from its px to the frame's.
+        """
+        matrix = np.column_stack([to_frame[:, :2] / view.step, view.local(np.append(to_frame[:, 2], 0))[:2]])
+        pixels, factors = self.pixels, np.linalg.norm(matrix[:, :2], axis=0)
+        if factors.max() < 0.8:  # against aliasing
+            pixels = cv2.resize(
+                pixels, np.ceil(factors * pixels.shape[1::-1]).astype(int).tolist(), interpolation=cv2.INTER_AREA
+            )
+            matrix = matrix @ resizing(pixels.shape, self.pixels.shape)
+        warped = cv2.warpAffine(pixels, matrix, view.grid[::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
+        inside = cv2.warpAffine(np.full(pixels.shape[:2], 255, np.uint8), matrix, view.grid[::-1]) > 127
+        return warped.astype(np.float32), inside
