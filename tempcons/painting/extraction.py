@@ -11,6 +11,7 @@ import numpy as np
 from tempcons.compositing.filters import blur, disc, gray, ramp
 
 SAMPLES, FITS, RIDGE = 20_000, 8, 1e-4  # of the colour map; weight of the identity in it
+COLOUR_BIN, CLIPPED = 24, 2  # intensities
 SOFTNESS_PX = 0.0, 0.5, 0.7, 1.0, 1.4, 2.0, 2.8  # blurs that a picture may have against its frame
 WEAK, STRONG = 2.5, 5.0  # times the median noise: all of a mark is above the first, and some of it above the second
 LEAST_NOISE = 0.4  # of rounding
@@ -44,12 +45,17 @@ def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray) -> 
     stride = max(1, is_face.size // SAMPLES) | 1
     own, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
     terms, change, is_beside = _terms(own).astype(np.float64), target - own, ~is_face.ravel()[::stride]
-    matrix, weights = np.zeros((7, 3)), is_beside.astype(np.float64)
-    for fit in range(FITS if is_beside.any() else 0):
+    # A plain background must not outvote the little skin of neck and ears; clipped colours say nothing.
+    bins = (target // COLOUR_BIN).astype(int) @ [1, 256, 256**2]
+    _, index, counts = np.unique(bins, return_inverse=True, return_counts=True)
+    prior = ((own > CLIPPED) & (own < 255 - CLIPPED)).all(1) / np.maximum(counts[index], SAMPLES / 200)
+    matrix = np.zeros((7, 3))
+    for fit in range(FITS if prior[is_beside].any() else 0):
         errors = np.linalg.norm(terms @ matrix - change, axis=1)
-        weights = (1 - (errors / (4 * np.median(errors[is_beside]) + 1)) ** 2).clip(0) ** 2
-        weighted = terms.T * (weights * (is_beside | (fit >= FITS // 2)))
-        matrix = np.linalg.solve(weighted @ terms + RIDGE * len(terms) * np.eye(7), weighted @ change)
+        typical = np.percentile(errors[is_beside], 60, weights=prior[is_beside], method="inverted_cdf")
+        weights = prior * (is_beside | (fit >= FITS // 2)) * (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
+        weighted = terms.T * (weights / weights.sum())
+        matrix = np.linalg.solve(weighted @ terms + RIDGE * np.eye(7), weighted @ change)
     return matrix.astype(np.float32)
 
 

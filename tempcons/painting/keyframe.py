@@ -15,14 +15,15 @@ from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import with_rings
 from tempcons.painting.extraction import Coat, extract, fit_colours, recolour
-from tempcons.painting.likeness import feature_likeness
-from tempcons.painting.picture import Picture
+from tempcons.painting.likeness import Likeness, measure_likeness
+from tempcons.painting.matching import align
+from tempcons.painting.picture import Picture, grid_matrix
 from tempcons.video.buffer import RgbBuffer
 
 EYES_PX, OVERVIEW_PX = 160, 640  # an image is reduced while it stays above these: between the eyes; its longer side
 MARGIN = 0.6  # eye distances around the rings; the noise is measured there too
 VISIBLE = 4.0  # change of intensity that counts as paint
-LEFT_OUT, LEAST_MARK = 12.0, 0.05  # the same, and a width in eye distances, from which paint is worth a warning
+LEFT_OUT, LEAST_MARK = 16.0, 0.05  # the same, and a width in eye distances, from which paint is worth a warning
 
 
 class Patch(NamedTuple):
@@ -53,7 +54,13 @@ class Keyframe:
         """Around the head, at least as fine as the chart."""
         scale = self.head.pose.scale
         view = Viewport.around(with_rings(self.head.points), self.frame.size, MARGIN * scale)
-        return self._patch(_reduced(view, int(scale // EYES_PX)))
+        view, to_frame = _reduced(view, int(scale // EYES_PX)), self.to_frame
+        if not self.picture.is_layer:  # an image model may move the head against its background
+            picture = self.picture.on_grid(to_frame, view)[0].astype(np.uint8)
+            to_grid = grid_matrix(view)
+            correction = np.linalg.inv(to_grid) @ align(picture, self.frame.read(view.slices, view.step)) @ to_grid
+            to_frame = correction[:2] @ np.vstack([to_frame, [0, 0, 1]])
+        return self._patch(view, to_frame)
 
     @cached_property
     def skin(self) -> np.ndarray:
@@ -65,20 +72,24 @@ class Keyframe:
         """Of the skin, in squares of an eye distance."""
         return float(self.skin[self.face.change > VISIBLE].sum() * (self.face.view.step / self.head.pose.scale) ** 2)
 
-    def likeness(self) -> np.ndarray:
-        """(4,) see :func:`~tempcons.painting.likeness.feature_likeness`."""
-        view = self.face.view
-        return feature_likeness(
-            self.face.picture, self.face.frame, view.local(self.head.points), self.head.pose.scale / view.step
-        )
+    @property
+    def likeness(self) -> Likeness:
+        """Of the picture's face to the frame's."""
+        patch, scale = self.face, self.head.pose.scale / self.face.view.step
+        return measure_likeness(patch.picture, patch.frame, patch.view.local(self.head.points), scale)
 
     def left_out(self, others: list[Head]) -> list[str]:
         """In words, where there is paint that is on neither this face nor those of ``others``; the largest first."""
-        patch, heads = self._patch(self._overview), [self.head, *others]
+        patch, heads = self._patch(self._overview, self.to_frame), [self.head, *others]
         view, size = patch.view, patch.frame.shape[:2]
         skin = np.max([project_chart(head, with_rings(head.points), view)[2] for head in heads], axis=0)
         width = LEAST_MARK * self.head.pose.scale / view.step
-        outside = (patch.change > LEFT_OUT) & (cv2.dilate(skin, disc(2 * round(width / 2) + 1)) < 0.5)
+        painted, near = patch.coat.over(patch.frame), disc(7)  # an image model moves edges by a few pixels
+        is_paint = (
+            np.maximum(painted - cv2.dilate(patch.frame, near), cv2.erode(patch.frame, near) - painted).max(2)
+            > LEFT_OUT
+        )
+        outside = is_paint & (cv2.dilate(skin, disc(2 * round(width) + 1)) < 0.5)
         marks = cv2.dilate(outside.view(np.uint8), disc(2 * round(2 * width) + 1))  # strokes that are near are one
         count, labels = cv2.connectedComponents(marks)
         areas, points = np.bincount(labels[outside], minlength=count), view.local(self.head.points)
@@ -109,9 +120,9 @@ class Keyframe:
         is_face = silhouette(view.local(self.head.points), view.grid) > 0
         return fit_colours(picture, self.frame.read(view.slices, view.step).astype(np.float32), is_face | ~inside)
 
-    def _patch(self, view: Viewport) -> Patch:
+    def _patch(self, view: Viewport, to_frame: np.ndarray) -> Patch:
         frame = self.frame.read(view.slices, view.step).astype(np.float32)
-        picture, inside = self.picture.on_grid(self.to_frame, view)
+        picture, inside = self.picture.on_grid(to_frame, view)
         if self.picture.is_layer:
             coat = Coat.of_layer(picture)
             return Patch(view, frame, coat.over(frame), coat)

@@ -49,6 +49,13 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], given: Sequenc
     return matches
 
 
+def align(picture: np.ndarray, frame: np.ndarray) -> np.ndarray:
+    """(3, 3) the affine map from a picture to a frame, both (H, W, 3) uint8, that it nearly lies on."""
+    template = _Template(picture, (len(frame), frame.shape[1]), FINE_PX)
+    down = resizing(frame.shape, template.size)
+    return np.linalg.inv(down) @ template.register(_detail(frame, template.size))[0] @ down
+
+
 def resizing(source: Sequence[int], target: Sequence[int]) -> np.ndarray:
     """(3, 3) from px of an image of size (H, W) to those of it at another size."""
     y, x = np.divide(target[:2], source[:2])

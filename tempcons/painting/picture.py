@@ -15,6 +15,12 @@ CLEAR = 0.2  # fraction of a picture that is transparent, from which it is a lay
 SAME_SHAPE = 0.02  # relative difference of aspect ratios
 
 
+def grid_matrix(view: Viewport) -> np.ndarray:
+    """(3, 3) from px of the frame to those of a viewport's grid."""
+    x, y, _ = view.local(np.zeros(3))
+    return np.array([[1 / view.step, 0, x], [0, 1 / view.step, y], [0, 0, 1]])
+
+
 @dataclass(frozen=True)
 class Picture:
     """A painted frame, or a layer with the paint alone."""
@@ -52,7 +58,7 @@ class Picture:
         Args:
             to_frame: (2, 3) from its px to the frame's.
         """
-        matrix = np.column_stack([to_frame[:, :2] / view.step, view.local(np.append(to_frame[:, 2], 0))[:2]])
+        matrix = grid_matrix(view)[:2] @ np.vstack([to_frame, [0, 0, 1]])
         pixels, factors = self.pixels, np.linalg.norm(matrix[:, :2], axis=0)
         if factors.max() < 0.8:  # against aliasing
             pixels = cv2.resize(

@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from itertools import count, islice
 from pathlib import Path
 
-import numpy as np
 from filelock import FileLock
 
 from tempcons.errors import ConfigError, InputError
@@ -33,7 +32,6 @@ NAME = "painted"
 TEMPLATE = {"face-template": "Apache-2.0"}  # see its card
 MAX_PICTURES = 12
 OTHER_PICTURE = 0.6  # mismatch from which a picture isn't of a frame
-OWN_FEATURE, OWN_FEATURES = 0.8, 2  # likeness from which an eye, the nose or the mouth is the frame's; how many must be
 LEAST_AREA = 2e-4  # of paint, in squares of an eye distance
 NAMED = 5  # places of paint that is left out
 
@@ -110,7 +108,7 @@ def _keyframes(footage: Footage, picture: Picture, match: Match, heads: list[Hea
         finding = f"{picture.path} is frame {frame_id}, in which the face isn't found"
         raise InputError("paint", finding, "paint on what tempcons frame writes; check align.face")
     keyframes = [Keyframe(picture, match.to_frame, frame, head) for head in heads]
-    if any(np.count_nonzero(keyframe.likeness() > OWN_FEATURE) < OWN_FEATURES for keyframe in keyframes):
+    if not all(keyframe.likeness.is_own_face for keyframe in keyframes):
         finding = f"the face in {picture.path} is not that of frame {frame_id}, or is painted over entirely"
         raise InputError("paint", finding, "tempcons swaps no faces: keep the person's own eyes, nose and mouth")
     places = keyframes[0].left_out(heads[1:])

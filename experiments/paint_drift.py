@@ -1,0 +1,90 @@
+"""How far painted dots slide and tremble against the skin's optical flow.
+
+    python -m experiments.paint_drift talk.mp4 other.mp4 [clip.num_frames=60]
+
+Dots are painted on forehead, cheeks, nose and chin of the frame that ``tempcons frame`` chooses, and found again in
+each rendered frame. The flow is OpenCV's DIS on the source, which the tracker doesn't use. Trembling is a dot's step
+from one frame to the next less the skin's; sliding is its distance from where the flow from the painted frame puts it.
+"""
+
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from tempcons.commands.apply import split_settings
+from tempcons.compositing.paint import Paint
+from tempcons.faces.crop import source_to_crop, transform
+from tempcons.faces.head import Head
+from tempcons.faces.mesh_tracking import CROP_PX, flow_image, head_crop, head_quad
+from tempcons.filters.settings import parse_settings
+from tempcons.painting.bake import bake_paint
+from tempcons.painting.canvas import best_frames
+from tempcons.painting.footage import Footage
+from tempcons.painting.keyframe import Keyframe
+from tempcons.painting.picture import Picture
+from tempcons.video.buffer import RgbBuffer
+
+PLACES = [151, 50, 280, 195, 199]  # points of the mesh
+RADIUS = 0.05  # eye distances
+EYES_PX = CROP_PX / 4
+
+
+def bake_dots(frame: np.ndarray, head: Head) -> Paint:
+    """Black dots at the ``PLACES`` of a head, from a transparent layer."""
+    layer = np.zeros((*frame.shape[:2], 4), np.uint8)
+    for centre in np.rint(16 * head.points[PLACES, :2]).astype(int).tolist():
+        cv2.circle(layer, centre, round(16 * RADIUS * head.pose.scale), (0, 0, 0, 255), -1, cv2.LINE_AA, 4)
+    return bake_paint([Keyframe(Picture(Path(), layer), np.eye(3)[:2], RgbBuffer(frame), head)])
+
+
+def find_dots(paint: Paint, size: tuple[int, int], head: Head) -> np.ndarray:
+    """(5, 2) px of the dots as they are rendered; NaN where one is hidden."""
+    canvas = RgbBuffer(np.full((*size, 3), 255, np.uint8))
+    paint.paint(head, canvas)
+    rows, columns = np.nonzero(canvas.pixels[..., 0] < 255)
+    pixels, opacity = np.column_stack([columns, rows]), 1 - canvas.pixels[rows, columns, 0] / 255
+    nearest = np.linalg.norm(pixels[:, None] - head.points[PLACES, :2], axis=2).argmin(1)
+    area, x, y = (np.bincount(nearest, opacity * values, len(PLACES)) for values in (1, columns, rows))
+    area[area < 0.5 * np.pi * (RADIUS * head.pose.scale) ** 2] = np.nan
+    return np.column_stack([x, y]) / area[:, None]
+
+
+def errors(before: tuple[np.ndarray, np.ndarray], after: tuple[np.ndarray, np.ndarray]) -> np.ndarray:
+    """(5,) in percent of the eye distance, between two pairs of a grey head crop and the dots (5, 2) on it."""
+    flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM).calc(before[0], after[0], None)  # type: ignore[call-overload]
+    places = np.nan_to_num(before[1]).astype(np.float32)[None]
+    moved = before[1] + cv2.remap(flow, places, None, cv2.INTER_LINEAR)[0]  # type: ignore[call-overload]
+    return 100 * np.linalg.norm(after[1] - moved, axis=1) / EYES_PX
+
+
+def measure(footage: Footage) -> tuple[np.ndarray, np.ndarray]:
+    """Sliding and trembling (N,) of all visible dots in all frames, in percent of the eye distance."""
+    best, heads = best_frames(footage)[0], list(footage.heads())
+    paint, crops = bake_dots(footage.clip.frames.take(best), heads[best][0]), {}
+    for position, (frame, own) in enumerate(zip(footage.clip.frames.stream(), heads, strict=True)):
+        if own:
+            quad, dots = head_quad(own[0].points), find_dots(paint, footage.clip.frames.size, own[0])
+            crops[position] = flow_image(head_crop(frame, quad)), transform(source_to_crop(quad, CROP_PX), dots)
+    sliding = np.concatenate([errors(crops[best], crop) for crop in crops.values()])
+    trembling = np.concatenate([errors(crops[index - 1], crops[index]) for index in crops if index - 1 in crops])
+    return sliding[np.isfinite(sliding)], trembling[np.isfinite(trembling)]
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Print a row for each clip."""
+    clips, settings = split_settings(arguments)
+    print("| clip | sliding: median | 95th percentile | trembling: median | 95th percentile |\n" + "| --- " * 5 + "|")
+    for clip in map(Path, clips):
+        measured = measure(Footage.open(clip, parse_settings(settings)))
+        print(
+            f"| {clip.stem} |",
+            *(f"{value:.1f} |" for one in measured for value in np.percentile(one, [50, 95])),
+            flush=True,
+        )
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])
