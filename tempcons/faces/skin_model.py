@@ -25,7 +25,7 @@ DARKER, BRIGHTER, HUE = 0.35, 0.09, 0.05  # tolerances of a place against its pa
 DARK_HAIR, FOREIGN_HUE, BEARD_HUE = 0.9, 0.27, 0.5  # the same against the skin
 RATE = 0.15  # of the running mean
 LIGHT_PX = 8.0  # blur of changes of the light
-EDGE = 0.025  # gradient of the colours
+EDGE, STILL_EDGE = 0.025, 0.7  # gradient of the colours; fraction of that which keeps an earlier occluder
 BOUNDED, STILL_BOUNDED = 0.75, 0.55  # fraction of a boundary that is an edge: of a new occluder, and of an earlier one
 CHANGE_FACTOR, EDGE_FACTOR = 3.0, 1.8  # times what is typical of the frame
 DETAIL_PX, SHOWS_THROUGH = 1.5, 0.3  # blur; fraction of the face's finer detail from which a region is no occluder
@@ -91,17 +91,25 @@ class SkinModel:
         unlike = (
             _opened((_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8) | (1 - face), SQUARE) & face
         )
-        foreign = _bounded(unlike, cv2.dilate(gradient, SQUARE) > EDGE, face, self._foreign)
+        foreign = _bounded(unlike, cv2.dilate(gradient, SQUARE) / EDGE, face, _rim(face), self._foreign)
 
         expected += _light(colours - expected, was_visible * known)
         change = _distance(colours, expected) * (regions.closed & (known > 0.5))
         rest = face & (1 - foreign)
-        arrived = self._arrivals(colours, gradient, expected, change, rest)
+        # In profile, lips and lids lie on the outline, and change like something that comes in.
+        entry = _rim(rest) & cv2.erode(regions.skin_coloured.view(np.uint8), RIM)
+        arrived = self._arrivals(colours, gradient, expected, change, rest, entry)
         self._foreign, self._arrived = foreign, arrived
         return Comparison(colours, change, foreign, arrived)
 
     def _arrivals(
-        self, colours: np.ndarray, gradient: np.ndarray, expected: np.ndarray, change: np.ndarray, face: np.ndarray
+        self,
+        colours: np.ndarray,
+        gradient: np.ndarray,
+        expected: np.ndarray,
+        change: np.ndarray,
+        face: np.ndarray,
+        entry: np.ndarray,
     ) -> np.ndarray:
         """Thresholds rise with what differs all over the face, as in a grimace, a fast turn or a noisy frame."""
         was_visible = face > self._arrived
@@ -111,12 +119,14 @@ class SkinModel:
             return seeds
         # Neither the face's own edges count, nor those of a ghost in the model.
         edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
-        is_edge = edges > max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
+        edges /= max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
         details = [cv2.extractChannel(one, 0) for one in (colours, expected)]
         seen, own = (one - cv2.GaussianBlur(one, (0, 0), DETAIL_PX) for one in details)
         # Where one outline of an occluder leaks into the face, another may hold.
         outlines = _grown(seeds, colours, face), seeds, _opened((change > 2 * least).view(np.uint8) & face, DISC)
-        return np.max([_opaque(_bounded(one, is_edge, face, self._arrived), seen, own) for one in outlines], axis=0)
+        return np.max(
+            [_opaque(_bounded(one, edges, face, entry, self._arrived), seen, own) for one in outlines], axis=0
+        )
 
     def update(self, compared: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
         """Learn a frame within a mask; ``points`` (468, 3) are the mesh on it."""
@@ -184,6 +194,10 @@ def _typical(values: np.ndarray) -> float:
     return float(np.percentile(values, 60)) if values.size else 0.0
 
 
+def _rim(face: np.ndarray) -> np.ndarray:
+    return 1 - cv2.erode(face, RIM)
+
+
 def _opened(mask: np.ndarray, element: np.ndarray) -> np.ndarray:
     return cv2.morphologyEx(cv2.morphologyEx(mask, cv2.MORPH_CLOSE, SQUARE), cv2.MORPH_OPEN, element)
 
@@ -198,8 +212,10 @@ def _grown(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarr
     return grown & is_supported.take(labels)
 
 
-def _bounded(candidates: np.ndarray, is_edge: np.ndarray, face: np.ndarray, before: np.ndarray) -> np.ndarray:
-    """The regions of a mask that come from the face's outline, or were there ``before``, and that edges bound."""
+def _bounded(
+    candidates: np.ndarray, edges: np.ndarray, face: np.ndarray, entry: np.ndarray, before: np.ndarray
+) -> np.ndarray:
+    """The regions of a mask that touch an ``entry`` to the face, or were there ``before``, and that edges above 1 bound."""
     if not candidates.any():
         return candidates
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
@@ -208,9 +224,9 @@ def _bounded(candidates: np.ndarray, is_edge: np.ndarray, face: np.ndarray, befo
     def total(values: np.ndarray) -> np.ndarray:
         return np.bincount(labels.take(inside), values.take(inside), count)
 
-    area, bounded = total(candidates), total(boundary & is_edge) / np.maximum(total(boundary), 1)
-    is_new = (total(1 - cv2.erode(face, RIM)) > 0) & (bounded > BOUNDED)
-    is_kept = (total(before) > area / 4) & (bounded > STILL_BOUNDED)
+    area, length = total(candidates), np.maximum(total(boundary), 1)
+    is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > BOUNDED * length)
+    is_kept = (total(before) > area / 4) & (total(boundary & (edges > STILL_EDGE)) > STILL_BOUNDED * length)
     return ((area >= LEAST_AREA) & (is_new | is_kept)).take(labels).view(np.uint8)
 
 
