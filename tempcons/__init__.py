@@ -3,10 +3,10 @@
 import os
 import sys
 
-from tempcons.api import Result, apply, edit, steady
+from tempcons.api import Result, apply, edit, frame, paint, steady
 from tempcons.settings import old_names
 
-__all__ = ["Result", "apply", "edit", "steady"]
+__all__ = ["Result", "apply", "edit", "frame", "paint", "steady"]
 __version__ = "0.1.0"
 
 # Read when torch loads: threads that spin while they wait take the cores from those that work, next to other programs.

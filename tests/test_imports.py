@@ -10,7 +10,7 @@ from tiny import ROOT
 
 ORDER = """
     errors runtime settings cache warp frames networks weights training family results context
-    video faces compositing filters metrics consistency inversion editing baselines config
+    video faces compositing filters painting metrics consistency inversion editing baselines config
     person long_clip report preflight pipeline deflicker comparison sweep api app commands doctor __main__
 """.split()  # noqa: SIM905
 PACKAGE = ROOT / "tempcons"
