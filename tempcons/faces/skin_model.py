@@ -215,7 +215,7 @@ def _grown(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarr
 def _bounded(
     candidates: np.ndarray, edges: np.ndarray, face: np.ndarray, entry: np.ndarray, before: np.ndarray
 ) -> np.ndarray:
-    """The regions of a mask that touch an ``entry`` to the face, or were there ``before``, and that edges above 1 bound."""
+    """Regions of a mask, bounded by edges above 1, that touch an ``entry`` to the face or were there ``before``."""
     if not candidates.any():
         return candidates
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
