@@ -6,11 +6,11 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.allocator import keep_freed_memory
 from tempcons.commands.apply import split_settings
 from tempcons.errors import ConfigError
 from tempcons.painting.run import paint
 from tempcons.painting.settings import EXPECTED, OF_PAINT, parse_paint_settings
+from tempcons.runtime.allocator import keep_freed_memory
 
 DESCRIPTION = """Put what was painted on a frame's face on the whole video: make-up, a scar, a tattoo, a mole removed.
 

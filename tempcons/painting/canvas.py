@@ -13,7 +13,7 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.painting.footage import Footage
 from tempcons.painting.settings import FOLDER, PaintSettings
-from tempcons.progress import track
+from tempcons.runtime.progress import track
 from tempcons.video.write import atomic_file
 
 log = logging.getLogger(__name__)

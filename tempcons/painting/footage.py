@@ -15,7 +15,7 @@ from tempcons.filters.apply import OPEN_WEIGHTS
 from tempcons.filters.batch import STEM_BYTES, shortened
 from tempcons.filters.settings import ApplySettings
 from tempcons.results import Clip, seconds_of
-from tempcons.streams import prefetch
+from tempcons.runtime.streams import prefetch
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 from tempcons.video.clip import ROUNDED_S, open_clip
 from tempcons.video.output import editable_planes

@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.painting.footage import Footage
-from tempcons.progress import track
+from tempcons.runtime.progress import track
 from tempcons.video.buffer import whole
 
 COARSE_PX, FINE_PX = 384, 1280  # longer side at which all frames are compared, and the likeliest again

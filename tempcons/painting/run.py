@@ -21,7 +21,7 @@ from tempcons.painting.keyframe import Keyframe
 from tempcons.painting.matching import Match, find_frames, resizing
 from tempcons.painting.picture import Picture
 from tempcons.painting.settings import FOLDER, PaintSettings
-from tempcons.progress import track
+from tempcons.runtime.progress import track
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.output import Targets
 from tempcons.weights.registry import entry

@@ -1,0 +1,27 @@
+"""``tempcons steady``: remove the flicker from any tool's edit."""
+
+import argparse
+import logging
+from collections.abc import Sequence
+
+from tempcons import api
+
+STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
+
+tempcons steady original.mp4 edited.mp4    follow the motion of the original
+tempcons steady edited.mp4                 without an original, follow the motion of the edit
+
+Either video may be a folder of images. The result has the edit's size, timestamps and audio;
+if the edit is a folder, it has the timestamps and audio of the original.
+output.root=FOLDER sets where results go, output.cache=FOLDER where finished stages are cached."""
+
+
+def main(arguments: Sequence[str]) -> None:
+    """``tempcons steady``: see :func:`tempcons.api.steady`."""
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=formatter)
+    parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edit, or only the edit")
+    args = parser.parse_args(arguments)
+    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    result = api.steady(*args.videos)
+    print(f"video: {result.video}\nreport: {result.report}")
