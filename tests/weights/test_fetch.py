@@ -286,6 +286,19 @@ def test_one_file_of_a_package(entries, tmp_path, monkeypatch):
         fetch(["none"])
 
 
+def test_files_of_one_package_share_its_download(entries, tmp_path, monkeypatch):
+    wheel, asked = write_wheel(tmp_path, monkeypatch), list[str]()
+
+    def find_package(requirement, folder):
+        asked.append(requirement)
+        return wheel.as_uri()
+
+    monkeypatch.setattr("tempcons.weights.fetch.find_package", find_package)
+    items = [add(entries, name, "pip:parcel==1.0#data/clip.mp4", kind=None, sha256="594cfd26") for name in "ab"]
+    fetch(["a", "b"])
+    assert asked == ["parcel==1.0"] and [item.path.read_bytes() for item in items] == [b"frames"] * 2
+
+
 def test_a_package_as_it_is(entries, tmp_path, monkeypatch):
     wheel = write_wheel(tmp_path, monkeypatch)
     item = add(entries, "all", "pip:parcel==1.0", kind=None, sha256=hash_file(wheel))
