@@ -18,7 +18,8 @@ from tempcons.commands.apply import split_settings
 from tempcons.compositing.paint import Paint
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
-from tempcons.faces.mesh_tracking import CROP_PX, flow_image, head_crop, head_quad
+from tempcons.faces.head_tracking import HeadImage
+from tempcons.faces.mesh_tracking import CROP_PX, head_quad
 from tempcons.filters.settings import parse_settings
 from tempcons.painting.bake import bake_paint
 from tempcons.painting.canvas import best_frames
@@ -67,7 +68,8 @@ def measure(footage: Footage) -> tuple[np.ndarray, np.ndarray]:
     for position, (frame, own) in enumerate(zip(footage.clip.frames.stream(), heads, strict=True)):
         if own:
             quad, dots = head_quad(own[0].points), find_dots(paint, footage.clip.frames.size, own[0])
-            crops[position] = flow_image(head_crop(frame, quad)), transform(source_to_crop(quad, CROP_PX), dots)
+            image = HeadImage.around(RgbBuffer(frame), own[0].points)
+            crops[position] = image.flow_crop(quad), transform(source_to_crop(quad, CROP_PX), dots)
     sliding = np.concatenate([errors(crops[best], crop) for crop in crops.values()])
     trembling = np.concatenate([errors(crops[index - 1], crops[index]) for index in crops if index - 1 in crops])
     return sliding[np.isfinite(sliding)], trembling[np.isfinite(trembling)]

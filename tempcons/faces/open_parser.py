@@ -76,7 +76,7 @@ class OpenParser:
             self._occluders(crop, points, (visible > 0.5).view(np.uint8), near), (0, 0), SOFT_PX
         )
         # All the rest of the person counts as hair: a mesh in profile is turned until it lies on face or hair.
-        self._parsed, self._masks = now, cv2.merge([visible, self._person - visible, 1 - self._person, 0 * visible])
+        self._parsed, self._masks = now, np.dstack([visible, self._person - visible, 1 - self._person, 0 * visible])
         return self._masks
 
     def _occluders(self, crop: np.ndarray, points: np.ndarray, face: np.ndarray, near: list[np.ndarray]) -> np.ndarray:

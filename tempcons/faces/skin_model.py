@@ -119,7 +119,7 @@ class SkinModel:
             return seeds
         # Neither the face's own edges count, nor those of a ghost in the model.
         edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
-        edges /= max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
+        edges = edges / max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
         details = [cv2.extractChannel(one, 0) for one in (colours, expected)]
         seen, own = (one - cv2.GaussianBlur(one, (0, 0), DETAIL_PX) for one in details)
         # Where one outline of an occluder leaks into the face, another may hold.
@@ -141,7 +141,7 @@ class SkinModel:
         drift = np.array(cv2.mean(self._state, _chart().plain))
         centre = np.eye(4)
         centre[:3, 3] = -RATE * drift[:3] / max(drift[3], 1e-3)
-        self._state = cv2.transform(self._state, centre)
+        self._state[:] = cv2.transform(self._state, centre)
 
 
 def _relative_colours(crop: np.ndarray, is_face: np.ndarray, expected: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -182,7 +182,7 @@ def _distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
         cv2.transform(side**2, 1 / np.array([[most, HUE, HUE]]) ** 2)
         for side, most in ((above, BRIGHTER), (below, DARKER))
     )
-    return np.sqrt(cv2.add(*squares))
+    return np.sqrt(np.add(*squares))
 
 
 def _gradient(colours: np.ndarray) -> np.ndarray:
@@ -219,7 +219,10 @@ def _bounded(
     if not candidates.any():
         return candidates
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
-    inside, boundary = np.flatnonzero(candidates), cv2.erode(face, SQUARE) & (1 - cv2.erode(candidates, SQUARE))
+    inside, boundary = (
+        np.flatnonzero(candidates),
+        np.bitwise_and(cv2.erode(face, SQUARE), 1 - cv2.erode(candidates, SQUARE)),
+    )
 
     def total(values: np.ndarray) -> np.ndarray:
         return np.bincount(labels.take(inside), values.take(inside), count)
@@ -237,7 +240,7 @@ def _opaque(candidates: np.ndarray, seen: np.ndarray, own: np.ndarray) -> np.nda
     (count, labels), inside = cv2.connectedComponents(candidates), cv2.erode(candidates, DISC) > 0
     seen, own = seen[inside], own[inside]
     shared, total = (np.bincount(labels[inside], one, count) for one in (seen * own, own**2 + FAINT**2))
-    return (shared < SHOWS_THROUGH * total).take(labels).view(np.uint8)
+    return (shared < SHOWS_THROUGH * total).take(labels.astype(np.intp)).view(np.uint8)
 
 
 @cache

@@ -51,9 +51,9 @@ def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     offset = np.linalg.norm(shown - _chart().interpolate(chart_points()), axis=2)
     kept = ramp(facing, GRAZING) * (1 - ramp(offset, BEHIND)) * ramp(unwrapped(keyframe.skin), ON_SKIN)
     light = blur(patch.frame, LIGHT_BLUR / texels) + DARK  # as the surface measures it
-    parts = patch.coat.transmission - 1, patch.coat.colour / light
+    parts = [patch.coat.transmission - 1, patch.coat.colour / light]
     if texels < 1:  # against aliasing
-        parts = tuple(blur(part, 0.4 * np.sqrt(texels**-2 - 1) + 0.1) for part in parts)
+        parts = [blur(part, 0.4 * np.sqrt(texels**-2 - 1) + 0.1) for part in parts]
     return np.dstack([unwrapped(part) for part in parts]) * kept[..., None], blur(facing, 8) / 1.5
 
 

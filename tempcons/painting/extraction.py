@@ -88,7 +88,7 @@ def _significant(change: np.ndarray, edges: np.ndarray) -> np.ndarray:
     size, (flat, steep) = np.abs(change).max(2), np.percentile(edges, [60, 90])
     noise = max(LEAST_NOISE, np.median(size[edges <= flat])) + edges * np.median((size / (edges + 1))[edges >= steep])
     count, labels = cv2.connectedComponents((size > WEAK * noise).view(np.uint8))
-    return (np.bincount(labels[size > STRONG * noise], minlength=count) > 2).take(labels).astype(np.float32)
+    return (np.bincount(labels[size > STRONG * noise], minlength=count) > 2)[labels].astype(np.float32)
 
 
 def _transmission(painted: np.ndarray, frame: np.ndarray, scale: float) -> np.ndarray:

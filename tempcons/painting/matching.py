@@ -104,6 +104,6 @@ def _detail(image: np.ndarray, size: tuple[int, int]) -> np.ndarray:
     grey = cv2.cvtColor(image, cv2.COLOR_RGB2GRAY)
     method = cv2.INTER_AREA if grey.shape[1] > size[1] else cv2.INTER_CUBIC
     grey = cv2.resize(grey, size[::-1], interpolation=method).astype(np.float32)
-    detail = cv2.subtract(*(cv2.GaussianBlur(grey, (0, 0), sigma) for sigma in DETAIL_PX))
+    detail = np.subtract(*(cv2.GaussianBlur(grey, (0, 0), sigma) for sigma in DETAIL_PX))
     detail /= np.abs(detail) + np.float32(0.1 * grey.mean() + 1)
     return cv2.convertScaleAbs(detail, alpha=127, beta=128)
