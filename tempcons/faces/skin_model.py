@@ -119,7 +119,7 @@ class SkinModel:
             return seeds
         # Neither the face's own edges count, nor those of a ghost in the model.
         edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
-        edges = edges / max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
+        edges[:] = edges / max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
         details = [cv2.extractChannel(one, 0) for one in (colours, expected)]
         seen, own = (one - cv2.GaussianBlur(one, (0, 0), DETAIL_PX) for one in details)
         # Where one outline of an occluder leaks into the face, another may hold.
