@@ -37,7 +37,7 @@ def close_up(
         region: of the crop, in which the edit shows; what is around it stays as it was learned.
     """
     generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE * HEAD_SIZE
-    if not isinstance(generator, MobileStyleGAN) or not generator.with_head or is_small:
+    if not isinstance(generator, MobileStyleGAN) or not generator.uses_head or is_small:
         return partial(load, rendering.frames)
     network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)
 

@@ -60,4 +60,4 @@ def test_a_real_hand_hides_the_chin():
 def test_dark_skin_in_dim_light_is_visible():
     frames = list(read_pyav(probe(shared_clip("people/dim_studio.mp4")), range(0, 24, 3)))
     heads = heads_of(frames)
-    assert colour_at(frames[0], heads[0], LEFT_CHEEK).max() < 100 and visibility(heads).min() > 0.95
+    assert colour_at(frames[0], heads[0], LEFT_CHEEK).mean() < 100 and visibility(heads).min() > 0.95

@@ -42,7 +42,7 @@ def test_downscaled_window_is_the_mean_of_its_pixels(step):
         assert np.abs(frame.read(WINDOW, step) - expected).mean() < 1
 
 
-@pytest.mark.parametrize("turn", [(True, True, False), (True, False, True), (False, True, True)])
+@pytest.mark.parametrize("flags", [(True, True, False), (True, False, True), (False, True, True)])
 def test_rotated_video_is_read_upright(flags):
     frame = YuvBuffer(yuv_frame(Colour(), "yuv420p"), Colour(), Orientation(*flags))
     assert np.abs(frame.read(whole(frame)) - Orientation(*flags).apply(PIXELS).astype(int)).mean() < 1
