@@ -168,10 +168,10 @@ def test_several_pictures_add_up(tmp_path, take):
 
 def test_a_turned_pose_covers_the_side_and_the_nose_hides_the_far_cheek(tmp_path):
     clip, side = shared_clip("people/turn_long_hair.mp4"), 416  # a point on the jaw, which faces the camera in the turn
-    part = "clip.start=26", "clip.end=42"
+    part, profile = ("clip.start=7", "clip.end=42"), 26 - 7  # the turn back is too blurred to paint on
     take = Take.of(clip, *part)
     front, turned = (
-        int(path.stem.rpartition("_")[2]) - 26
+        int(path.stem.rpartition("_")[2]) - 7
         for path in tempcons.frame(clip, *part, "poses=true", f"output.root={tmp_path}")
     )
     assert abs(take.heads[front].pose.view[0]) < 0.2 < 0.35 < abs(take.heads[turned].pose.view[0])
@@ -181,7 +181,7 @@ def test_a_turned_pose_covers_the_side_and_the_nose_hides_the_far_cheek(tmp_path
     }
     changes = change(read_all(paint(tmp_path, take, pictures, *part).result), take.frames)
     green, blue = ((changes[..., channel] - changes[..., 3 - channel] > 60).sum((1, 2)) for channel in (1, 2))
-    assert green[front] > 80 and green[0] == 0 and blue[front] > 30 and blue[0] > 30
+    assert green[front] > 80 and green[profile] == 0 and blue[front] > 30 and blue[profile] > 30
 
 
 def test_paint_outside_the_face_is_named_and_left_out(tmp_path, take, caplog):
