@@ -19,8 +19,8 @@ from experiments.generated_faces import LICENCE
 from experiments.generated_views import People, View
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement, fit_displacement
-from tempcons.compositing.filters import blur, disc, gray, ramp
 from tempcons.compositing.glasses_model import LensShape
+from tempcons.compositing.image_ops import blur, disc, gray, ramp
 from tempcons.compositing.smooth_skin import ABOVE_BEARD, BROWS, LIDS
 from tempcons.compositing.surface import CHART, Surface, chart_points
 from tempcons.faces import mesh, parsing

@@ -26,7 +26,7 @@ from tempcons.deflicker.steps import remove_flicker
 from tempcons.family import load_lpips
 from tempcons.frames import Frames
 from tempcons.metrics.evaluate import reduced_size
-from tempcons.metrics.ewarp import share
+from tempcons.metrics.ewarp import safe_ratio
 from tempcons.metrics.table import print_table
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.encode import VideoSettings
@@ -103,7 +103,7 @@ def main() -> None:
             change = np.abs(region_colours(frames) - region_colours(videos["edited"]))
             rows[name] = {**metrics.compute(), "colour": float(change.mean())}
     edit_sharpness = rows["edited"]["sharpness"]
-    rows = {name: {**row, "sharpness": share(row["sharpness"], edit_sharpness)} for name, row in rows.items()}
+    rows = {name: {**row, "sharpness": safe_ratio(row["sharpness"], edit_sharpness)} for name, row in rows.items()}
     print_table(Path(args.edited).name, rows, COLUMNS, baseline="original")
 
 

@@ -18,7 +18,7 @@ from experiments.generated_faces import LEVELS, LICENCE, load_base, sample_level
 from experiments.judge import read_faces
 from tempcons.family import load_own_encoder
 from tempcons.networks.mobile_stylegan import HEAD_SIZE, SLOW_LR_MUL, Head, MobileStyleGAN
-from tempcons.training.muon import Muon, with_kernels
+from tempcons.training.muon import Muon, parameter_groups
 from tempcons.weights.assets import load_asset, save_asset
 
 SAMPLED_FRACTION, EDITED_FRACTION = 0.4, 0.6  # faces that are sampled rather than encoded; faces that are edited
@@ -102,7 +102,7 @@ def main() -> None:
     initialise_head(head, samples[0])
     styles = [parameter for name, parameter in head.named_parameters() if ".modulation." in name]
     others = [parameter for name, parameter in head.named_parameters() if ".modulation." not in name]
-    groups = [*with_kernels(others, RATE, KERNEL_RATE), {"params": styles, "lr": STYLE_RATE}]
+    groups = [*parameter_groups(others, RATE, KERNEL_RATE), {"params": styles, "lr": STYLE_RATE}]
     optimiser = Muon(groups, lr=RATE, betas=(0.9, 0.99))
     schedule = torch.optim.lr_scheduler.CosineAnnealingLR(optimiser, args.steps)
     for step in range(args.steps):

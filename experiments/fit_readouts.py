@@ -64,7 +64,7 @@ def main() -> None:
     (name, window, num_appearance), weight = ATTRIBUTES[args.of], load_asset("attributes").tensors[args.of][:-1]
 
     def features(codes: Tensor) -> Tensor:
-        return encoder.features(F.avg_pool2d(generator.draw_window(codes, *window), 2))
+        return encoder.features(F.avg_pool2d(generator.render_window(codes, *window), 2))
 
     random, edit = torch.manual_seed(0), load_asset("directions").tensors[name]
     variances, axes = torch.linalg.eigh(torch.cov(generator.requires_grad_(False).sample_codes(5000, random)[:, 0].T))

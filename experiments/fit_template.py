@@ -21,8 +21,8 @@ from tempcons.faces.detection import detect
 from tempcons.faces.head_tracking import find_mesh
 from tempcons.faces.pose import fit_pose
 from tempcons.faces.raster import signed_areas
-from tempcons.faces.template import with_rings
-from tempcons.frames import spread
+from tempcons.faces.template import append_rings
+from tempcons.frames import evenly_spaced
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.weights.assets import save_asset
@@ -48,7 +48,7 @@ def mean_mesh(clips: list[str]) -> np.ndarray:
     """(468, 3) in head coordinates; each clip counts the same, and in it the frames with a sure, frontal mesh."""
     means = []
     for frames in (open_clip(ClipConfig(path)).frames for path in clips):
-        buffers = map(RgbBuffer, frames.only(spread(len(frames), FRAMES)).stream())
+        buffers = map(RgbBuffer, frames.select(evenly_spaced(len(frames), FRAMES)).stream())
         fits = [find_mesh(frame, face.points).measurement for frame in buffers for face in detect(frame)[:1]]
         meshes = np.stack([to_head_coordinates(fit.points) for fit in fits])
         poses = [fit_pose(own, fit.points, np.ones(mesh.POINTS)) for own, fit in zip(meshes, fits, strict=True)]
@@ -83,7 +83,7 @@ def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
     shape = (shape + shape[mirror] * FLIP) / 2
     flat = shape.copy()
     flat[:, 0] *= 1 + UNROLL * shape[:, 2].clip(0) ** 2
-    uv = with_rings(flat)[:, :2]
+    uv = append_rings(flat)[:, :2]
     uv = (uv - (uv.min(0) + uv.max(0)) / 2) / np.ptp(uv, axis=0) + 0.5
     triangles = Delaunay(uv * np.ptp(flat[:, :2], axis=0)).simplices.tolist()
     for contour in (*mesh.OPENINGS, mesh.OUTLINE):

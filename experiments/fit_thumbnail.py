@@ -16,7 +16,7 @@ from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.thumbnail import FEATURE_SIZE, SIZE, WIDTHS, ThumbnailHead
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.training.module import rate_factor
-from tempcons.training.muon import Muon, with_kernels
+from tempcons.training.muon import Muon, parameter_groups
 from tempcons.weights.assets import save_asset
 
 HELD_OUT = 16  # images
@@ -69,7 +69,7 @@ def main() -> None:
     (generator, mean), lpips = load_base(256), load_lpips()
     samples = torch.load(args.faces, weights_only=True)
     head = initialise_head(generator, mean, *samples[0][:2])
-    optimiser = Muon(with_kernels((p for p in head.parameters() if p.requires_grad), LEARNING_RATE, KERNEL_RATE))
+    optimiser = Muon(parameter_groups((p for p in head.parameters() if p.requires_grad), LEARNING_RATE, KERNEL_RATE))
     rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, STEPS, "cosine"))
     for step in range(1, STEPS + 1):
         crops = (random_crop(*samples[index]) for index in torch.randint(HELD_OUT, len(samples), (BATCH,)))

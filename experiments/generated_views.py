@@ -9,15 +9,15 @@ import torch
 from torch import Tensor
 
 from experiments.generated_faces import load_base
-from tempcons.compositing.filters import blur, resized
+from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.surface import CHART, DARK, chart_points, visible_skin
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head_tracking import find_mesh
 from tempcons.faces.mesh_tracking import head_crop, head_quad, map_mesh
 from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import rasterise, signed_areas
-from tempcons.faces.template import load_template, with_rings
-from tempcons.networks.readouts import Readouts
+from tempcons.faces.template import append_rings, load_template
+from tempcons.networks.linear_probes import LinearProbes
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights.assets import load_asset
 
@@ -42,7 +42,7 @@ class People:
     def __init__(self) -> None:
         (self.generator, self.mean), self.small = load_base(RENDER_PX), load_base(PROBE_PX)[0]
         self.directions = load_asset("directions").tensors
-        self.bare = [Readouts(**load_asset(name).tensors) for name in ("glasses", "beard")]
+        self.bare = [LinearProbes(**load_asset(name).tensors) for name in ("glasses", "beard")]
         self.chart = rasterise(chart_points(), load_template().triangles, (CHART, CHART))
         codes = torch.cat([self._sample(seed) for seed in range(POSE_SAMPLES)])
         yaws = torch.tensor([self._yaw(code[None]) for code in codes])
@@ -78,13 +78,13 @@ class People:
         template, (image, points) = load_template(), _image_and_mesh(rendered)
 
         def unwrap(picture: np.ndarray, own: np.ndarray) -> np.ndarray:
-            x, y = cv2.split(self.chart.interpolate(with_rings(own)[:, :2]))
+            x, y = cv2.split(self.chart.interpolate(append_rings(own)[:, :2]))
             return cv2.remap(picture, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE).clip(0)
 
         quad = head_quad(points)
         masks = Masks(*cv2.split(parse(load_parser(), resized(head_crop(image, quad), MASK_PX))))
         skin = unwrap(visible_skin(masks), map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
-        seen, frontal = (signed_areas(with_rings(one), template.triangles) for one in (points, template.shape))
+        seen, frontal = (signed_areas(append_rings(one), template.triangles) for one in (points, template.shape))
         facing = self.chart.per_triangle((seen / template.pose_of(points).scale ** 2 / frontal.clip(1e-4)).clip(0, 2))
         return View(np.log(unwrap(image.astype(np.float32), points) + DARK), skin, blur(facing, 8), points)
 

@@ -30,7 +30,7 @@ from tempcons.faces.align import align
 from tempcons.faces.crop import crop_face
 from tempcons.faces.geometry import estimate_geometry
 from tempcons.family import load_family
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.metrics.delivered import COLUMNS, FaceScorer, Scores
 from tempcons.preflight import fetch_files
 from tempcons.settings.cli import report_errors
@@ -77,7 +77,7 @@ def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path,
     streams |= {name: read_pyav(probe(path), indices) for name, path in videos.items()}
     frames = {name: list(scorer.watch(name, stream)) for name, stream in streams.items()}
     scores = scorer.compute()
-    shown = dict.fromkeys(spread(len(indices), EVEN), "")
+    shown = dict.fromkeys(evenly_spaced(len(indices), EVEN), "")
     for name in videos:
         per_frame = scores[name].per_frame
         shown[int(per_frame["flicker"].argmax())] = f"most flicker ({name})"

@@ -33,7 +33,7 @@ def train(config: DictConfig) -> Objectives | None:
     return None
 
 
-def shown(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
+def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
     """What ``--cfg`` prints: of the job's settings, the values that a run would have."""
     found = SANITIZED(hydra, config, part)
     if part == "job":
@@ -43,7 +43,7 @@ def shown(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
     return found
 
 
-SANITIZED, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, shown  # type: ignore[method-assign, assignment]
+SANITIZED, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
 
 
 def spin_if_idle() -> None:

@@ -19,7 +19,7 @@ from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
 from tempcons.settings.cli import CONF
 from tempcons.settings.old_names import nearest_inversion, nearest_look, without_gone
-from tempcons.settings.people import each_person
+from tempcons.settings.people import settings_per_person
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
@@ -107,7 +107,7 @@ class Config:
         return f"{self.edit.name}, {self.recipe.recipe}"
 
     @property
-    def draws_every_frame(self) -> bool:
+    def renders_every_frame(self) -> bool:
         """Whether the edit is rendered on every frame: it is set, methods are compared, or a style repaints all."""
         has_layers = self.phase == "full" or self.draft
         compared = not has_layers or self.compare or self.baselines
@@ -139,29 +139,29 @@ def parse(config: DictConfig) -> Config:
     known = [*RECIPE, "people", *(f.name for f in dataclasses.fields(Config) if f.name not in ("composed", "others"))]
     for name in composed.keys() - set(known):
         raise ConfigError("config", f"no setting {name}", near_names(str(name), known))
-    first, *others = (_parse(values) for values in each_person(composed))
+    first, *others = (_parse(values) for values in settings_per_person(composed))
     return dataclasses.replace(first, others=tuple(others))
 
 
 def _parse(composed: dict[str, Any]) -> Config:
     """The settings for one person."""
-    edit = edit_of(composed)
+    edit = parse_checked_edit(composed)
     inversion = nearest_inversion(composed["inversion"], composed["family"]["name"], CONF)
     composed = composed | recipes_for(edit, composed) | {"inversion": inversion}
     values = {name: value for name, value in composed.items() if name not in (*RECIPE, "people")} | {"edit": edit}
-    values["recipe"] = build(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
+    values["recipe"] = build_dataclass(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
     if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
         values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
-    values["baselines"] = parse_baselines(values.get("baselines", {}), build)
-    return build(Config, {**values, "composed": composed}, "")
+    values["baselines"] = parse_baselines(values.get("baselines", {}), build_dataclass)
+    return build_dataclass(Config, {**values, "composed": composed}, "")
 
 
 RECIPE = [f.name for f in dataclasses.fields(Recipe)]
 
 
-def edit_of(composed: dict[str, Any]) -> EditConfig:
+def parse_checked_edit(composed: dict[str, Any]) -> EditConfig:
     """The edit, checked."""
-    return parse_edit(nearest_look(composed["edit"], composed["family"]["name"]), build)
+    return parse_edit(nearest_look(composed["edit"], composed["family"]["name"]), build_dataclass)
 
 
 def recipes_for(edit: EditConfig, composed: dict[str, Any]) -> dict[str, Any]:
@@ -182,14 +182,14 @@ def choose_values(config: DictConfig) -> None:
     """Reduce the composed recipes to the values that apply to the edit, as a run does; unset ones stay ``???``."""
     composed: Any = OmegaConf.to_container(config, resolve=True)
     try:
-        found = recipes_for(edit_of(composed), composed)
+        found = recipes_for(parse_checked_edit(composed), composed)
     except ConfigError:  # several edits that aren't named yet
         return
     with flag_override(config, ["struct", "readonly"], [False, False]):
         config.update(found)
 
 
-def build(kind: type, values: dict[str, Any], where: str) -> Any:
+def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
     """A (nested) dataclass from plain values; unknown names and wrong types are refused.
 
     Raises:
@@ -204,23 +204,23 @@ def build(kind: type, values: dict[str, Any], where: str) -> Any:
     for f in dataclasses.fields(kind):
         if f.name not in values and f.default is f.default_factory is dataclasses.MISSING:
             raise ConfigError("config", f"{prefix}{f.name} is not set", "set it on the command line")
-    return kind(**{name: convert(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
+    return kind(**{name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
 
 
-def convert(hint: Any, value: Any, where: str) -> Any:
+def convert_value(hint: Any, value: Any, where: str) -> Any:
     """``value`` as the type of a dataclass field."""
     if hint is Any:
         return value
     origin, arguments = get_origin(hint), get_args(hint)
     if dataclasses.is_dataclass(hint):
-        return value if isinstance(value, hint) else build(hint, value, where)  # type: ignore[arg-type]
+        return value if isinstance(value, hint) else build_dataclass(hint, value, where)  # type: ignore[arg-type]
     if origin in (UnionType, Union):
         last = [kind for kind in arguments if kind is not NoneType][-1]
-        return convert(next((kind for kind in arguments if type(value) is kind), last), value, where)
+        return convert_value(next((kind for kind in arguments if type(value) is kind), last), value, where)
     if origin is dict and isinstance(value, dict):
-        return {name: convert(arguments[1], part, f"{where}.{name}") for name, part in value.items()}
+        return {name: convert_value(arguments[1], part, f"{where}.{name}") for name, part in value.items()}
     if origin is list and isinstance(value, list):
-        return [convert(arguments[0], part, f"{where}[{at}]") for at, part in enumerate(value)]
+        return [convert_value(arguments[0], part, f"{where}[{at}]") for at, part in enumerate(value)]
     if origin is Literal:
         if value not in arguments:
             raise ConfigError("config", f"{where} = {value!r}", f"known: {', '.join(map(str, arguments))}")

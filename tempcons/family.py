@@ -185,17 +185,17 @@ def load_family(config: FamilyConfig, device: torch.device, encoder: str | None 
         device=device,
         records=[*files, *flow_files, *measuring_files, *second_files, *downloads],
         keys={
-            "networks": [generator.size, *hashes([*files, *drawing])],
-            "generator": hashes([record for record in downloads if record["name"] == config.generator]),
+            "networks": [generator.size, *file_hashes([*files, *drawing])],
+            "generator": file_hashes([record for record in downloads if record["name"] == config.generator]),
             "perceptual": LPIPS,
-            "flow": [asdict(config.flow), hashes(flow_files)],
-            "measuring_flow": [asdict(config.measuring_flow or config.flow), hashes(measuring_files)],
-            "second_flow": config.second_flow and [asdict(config.second_flow), hashes(second_files)],
+            "flow": [asdict(config.flow), file_hashes(flow_files)],
+            "measuring_flow": [asdict(config.measuring_flow or config.flow), file_hashes(measuring_files)],
+            "second_flow": config.second_flow and [asdict(config.second_flow), file_hashes(second_files)],
         },
     )
 
 
-def hashes(records: Records) -> list[str]:
+def file_hashes(records: Records) -> list[str]:
     """SHA-256 of the files."""
     return [record["sha256"] for record in records]
 

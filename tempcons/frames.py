@@ -162,7 +162,7 @@ class Frames:
     def __len__(self) -> int:
         return len(self.positions)
 
-    def only(self, positions: Positions) -> Frames:
+    def select(self, positions: Positions) -> Frames:
         """Return a view of the frames at these positions, without copying them."""
         return Frames(self.array, self.positions[positions])
 
@@ -258,12 +258,12 @@ def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarr
         container.mux(stream.encode())
 
 
-def spread(count: int, wanted: int) -> list[int]:
+def evenly_spaced(count: int, wanted: int) -> list[int]:
     """Return ``wanted`` evenly spaced positions in a clip of ``count`` frames, or all if it has fewer."""
     return np.unique(np.linspace(0, count - 1, wanted).round().astype(int)).tolist()
 
 
-def around(middle: int, count: int, wanted: int) -> range:
+def centred_range(middle: int, count: int, wanted: int) -> range:
     """Return ``wanted`` consecutive positions around ``middle`` in a clip of ``count`` frames, or all if fewer."""
     first = max(0, min(middle - wanted // 2, count - wanted))
     return range(first, min(first + wanted, count))

@@ -44,11 +44,11 @@ class Excerpt:
     def clip(self) -> Clip:
         """The excerpt as a clip."""
         ids = self.survey.frame_ids[sorted(index for window in self.windows.values() for index in window)]
-        return self.whole.only(np.searchsorted(self.whole.frame_ids, ids))
+        return self.whole.select(np.searchsorted(self.whole.frame_ids, ids))
 
     def spread(self, layers: Sequence[Layer], aligned: Aligned, span: Span) -> Edit:
         """The edit of the whole clip, from the layers that were baked on the excerpt's ``aligned`` frames."""
-        survey, amounts = self.survey, span.shares(self.whole.timestamps_s).tolist()
+        survey, amounts = self.survey, span.weights(self.whole.timestamps_s).tolist()
         indices = {frame_id: index for index, frame_id in enumerate(survey.frame_ids.tolist())}
 
         def layers_for(index: int, head: Head, frame: Frame) -> list[MeshLayer]:
@@ -77,7 +77,7 @@ def choose_excerpt(config: Config, clip: Clip, context: Context) -> Excerpt | No
     """The excerpt of a long clip; None where all frames are to be inverted, of which the log gives the reason."""
     length = config.excerpt_frames
     has_video = config.phase == "full" or config.draft
-    if length is None or len(clip.frames) <= LONG * length or not has_video or config.draws_every_frame:
+    if length is None or len(clip.frames) <= LONG * length or not has_video or config.renders_every_frame:
         return None
     survey, reason = None, _against_settings(config)
     if reason is None:
@@ -144,7 +144,7 @@ def _best_window(survey: Survey, track: range, length: int) -> range:
     """Of the windows with the best frontal frame of a track in them, the one that sees the head from most sides."""
     if len(track) <= length:
         return track
-    heads = survey.heads.only(track)
+    heads = survey.heads.select(track)
     [best] = rank_frames(heads, 1)
     views = np.array([heads.pose(index).view[:2] for index in range(len(heads))])
     starts = range(max(0, best - length + 1), min(best, len(track) - length) + 1)

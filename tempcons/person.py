@@ -49,10 +49,10 @@ class Person:
         """What edits do to this face."""
         return EditProbe(self.geometry, self.family)
 
-    def only(self, indices: np.ndarray | range) -> "Person":
+    def select(self, indices: np.ndarray | range) -> "Person":
         """The same with some of the aligned frames."""
-        geometry = self.geometry.only(indices)
-        return Person(self.clip, geometry.aligned, self.latents.only(indices), self.family, lambda: geometry)
+        geometry = self.geometry.select(indices)
+        return Person(self.clip, geometry.aligned, self.latents.select(indices), self.family, lambda: geometry)
 
 
 class Rendered(NamedTuple):
@@ -88,10 +88,10 @@ def invert_person(config: Config, clip: Clip, context: Context) -> Person:
     return Person(clip, aligned, latents, context.family, lambda: estimate_geometry(clip, aligned, context.cache))
 
 
-def keyframes_of(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
+def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
     """Indices of the aligned frames that a run renders for a layer."""
     every = np.arange(len(person.aligned.frame_ids))
-    if config.draws_every_frame:
+    if config.renders_every_frame:
         return every
     if spec.kind == "replacement":
         chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPARSER if config.draft else 1.0)

@@ -26,14 +26,14 @@ from tempcons.editing.plan import PlannedLayer, warn_of_nothing_to_remove
 from tempcons.faces.choice import count_people
 from tempcons.family import load_family
 from tempcons.filters.from_run import save_run_filter
-from tempcons.frames import Frames, around
+from tempcons.frames import Frames, centred_range
 from tempcons.long_clip import Excerpt, choose_excerpt, for_excerpt
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.identity import FaceNetwork, load_face_network, with_identity
-from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person, keyframes_of
+from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person, keyframe_indices
 from tempcons.preflight import explain_memory, prepare_run, time_left
-from tempcons.report.full_frames import compare_whole
-from tempcons.report.report import StepResults, gather, made_of, print_tables, write_report
+from tempcons.report.full_frames import compare_composited
+from tempcons.report.report import StepResults, collect_report, print_tables, provenance, write_report
 from tempcons.results import Clip, Edited, Latents, Rendering
 from tempcons.runtime.latest import point_latest
 from tempcons.runtime.streams import opencv_in_one_thread
@@ -82,13 +82,13 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         context = Context(family, cache, config.trainer, config.seed, logs.loggers, config.metrics.every_epochs)
         config.edit.span.check(clip.timestamps_s)  # before the long steps
         for one in (config, *config.others):
-            words.announce(one.edit, family.name)
+            words.log_prompts(one.edit, family.name)
         whole, excerpt = clip, choose_excerpt(config, clip, context)
         job = Job(config, folder, context, excerpt)
         if excerpt is not None:
             config, clip = for_excerpt(config), excerpt.clip
         with time_left(config, clip, whole):
-            people = everybody(config, clip, context)
+            people = configs_per_person(config, clip, context)
             if is_direct:
                 return edit_directly(people, clip, job)
             if config.phase == "full":
@@ -101,8 +101,10 @@ def run(config: Config, folder: Path) -> dict[str, float]:
             if written:
                 log.info("%s is finished; now it is measured", written["full"])
             steps = evaluate(people[0], person, keyframes, context, faces)
-            composited = compare_whole(steps, with_and_without_phases(edits, clip, context), context) if edits else {}
-            report = gather(job.config, steps, composited, context)
+            composited = (
+                compare_composited(steps, with_and_without_phases(edits, clip, context), context) if edits else {}
+            )
+            report = collect_report(job.config, steps, composited, context)
             if config.dry_run:
                 print("all steps are in the cache")
                 return {}
@@ -140,7 +142,7 @@ def deliver(edits: Sequence[PersonEdit], clip: Clip, job: Job) -> dict[str, Path
         with opencv_in_one_thread():
             files = write_edited(targets, job.excerpt.whole, edit_all, config.render, made_by, config.draft)
     longest = int(np.argmax([len(scene) for scene in person.aligned.scenes]))
-    weights = made_of(config, clip, job.context)["weights"]
+    weights = provenance(config, clip, job.context)["weights"]
     return files | save_run_filter(job.folder, config.edit.name, first.layers, longest, weights)
 
 
@@ -184,12 +186,12 @@ def edit_directly(people: Sequence[Config], clip: Clip, job: Job) -> dict[str, f
         print(f"picture: {path}")
     else:
         print(f"draft: {path}\nWithout draft=true, the same command makes the steady video from these codes")
-    write_json(job.folder / "manifest.json", {**made_of(config, clip, job.context), "settings": config.composed})
+    write_json(job.folder / "manifest.json", {**provenance(config, clip, job.context), "settings": config.composed})
     point_latest(job.folder, Path(config.output.root))
     return {}
 
 
-def everybody(config: Config, clip: Clip, context: Context) -> list[Config]:
+def configs_per_person(config: Config, clip: Clip, context: Context) -> list[Config]:
     """Settings for each person to edit."""
     if config.align.face != "all":
         return [config, *config.others]
@@ -209,7 +211,7 @@ def run_person(config: Config, person: Person, background: Clip, context: Contex
         nonlocal has_main
         is_main = not has_main and not layer.spec.makes_room  # a run has one set of curves
         has_main |= is_main
-        indices = keyframes_of(person, layer.spec, config)
+        indices = keyframe_indices(person, layer.spec, config)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
         return render_keyframes(person, layer.edit, indices, config, context if is_main else quiet)
 
@@ -221,7 +223,7 @@ def without_phases(config: Config, person: Person, background: Clip, context: Co
     """The ablation of :func:`run_person`: the same keyframes and compositing, with layers from the direct edit."""
 
     def render(layer: PlannedLayer) -> Rendered:
-        indices = keyframes_of(person, layer.spec, config)
+        indices = keyframe_indices(person, layer.spec, config)
         return render_keyframes(person, layer.edit, indices, replace(config, phase="direct"), context)
 
     return edit_person(person, config.edit, config.stitch, render, background, context).clip
@@ -231,7 +233,7 @@ def render_keyframes(
     person: Person, edits: EditConfig, indices: np.ndarray, config: Config, context: Context
 ) -> Rendered:
     """The direct edit of some aligned frames, and the phases that the settings ask for."""
-    keyframes = person.latents.only(indices), person.aligned.only(indices)
+    keyframes = person.latents.select(indices), person.aligned.select(indices)
     edited = edit(*keyframes, edits, context, config.anchor, config.anchor_window)
     return Rendered(edited, run_phases(config.phase, edited, config.recipe, context, measured_range(edited, config)))
 
@@ -239,7 +241,7 @@ def render_keyframes(
 def measured_range(edited: Edited, config: Config) -> range:
     """Indices of the keyframes that the report shows."""
     count = len(edited.frame_ids)
-    return around(edited.anchor, count, count if config.draws_every_frame else MEASURED)
+    return centred_range(edited.anchor, count, count if config.renders_every_frame else MEASURED)
 
 
 def measured_part(rendered: Rendered, config: Config) -> Rendered:
@@ -247,7 +249,9 @@ def measured_part(rendered: Rendered, config: Config) -> Rendered:
     shown = measured_range(rendered.edited, config)
     if len(shown) == len(rendered.edited.frame_ids):
         return rendered
-    return Rendered(rendered.edited.excerpt(shown), rendered.phases | {"phase2": rendered.phases["phase2"].only(shown)})
+    return Rendered(
+        rendered.edited.excerpt(shown), rendered.phases | {"phase2": rendered.phases["phase2"].select(shown)}
+    )
 
 
 def run_phases(

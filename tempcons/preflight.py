@@ -63,9 +63,9 @@ def time_left(config: Config, clip: Clip, whole: Clip) -> AbstractContextManager
     if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1:
         return nullcontext()
     work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
-    name = make_key("seconds", {**work, "every_frame": config.draws_every_frame})
+    name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})
     parts = making(1 + len(config.others))[1:]  # the clip has been read
-    is_usual = not config.draws_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
+    is_usual = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
     frames = like_the_demo(len(clip.frames), clip.frames.size)
     longer = len(whole.frames) / len(clip.frames)
     parts = tuple(replace(part, times=longer) if part in WRITING else part for part in parts)

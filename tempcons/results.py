@@ -41,11 +41,11 @@ class Clip:
     key: str
     has_alpha: bool = False  # whether the source has transparent pixels; the frames are composited on grey
 
-    def only(self, positions: Positions) -> Clip:
+    def select(self, positions: Positions) -> Clip:
         """Return the frames at these positions."""
         ids, times = self.frame_ids[positions], self.timestamps_s[positions]
-        key = key_of_some(self.key, positions)
-        return replace(self, frames=self.frames.only(positions), frame_ids=ids, timestamps_s=times, key=key)
+        key = subset_key(self.key, positions)
+        return replace(self, frames=self.frames.select(positions), frame_ids=ids, timestamps_s=times, key=key)
 
 
 @dataclass(frozen=True)
@@ -70,15 +70,15 @@ class Aligned:
 
     def at(self, frame_ids: np.ndarray) -> Aligned:
         """Return the crops with these frame ids."""
-        return self.only(np.searchsorted(self.frame_ids, frame_ids))
+        return self.select(np.searchsorted(self.frame_ids, frame_ids))
 
-    def only(self, positions: Positions) -> Aligned:
+    def select(self, positions: Positions) -> Aligned:
         """Return the crops at these positions."""
         tracked = {name: getattr(self, name)[positions] for name in ("frame_ids", "landmarks", "quads", "found")}
-        return replace(self, frames=self.frames.only(positions), key=key_of_some(self.key, positions), **tracked)
+        return replace(self, frames=self.frames.select(positions), key=subset_key(self.key, positions), **tracked)
 
 
-def key_of_some(key: str, positions: Positions) -> str:
+def subset_key(key: str, positions: Positions) -> str:
     """Return the cache key for a subset of the frames of a stage's result."""
     return f"{key}-{hash_array(np.asarray(positions))}"
 
@@ -97,9 +97,9 @@ class Rendering:
         """The cache key of the frames, for stages that depend on them."""
         return self.folder.name
 
-    def only(self, positions: Positions) -> Self:
+    def select(self, positions: Positions) -> Self:
         """Return the codes and frames at these positions."""
-        return replace(self, codes=self.codes[positions], frames=self.frames.only(positions))
+        return replace(self, codes=self.codes[positions], frames=self.frames.select(positions))
 
 
 @dataclass(frozen=True)
@@ -111,9 +111,9 @@ class Latents:
     generator: FaceGenerator
     key: str
 
-    def only(self, positions: Positions) -> Latents:
+    def select(self, positions: Positions) -> Latents:
         """Return the codes at these positions."""
-        key = key_of_some(self.key, positions)
+        key = subset_key(self.key, positions)
         return replace(self, codes=self.codes[positions], frame_ids=self.frame_ids[positions], key=key)
 
 
@@ -163,7 +163,7 @@ class Span:
             finding = f"edit.from = {self.start_s:g} s, edit.to = {self.end_s:g} s"
             raise ConfigError("config", finding, "the edit must end after it begins")
 
-    def shares(self, times_s: np.ndarray) -> np.ndarray:
+    def weights(self, times_s: np.ndarray) -> np.ndarray:
         """Return the edit's weight (T,) float32 in [0, 1] at times (T,) in seconds."""
         elapsed = times_s - (-np.inf if self.start_s is None else self.start_s)
         remaining = (np.inf if self.end_s is None else self.end_s) - times_s
@@ -172,7 +172,7 @@ class Span:
 
     def check(self, times_s: np.ndarray) -> None:
         """Raise ConfigError if the edit is visible in none of a clip's frames, given their times (T,)."""
-        if not self.shares(times_s).any():
+        if not self.weights(times_s).any():
             finding = f"no frame between edit.from and edit.to: the clip has {times_s[0]:.2f} s to {times_s[-1]:.2f} s"
             raise ConfigError("edit", finding, "choose times within the clip")
 
@@ -183,11 +183,11 @@ class Span:
         Raises:
             ConfigError: a value is not a valid time, or the edit doesn't end after it begins.
         """
-        start, end, fade = (seconds_of(f"edit.{name}", values.get(name)) for name in ("from", "to", "fade"))
+        start, end, fade = (parse_seconds(f"edit.{name}", values.get(name)) for name in ("from", "to", "fade"))
         return cls(start, end, FADE_S if fade is None else fade)
 
 
-def seconds_of(name: str, value: Any) -> float | None:
+def parse_seconds(name: str, value: Any) -> float | None:
     """Parse a setting such as 2, 2.5, "2s", "1:05" or "1:02:03" as seconds; raise ConfigError for anything else."""
     if value is None:
         return None
@@ -230,10 +230,10 @@ class Edited(Rendering):
         )
         scenes = tuple(range(*ends) for ends in pairwise(edges))
         return replace(
-            self.only(positions),
+            self.select(positions),
             frame_ids=self.frame_ids[positions],
-            unedited=self.unedited.only(positions),
-            aligned=self.aligned.only(positions),
+            unedited=self.unedited.select(positions),
+            aligned=self.aligned.select(positions),
             windows=tuple(
                 AnchorWindow(anchor, scene) for scene in scenes if (anchor := self.anchor - positions.start) in scene
             ),

@@ -43,7 +43,7 @@ def pixel_grid(height: int, width: int, like: Tensor) -> Tensor:
     return torch.stack([columns, rows])[None]
 
 
-def inside(flow: Tensor) -> Tensor:
+def in_bounds_mask(flow: Tensor) -> Tensor:
     """Return a (B, 1, H, W) mask that is 1 where p + F(p) lies inside [0, W-1] x [0, H-1], else 0."""
     height, width = flow.shape[-2:]
     x, y = (pixel_grid(height, width, flow) + flow.detach()).split(1, dim=1)
@@ -71,7 +71,7 @@ def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tenso
     if padding == "border":
         limits = flow.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1)
         position = position.clamp(flow.new_zeros(1), limits)
-    return _sample(image, _normalise_positions(position)), inside(flow)
+    return _sample(image, _normalise_positions(position)), in_bounds_mask(flow)
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,9 @@ class FixedWarp:
     def along(cls, flow: Tensor, mode: Mode = "bilinear") -> FixedWarp:
         """Precompute the warp along ``flow`` (B, 2, H, W) in pixels, x first. No gradient reaches the flow."""
         flow, (height, width) = flow.detach(), flow.shape[-2:]
-        return cls(_normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), inside(flow), mode)
+        return cls(
+            _normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), in_bounds_mask(flow), mode
+        )
 
     def __call__(self, image: Tensor) -> Tensor:
         """Warp (B, C, H, W) images of b onto the grid of a (zeros outside if bilinear). Gradients reach the images.
@@ -106,10 +108,10 @@ def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
     Source: Xu et al. 2022, Section 3.2 (there with flows written as maps).
     """
     backward, _ = warp(flow_ba, flow_ab)
-    return length(flow_ab + backward)
+    return flow_magnitude(flow_ab + backward)
 
 
-def length(flow: Tensor) -> Tensor:
+def flow_magnitude(flow: Tensor) -> Tensor:
     """Return the magnitude (B, 1, H, W) of a flow (B, 2, H, W)."""
     return torch.linalg.vector_norm(flow.permute(0, 2, 3, 1).contiguous(), dim=3)[:, None]  # the last axis is faster
 
@@ -179,7 +181,7 @@ def _round_trip_excess(flow_ab: Tensor, backward: Tensor) -> Tensor:
     return _squared_length(flow_ab + backward) - allowed
 
 
-def at_size(images: Tensor, size: int) -> Tensor:
+def downscale(images: Tensor, size: int) -> Tensor:
     """Downscale square images (B, C, H, W) to a side of ``size`` by area averaging. They are never upscaled."""
     factor = size / images.shape[-1]
     if factor < 1 and images.shape[-1] % size == 0:  # same result, several times faster

@@ -119,11 +119,11 @@ def test_half_precision_only_where_the_processor_has_it(monkeypatch, has_it, pre
 
 
 def test_all_frames_are_measured_if_asked_for():
-    assert parsed("metrics=all", "metrics.slice_row=0.5").draws_every_frame and not parsed().draws_every_frame
+    assert parsed("metrics=all", "metrics.slice_row=0.5").renders_every_frame and not parsed().renders_every_frame
 
 
 def test_a_setting_selects_keyframes_and_the_name_of_the_recipe_does_not():
-    assert parsed("recipe=paper").draws_every_frame and parsed("recipe=released_code").draws_every_frame
-    assert not parsed("recipe=paper", "every_frame=false").draws_every_frame
+    assert parsed("recipe=paper").renders_every_frame and parsed("recipe=released_code").renders_every_frame
+    assert not parsed("recipe=paper", "every_frame=false").renders_every_frame
     default = parsed()
-    assert not replace(default, recipe=replace(default.recipe, recipe="mine")).draws_every_frame
+    assert not replace(default, recipe=replace(default.recipe, recipe="mine")).renders_every_frame

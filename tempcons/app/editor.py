@@ -20,7 +20,7 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
-from tempcons.editing.kept_noise import change_at_strength_1, for_edit
+from tempcons.editing.kept_noise import change_at_strength_1, generator_for_edit
 from tempcons.editing.load import load_edit
 from tempcons.editing.plan import PlannedLayer
 from tempcons.faces.attributes import TAKE_OFF
@@ -64,9 +64,9 @@ class FrameEditor:
         Args:
             shown: the frame with other people's edits; None: as the source has it.
         """
-        one = self.clip.only(np.flatnonzero(self.clip.frame_ids == frame_id))
+        one = self.clip.select(np.flatnonzero(self.clip.frame_ids == frame_id))
         frame = self.keep("source", frame_id, lambda: one.frames.take(0)) if shown is None else shown
-        if frame_id not in self.aligned.frame_ids or not edit.span.shares(one.timestamps_s).any():
+        if frame_id not in self.aligned.frame_ids or not edit.span.weights(one.timestamps_s).any():
             return frame
         person, best = next(scene for scene in self.scenes if frame_id in scene[0].aligned.frame_ids)
         current = person.aligned.frame_ids.tolist().index(frame_id)
@@ -86,16 +86,18 @@ class FrameEditor:
     @cached_property
     def scenes(self) -> list[tuple[Person, int]]:
         """The person in each scene, and the index of its best keyframe."""
-        people = [self.person.only(scene) for scene in self.aligned.scenes]
+        people = [self.person.select(scene) for scene in self.aligned.scenes]
         return [(person, int(select_keyframes(person.geometry, 1)[0])) for person in people]
 
     def direct_edit(self, person: Person, index: int, edit: EditConfig, key: str) -> Edited:
         """One frame without and with an edit, in memory."""
-        family, aligned = self.context.family, person.aligned.only([index])
+        family, aligned = self.context.family, person.aligned.select([index])
         steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
         parts = [replace(part, strength=strength) for part, strength in zip(edit.parts, steps, strict=True)]
         rough, plain = replace(edit, strength=1.0, stack=parts), person.latents.codes[[index]]
-        generator = self.keep("noise", parts, lambda: for_edit(rough, self.person.latents, family, self.change_of))
+        generator = self.keep(
+            "noise", parts, lambda: generator_for_edit(rough, self.person.latents, family, self.change_of)
+        )
         before = self.keep("frame", (aligned.frame_ids, parts), lambda: drawn(generator, plain, family.device))
         unedited, codes = Rendering(codes=plain, generator=generator, frames=before, folder=Path(key)), plain
         for part in edit.parts:

@@ -13,13 +13,13 @@ from tempcons.errors import ConfigError, InputError
 from tempcons.faces.choice import LEAST
 from tempcons.faces.landmarks import TURNS, MtcnnDetector, detect_turned
 from tempcons.faces.track import Detection, choose, prominence
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.preflight import pick_device
 from tempcons.results import Clip
 from tempcons.video.clip import find_source, read_clip
 from tempcons.video.images import is_photo, read_images
 from tempcons.video.read import probe, read_pyav
-from tempcons.video.transparency import on_grey
+from tempcons.video.transparency import composite_on_grey
 
 LOOKS, TURNED_EVERY = 12, 4  # frames that are searched for a face; every fourth as if it lay on its side, too
 LONG_S, PART_S = 20.0, 10.0  # of a longer video, this much is taken unless the user says otherwise
@@ -94,7 +94,7 @@ def part_settings(times_s: np.ndarray, from_s: float, to_s: float) -> list[str]:
 def find_faces(config: Config, times_s: np.ndarray) -> tuple[int, list[Detection]] | None:
     """Id and faces of the first frame that shows any, of a few spread over the clip; without passers-by."""
     ids = config.clip.frame_ids(times_s)
-    some = [ids[at] for at in spread(len(ids), LOOKS)]
+    some = [ids[at] for at in evenly_spaced(len(ids), LOOKS)]
     detect = MtcnnDetector(pick_device(config.trainer, config.family.name))
     turns = TURNS if config.align.turn == "auto" else [int(config.align.turn) // 90]
     for look, frame in enumerate(read_frames(find_source(config.clip), some)):
@@ -108,7 +108,7 @@ def find_faces(config: Config, times_s: np.ndarray) -> tuple[int, list[Detection
 
 def read_frames(source: Path, frame_ids: Sequence[int]) -> Iterator[np.ndarray]:
     """Frames (H, W, 3) uint8 of a video, or a photo."""
-    return map(on_grey, read_images([source]) if is_photo(source) else read_pyav(probe(source), frame_ids))
+    return map(composite_on_grey, read_images([source]) if is_photo(source) else read_pyav(probe(source), frame_ids))
 
 
 def choose_face(faces: Sequence[Detection], config: Config) -> int | None:

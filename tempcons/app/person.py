@@ -14,7 +14,7 @@ from tempcons.app.words import in_plain_words
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.runtime.time_left import INVERSION
-from tempcons.settings.people import around
+from tempcons.settings.people import face_box_at
 
 if TYPE_CHECKING:  # the page is there before the networks
     from tempcons.app.editor import FrameEditor
@@ -100,5 +100,5 @@ def without_face(settings: Sequence[str]) -> list[str]:
 def at_place(settings: Sequence[str], place: str) -> list[str]:
     """Settings that edit the face at a place of its first frame, as ``people=[smile@320x180]`` does."""
     x, y = map(int, place.split("x"))
-    box = ",".join(map(str, around(x, y)))
+    box = ",".join(map(str, face_box_at(x, y)))
     return [*without_face(settings), f"align.face_box=[{box}]", "stitch.recolour=false"]

@@ -17,7 +17,7 @@ from tempcons.app.pictures import draw_face, draw_frame, draw_still
 from tempcons.app.session import Session
 from tempcons.app.sliders import edit_of, sliders
 from tempcons.app.words import in_plain_words
-from tempcons.editing.words import check_texts, is_shown
+from tempcons.editing.words import check_texts, is_renderable
 from tempcons.errors import TempconsError
 from tempcons.preflight import fetch_files
 from tempcons.runtime.allocator import keep_freed_memory
@@ -127,7 +127,7 @@ class Server:
         edit, family = edit_of([request.query["text"]]), "ffhq" if "family=ffhq" in self.settings else "mobile"
         await asyncio.to_thread(check_texts, edit, family)
         await asyncio.to_thread(fetch_packaged, edit.official_weights(family))
-        return web.json_response({"shown": await asyncio.to_thread(all, map(is_shown, edit.parts))})
+        return web.json_response({"shown": await asyncio.to_thread(all, map(is_renderable, edit.parts))})
 
     async def finished(self, request: web.Request) -> web.Response:
         """Videos that were made, the newest first."""

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import yaml
 
-from tempcons.config import build
+from tempcons.config import build_dataclass
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.settings.cli import CONF
 
@@ -72,4 +72,4 @@ def known(edit: str) -> tuple[str, float, float]:
 
 def edit_of(stack: Sequence[str], span: Mapping[str, str | None] | None = None) -> EditConfig:
     """What ``edit.stack`` with these edits means, with ``edit.from``, ``edit.to`` and ``edit.fade``."""
-    return parse_edit({"name": "stack", "description": "", "stack": list(stack), **(span or {})}, build)
+    return parse_edit({"name": "stack", "description": "", "stack": list(stack), **(span or {})}, build_dataclass)

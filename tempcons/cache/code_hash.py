@@ -16,7 +16,7 @@ NO_PART = {
 }
 
 
-def step_code(module: str) -> str:
+def hash_code(module: str) -> str:
     """SHA-256 of a module and of all that it imports of the package, at the top, in functions or for types.
 
     Types count because networks reach a step as arguments. Comments, docstrings and blank lines don't.

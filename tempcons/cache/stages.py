@@ -19,7 +19,7 @@ from typing import Any
 import numpy as np
 from filelock import FileLock, Timeout
 
-from tempcons.cache.code_hash import PACKAGE, step_code
+from tempcons.cache.code_hash import PACKAGE, hash_code
 from tempcons.errors import NotCachedError
 from tempcons.runtime.allocator import release_freed_memory
 from tempcons.runtime.json_file import write_json
@@ -77,7 +77,7 @@ class Cache:
             resumable: keep what an interrupted ``make`` left, so that it can resume from its folders ``checkpoint``.
         """
         if make.__module__.startswith(f"{PACKAGE}."):
-            depends = {**depends, "code": step_code(make.__module__)}
+            depends = {**depends, "code": hash_code(make.__module__)}
         key = make_key(step, depends)
         folder = self.root / step / key
         if self._reusable(step, folder, remove=False):

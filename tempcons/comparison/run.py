@@ -25,7 +25,7 @@ from tempcons.metrics.table import cells, print_table
 from tempcons.preflight import prepare_run
 from tempcons.report.full_frames import PER_FRAME, compare_full_frames
 from tempcons.report.page import Video, templates
-from tempcons.report.report import FULL_COLUMNS, draw_chart, made_of
+from tempcons.report.report import FULL_COLUMNS, draw_chart, provenance
 from tempcons.results import Aligned, Clip
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 
@@ -83,7 +83,7 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     columns = [*FULL_COLUMNS, *(identity.IDENTITY if has_identity else ())]
     write_report(folder, dict(zip(matched.videos, copies, strict=True)), metrics, columns, matched.notes)
     measured = replace(config, metrics=replace(config.metrics, identity=has_identity))
-    write_json(folder / "manifest.json", {**made_of(measured, matched.source, context), "videos": dict(paths)})
+    write_json(folder / "manifest.json", {**provenance(measured, matched.source, context), "videos": dict(paths)})
     print_table(f"the face in {len(geometry)} frames", metrics, columns, baseline=SOURCE)
     if not has_identity:
         print("Identity is not measured: metrics.identity=true fetches its network (110 MB)")
@@ -116,8 +116,8 @@ def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> 
             f"the first {MOST_FRAMES} of {len(ids)} frames are scored; clip.start and clip.num_frames take others"
         )
         ids = ids[:MOST_FRAMES]
-    source = replace(whole.only(ids), fps=whole.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
-    videos = {SOURCE: source} | {name: edits[name].only([matches[name][i] for i in ids]) for name in edits}
+    source = replace(whole.select(ids), fps=whole.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
+    videos = {SOURCE: source} | {name: edits[name].select([matches[name][i] for i in ids]) for name in edits}
     sizes = {name: clip.frames.size for name, clip in videos.items()}
     smallest = min(sizes.values())
     if len(set(sizes.values())) > 1:
@@ -130,7 +130,7 @@ def _like_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
     """A clip's pictures in the source's place, with no more detail than ``resolution`` (H, W): blur hides flicker."""
 
     def decode(first: int) -> Iterator[np.ndarray]:
-        for frame in clip.frames.only(range(first, len(clip.frames))).stream():
+        for frame in clip.frames.select(range(first, len(clip.frames))).stream():
             yield resized(resized(frame, resolution), source.frames.size)
 
     frames = Frames(StreamedFrames((len(clip.frames), *source.frames.size), decode))
@@ -139,7 +139,7 @@ def _like_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
 
 def _aligned_crops(clip: Clip, aligned: Aligned) -> Frames:
     """A clip's faces, cropped where the source's are."""
-    frames = clip.frames.only(np.searchsorted(clip.frame_ids, aligned.frame_ids)).stream()
+    frames = clip.frames.select(np.searchsorted(clip.frame_ids, aligned.frame_ids)).stream()
     size = aligned.frames.size[0]
     return Frames(np.stack([crop_face(*place, size) for place in zip(frames, aligned.quads, strict=True)]))
 

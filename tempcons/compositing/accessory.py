@@ -11,8 +11,8 @@ from dataclasses import asdict, dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, coarse_blur, is_monochrome, ramp
 from tempcons.compositing.glasses_model import MIRROR, GlassesModel, LensShape
+from tempcons.compositing.image_ops import blur, coarse_blur, is_monochrome, ramp
 from tempcons.compositing.surface import COVERS
 from tempcons.compositing.viewport import EXPOSURE_S, SHARPEST_PX, Viewport, camera_blur, estimate_softness
 from tempcons.faces import mesh

@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.displacement import fit_displacement
-from tempcons.compositing.filters import blur, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.keyframes import Keyframes, frame_quality
 from tempcons.compositing.settings import SurfaceConfig
 from tempcons.compositing.surface import CHART, COVERS, DARK, LIGHT_BLUR, Surface, chart_points, visible_skin
@@ -21,7 +21,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh, measure_mesh
 from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
-from tempcons.faces.template import load_template, with_rings
+from tempcons.faces.template import append_rings, load_template
 
 log = logging.getLogger(__name__)
 
@@ -76,15 +76,17 @@ def _meshes_of(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
 
 
 def _unwrap(image: np.ndarray, points: np.ndarray) -> np.ndarray:
-    places = _chart().interpolate(with_rings(points)[:, :2])
+    places = _chart().interpolate(append_rings(points)[:, :2])
     return cv2.remap(image, places, None, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
 
 
 def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geometry, index: int) -> View:
     template, regions = load_template(), _regions()
     old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
-    frontal = signed_areas(with_rings(template.shape), template.triangles).clip(1e-4)
-    facing = signed_areas(with_rings(meshes[0]), template.triangles) / template.pose_of(meshes[0]).scale ** 2 / frontal
+    frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-4)
+    facing = (
+        signed_areas(append_rings(meshes[0]), template.triangles) / template.pose_of(meshes[0]).scale ** 2 / frontal
+    )
     uncovered = _unwrap(visible_skin(geometry.masks(index)), geometry.in_masks(index)).clip(0, 1)
     uncovered *= 1 - regions.above_beard * _hair_of(images[1], meshes[1])
     seen = uncovered * blur(_chart().per_triangle(facing.clip(0, 1.2)), DETAIL)

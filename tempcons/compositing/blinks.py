@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterator
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import GRID, blur, disc, ramp
-from tempcons.compositing.regions import region_of
+from tempcons.compositing.image_ops import GRID, blur, disc, ramp
+from tempcons.compositing.regions import region_mask
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, StreamedFrames
@@ -25,13 +25,13 @@ def find_blinks(geometry: Geometry) -> Callable[[int], np.ndarray]:
     def blink(index: int) -> np.ndarray:
         if not closed[index]:
             return np.zeros((GRID, GRID), np.float32)
-        eyes = cv2.dilate(region_of(geometry, index, GRID, "both eyes").astype(np.float32), disc(AROUND))
+        eyes = cv2.dilate(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), disc(AROUND))
         return float(closed[index]) * blur(eyes, FEATHER)
 
     return blink
 
 
-def with_blinks(frames: Frames, direct: Frames, geometry: Geometry) -> Frames:
+def restore_blinks(frames: Frames, direct: Frames, geometry: Geometry) -> Frames:
     """Frames of the phases, which take a blink for flicker, with the direct edit's eyes while the source blinks.
 
     Args:

@@ -12,9 +12,9 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.filters import blur, load
+from tempcons.compositing.image_ops import blur, load
 from tempcons.compositing.keyframes import Picture
-from tempcons.compositing.regions import OUTLINE, Region, region_of
+from tempcons.compositing.regions import OUTLINE, Region, region_mask
 from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
@@ -27,7 +27,7 @@ LIGHT = 4.0  # px of blur: what is finer comes from the last blocks alone, as th
 MARGIN = round(OUTLINE * BEFORE_HEAD) + 2  # px of the features: an edit reaches as far as the outline that it meets
 
 
-def close_up(
+def render_close_up(
     rendering: Rendering, geometry: Geometry, region: Region, device: torch.device, precision: Precision = "32-true"
 ) -> Picture:
     """What a generator renders, at ``SIZE`` px if the face is that large and the generator has no finer frames yet.
@@ -46,7 +46,7 @@ def close_up(
         learned = rendering.frames.take(at).astype(np.float32)
         rows, columns = window_around(geometry, at, region)
         with autocast(device, precision):
-            image = network.draw_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
+            image = network.render_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
         shown = cv2.resize(learned, (SIZE, SIZE))
         shown[rows, columns] = fine + blur(shown[rows, columns] - fine, LIGHT)
@@ -57,7 +57,7 @@ def close_up(
 
 def window_around(geometry: Geometry, at: int, region: Region) -> tuple[slice, slice]:
     """Rows and columns at ``SIZE`` px that hold a region."""
-    left, top, width, height = cv2.boundingRect(region_of(geometry, at, BEFORE_HEAD, region).astype(np.uint8))
+    left, top, width, height = cv2.boundingRect(region_mask(geometry, at, BEFORE_HEAD, region).astype(np.uint8))
     edges = SIZE // BEFORE_HEAD * np.array([top - MARGIN, top + height + MARGIN, left - MARGIN, left + width + MARGIN])
     top, bottom, left, right = edges.clip(0, SIZE).tolist()
     return slice(top, bottom), slice(left, right)

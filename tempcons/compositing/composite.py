@@ -20,12 +20,12 @@ def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: S
         face_ids: (T,) ids of the aligned frames that the layers belong to; the clip may be a part of them.
         span: when the layers show.
     """
-    amounts, has_face = span.shares(clip.timestamps_s).tolist(), np.isin(clip.frame_ids, face_ids)
+    amounts, has_face = span.weights(clip.timestamps_s).tolist(), np.isin(clip.frame_ids, face_ids)
 
     def jobs(first: int) -> Iterator[tuple[np.ndarray, float, list[Painter]]]:
         start = int(np.searchsorted(face_ids, clip.frame_ids[first]))
         painters = [layer.painters(start) for layer in layers]
-        for index, frame in enumerate(clip.frames.only(range(first, len(amounts))).stream(), first):
+        for index, frame in enumerate(clip.frames.select(range(first, len(amounts))).stream(), first):
             yield frame, amounts[index], [next(one) for one in painters] if has_face[index] else []
 
     def paint(job: tuple[np.ndarray, float, list[Painter]]) -> np.ndarray:

@@ -16,15 +16,15 @@ from collections.abc import Iterator, Sequence
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import FINE, GRID, WIDE, blur, disc, fine_part, gray, load, ramp, resized
 from tempcons.compositing.glasses_removal import remove_glasses
+from tempcons.compositing.image_ops import FINE, GRID, WIDE, blur, disc, fine_part, gray, load, ramp, resized
 from tempcons.compositing.keyframes import Picture
 from tempcons.compositing.paste import Patch
-from tempcons.compositing.regions import region_of
-from tempcons.compositing.smoothing import GAPS, Drawn, crop_motion, smooth_along_motion
+from tempcons.compositing.regions import region_mask
+from tempcons.compositing.smoothing import GAPS, CropValues, crop_motion, smooth_along_motion
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, spread
-from tempcons.runtime.threads import ahead, in_threads
+from tempcons.frames import Frames, evenly_spaced
+from tempcons.runtime.threads import in_threads, read_ahead
 
 LIGHT = 12.0  # blur
 NOISE = 4.0  # levels of the generator's noise
@@ -53,10 +53,10 @@ def detail_patches(
         pictures: what the generator renders without and with the edit.
         size: side of the patches in px, at least GRID.
         gaps: see :mod:`~tempcons.compositing.smoothing`.
-        own_eyes: eyes are the source's own: see :func:`leaves_eyes`.
+        own_eyes: eyes are the source's own: see :func:`preserves_eyes`.
     """
 
-    def terms(index: int) -> Drawn:
+    def terms(index: int) -> CropValues:
         """(size, size, 7): k, the change, and what is shown where the source goes."""
         old, new = (picture(index, size) for picture in pictures)
         source, coarse_old, coarse_new = (
@@ -66,33 +66,33 @@ def detail_patches(
         )
         change, shown = new - old, new + resized(blur(source - coarse_old, LIGHT), size)
         if removes_glasses:
-            return Drawn(np.dstack(remove_glasses(geometry, index, coarse_old, coarse_new, change, shown)), index)
+            return CropValues(np.dstack(remove_glasses(geometry, index, coarse_old, coarse_new, change, shown)), index)
         keep = resized(
-            share_kept(coarse_old, coarse_new) * (1 - stubble_that_goes(source, coarse_old, coarse_new)), size
+            detail_weight(coarse_old, coarse_new) * (1 - removed_stubble_mask(source, coarse_old, coarse_new)), size
         )
         if own_eyes:  # the generator's look another way
-            eyes = resized(blur(region_of(geometry, index, GRID, "both eyes").astype(np.float32), FINE), size)
+            eyes = resized(blur(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), FINE), size)
             keep, change = np.maximum(keep, eyes), change - eyes * fine_part(change)
-        return Drawn(np.dstack([keep, change, shown]), index)
+        return CropValues(np.dstack([keep, change, shown]), index)
 
     motion = crop_motion(geometry.aligned.frames)
     for scene in geometry.aligned.scenes:
-        for values, _ in ahead(smooth_along_motion(in_threads(terms, scene), motion, gaps)):
+        for values, _ in read_ahead(smooth_along_motion(in_threads(terms, scene), motion, gaps)):
             keep, change, new = np.split(values, [1, 4], axis=2)
-            yield Patch(keep[..., 0], keep * without_noise(change) + (1 - keep) * new)
+            yield Patch(keep[..., 0], keep * denoise_change(change) + (1 - keep) * new)
 
 
-def leaves_eyes(geometry: Geometry, before: Frames, after: Frames) -> bool:
+def preserves_eyes(geometry: Geometry, before: Frames, after: Frames) -> bool:
     """Whether an edit leaves the eyes about as they are; others close them, or open them wide."""
     changed = total = 0.0
-    for at in spread(len(before), LOOKED_AT):
+    for at in evenly_spaced(len(before), LOOKED_AT):
         old, new = (fine_part(load(frames, at, GRID)) for frames in (before, after))
-        eyes = region_of(geometry, at, GRID, "both eyes")
+        eyes = region_mask(geometry, at, GRID, "both eyes")
         changed, total = changed + float(((new - old)[eyes] ** 2).sum()), total + float((old[eyes] ** 2).sum())
     return changed < EYES_CHANGE * total
 
 
-def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
+def detail_weight(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """k, (GRID, GRID, 1) in [0, 1]: where the structure of an image (GRID, GRID, 3) is still there in another.
 
     That share is the slope of a local regression of the one's structure on the other's.
@@ -104,7 +104,7 @@ def share_kept(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     return 1 - blur(gone, FINE)[..., None]
 
 
-def stubble_that_goes(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.ndarray:
+def removed_stubble_mask(source: np.ndarray, before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """(GRID, GRID, 1) in [0, 1]: near a beard that goes, all of the source's; it has more than the generator draws."""
 
     def roughness(image: np.ndarray) -> np.ndarray:
@@ -119,7 +119,7 @@ def stubble_that_goes(source: np.ndarray, before: np.ndarray, after: np.ndarray)
     return share * blur(stubble * cv2.dilate(shaved, np.ones((NEAR_BEARD, NEAR_BEARD))), FINE)[..., None]
 
 
-def without_noise(change: np.ndarray) -> np.ndarray:
+def denoise_change(change: np.ndarray) -> np.ndarray:
     """A change (N, N, 3) without weak structure, which would stick to the crop while the face moves."""
     scale = len(change) / GRID
     light = blur(change, WIDE * scale)

@@ -13,8 +13,8 @@ from scipy.optimize import OptimizeResult, least_squares
 from scipy.special import expit
 
 from tempcons.compositing.accessory import Glasses, fit_to_head, glasses_pose, scene_colours
-from tempcons.compositing.filters import BLACK, blur, gray, is_monochrome
 from tempcons.compositing.glasses_model import GlassesModel, LensShape
+from tempcons.compositing.image_ops import BLACK, blur, gray, is_monochrome
 from tempcons.compositing.keyframes import FRONTAL, Keyframes, frame_quality
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.geometry import Geometry

@@ -9,8 +9,8 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import BLACK, FINE, GRID, blur, disc, fine_part, gray, load, ramp, resized
-from tempcons.compositing.regions import region_of
+from tempcons.compositing.image_ops import BLACK, FINE, GRID, blur, disc, fine_part, gray, load, ramp, resized
+from tempcons.compositing.regions import region_mask
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
@@ -35,12 +35,12 @@ def remove_glasses(
         change, shown: (N, N, 3) their difference, and the second in the source's light.
     """
     size, source, grid = len(change), load(geometry.aligned.frames, index, GRID), (GRID, GRID)
-    points, eyes = geometry.in_crop(index, GRID), region_of(geometry, index, GRID, "both eyes").astype(np.float32)
+    points, eyes = geometry.in_crop(index, GRID), region_mask(geometry, index, GRID, "both eyes").astype(np.float32)
     frame = (geometry.to_crop(index, geometry.masks(index).glasses, GRID) > IS_FRAME).astype(np.float32)
     tinted = tinted_lenses(before, after)
     face = np.maximum(blur(silhouette(points, grid), 1), tinted)
-    rims = np.maximum(where_rims_were(before, after), cv2.dilate(frame, disc(AROUND_FRAME))) * (1 - eyes)
-    gone = (face * np.max([blur(rims, 1.5), glints_on_lids(source, eyes), tinted], axis=0))[..., None]
+    rims = np.maximum(removed_rim_mask(before, after), cv2.dilate(frame, disc(AROUND_FRAME))) * (1 - eyes)
+    gone = (face * np.max([blur(rims, 1.5), lid_glint_mask(source, eyes), tinted], axis=0))[..., None]
     # Whatever dark line is left beside the eyes and brows belongs to the frame.
     so_far = (source + gone * (resized(shown, GRID) - source)).clip(0, 255).astype(np.uint8)
     brightness = np.log(gray(so_far.astype(np.float32)) + BLACK)
@@ -69,7 +69,7 @@ def _reach_of_frame(points: np.ndarray, face: np.ndarray) -> np.ndarray:
     return np.maximum(rims * (1 - cv2.erode(face, disc(AROUND_FRAME))), arms)
 
 
-def where_rims_were(before: np.ndarray, after: np.ndarray) -> np.ndarray:
+def removed_rim_mask(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """(GRID, GRID) in [0, 1]: around the dark lines of one image (GRID, GRID, 3) that another lacks."""
     gone = cv2.dilate(ramp(blur(gray(fine_part(after - before)).clip(0), 1), VANISHED), disc(AROUND_RIMS))
     return cv2.morphologyEx(gone, cv2.MORPH_CLOSE, np.ones((1, AROUND_RIMS)))  # a lower rim may be too pale to show
@@ -82,7 +82,7 @@ def tinted_lenses(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     return blur(cv2.dilate(cv2.morphologyEx(lenses, cv2.MORPH_CLOSE, disc(AROUND_RIMS)), disc(AROUND_RIMS)), FINE)
 
 
-def glints_on_lids(source: np.ndarray, eyes: np.ndarray) -> np.ndarray:
+def lid_glint_mask(source: np.ndarray, eyes: np.ndarray) -> np.ndarray:
     """(GRID, GRID) in [0, 1]: where a metal rim crosses an eye: a bright line, longer than the eye's white."""
     lines = cv2.morphologyEx(gray(source), cv2.MORPH_TOPHAT, np.ones((GLINT[0], 1)))
     long = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT[1])))

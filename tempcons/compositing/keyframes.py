@@ -65,4 +65,4 @@ def select_keyframes(geometry: Geometry, per_scene: int = PER_SCENE) -> np.ndarr
     """Ascending indices of the frames to render, whose number doesn't grow with the length of a scene."""
     scenes = geometry.aligned.scenes
     count = min(per_scene, max(FEWEST, PER_CLIP // len(scenes)))
-    return np.sort([scene[index] for scene in scenes for index in rank_frames(geometry.only(scene), count)])
+    return np.sort([scene[index] for scene in scenes for index in rank_frames(geometry.select(scene), count)])

@@ -14,11 +14,11 @@ from tempcons.cache import make_key
 from tempcons.compositing import replacement
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.bake import bake_surface
-from tempcons.compositing.blinks import with_blinks
+from tempcons.compositing.blinks import restore_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP
-from tempcons.compositing.close_up import close_up
-from tempcons.compositing.filters import GRID, load
+from tempcons.compositing.close_up import render_close_up
 from tempcons.compositing.glasses_fit import fit_glasses
+from tempcons.compositing.image_ops import GRID, load
 from tempcons.compositing.keyframes import Keyframes, Picture, rank_frames
 from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.paste import Patch
@@ -32,7 +32,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.results import Clip, Edited, Rendering
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread
-from tempcons.runtime.threads import ahead
+from tempcons.runtime.threads import read_ahead
 from tempcons.video.buffer import RgbBuffer
 
 BAKED = 6  # keyframes of a scene at most that go into a surface or an accessory
@@ -84,12 +84,12 @@ def make_layer(
         KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
     """
     geometry, spec, edited = source.geometry, source.spec, source.edited
-    keyframes = geometry.only(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
+    keyframes = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
     after, after_key = source.last.frames, source.last.key
     if config.tuning is not None:
         after, after_key = tune_borders(source.clip, keyframes, spec.domain, source.last, config, context)
     if spec.domain == "out":
-        after = with_blinks(after, edited.frames, keyframes)
+        after = restore_blinks(after, edited.frames, keyframes)
 
     def make() -> Iterator[bytes]:
         pictures: list[Picture] = [partial(load, edited.unedited.frames), partial(load, after)]
@@ -98,7 +98,7 @@ def make_layer(
             region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
             how = region, context.family.device, context.trainer.used_precision
             pictures, size = (
-                [close_up(one, keyframes, *how) for one in (edited.unedited, source.last)],
+                [render_close_up(one, keyframes, *how) for one in (edited.unedited, source.last)],
                 max(size, CLOSE_UP),
             )
         size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # no finer than the face in the frame
@@ -106,7 +106,7 @@ def make_layer(
             return (_bake(source, keyframes, scene, pictures, size) for scene in keyframes.aligned.scenes)
         frames, are_all = (edited.unedited.frames, after), len(keyframes) == len(geometry)
         patches = replacement.keyframe_patches(keyframes, frames, pictures, size, spec, config, are_all)
-        return (patch.to_bytes() for patch in track(ahead(patches), "cutting out the edit", len(after)))
+        return (patch.to_bytes() for patch in track(read_ahead(patches), "cutting out the edit", len(after)))
 
     depends: dict[str, Any] = {
         "stitch": asdict(config),
@@ -124,9 +124,9 @@ def make_layer(
         aligned = geometry.aligned
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
         rest, origin = range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start]))
-        frames = keyframes.aligned.only(rest), aligned.only(range(origin, len(geometry))), after.only(rest)
+        frames = keyframes.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest)
         for index, paste in enumerate(
-            replacement.pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config), origin
+            replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config), origin
         ):
             if index >= first:
                 yield partial(_faded, paste)
@@ -138,9 +138,9 @@ def make_layer(
 
 def _bake(source: LayerSource, keyframes: Geometry, scene: range, pictures: list[Picture], size: int) -> bytes:
     """The surface or the glasses of one scene."""
-    ranked = [scene[index] for index in rank_frames(keyframes.only(scene), BAKED)]
+    ranked = [scene[index] for index in rank_frames(keyframes.select(scene), BAKED)]
     before, after = (partial(_reordered, picture, ranked) for picture in pictures)
-    best = Keyframes(keyframes.only(ranked), before, after, size)
+    best = Keyframes(keyframes.select(ranked), before, after, size)
     if source.spec.kind == "surface":
         return bake_surface(best, source.spec.surface).to_bytes()
     frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))

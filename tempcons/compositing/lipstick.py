@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.surface import DARK, visible_skin
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh

@@ -6,10 +6,10 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from tempcons.compositing.filters import ramp
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.surface import Surface
 from tempcons.faces.head import Head
-from tempcons.video.buffer import FrameBuffer, whole
+from tempcons.video.buffer import FrameBuffer, full_window
 
 WHITE_PERCENTILE, WHITE_PX = 98, 128  # of a frame's brightest channel; side at which that is measured
 OTHER_SKIN = 0.2, 0.5  # log ratios of two skins' colours: up to the first it is the same skin in other light
@@ -17,10 +17,10 @@ PIGMENT = 0.2, 0.5  # log ratios of paint to skin: up to the first it is skin, s
 MOST_GAIN = 8.0
 
 
-def white_of(frame: FrameBuffer) -> float:
+def estimate_white(frame: FrameBuffer) -> float:
     """The intensity of white in a frame's light, by the white-patch rule (Land 1977)."""
     step = int(np.clip(max(frame.size) // WHITE_PX, 1, min(frame.size)))
-    return float(np.percentile(frame.read(whole(frame), step).max(2), WHITE_PERCENTILE)) + 1
+    return float(np.percentile(frame.read(full_window(frame), step).max(2), WHITE_PERCENTILE)) + 1
 
 
 @dataclass(frozen=True)
@@ -28,7 +28,7 @@ class Paint(Surface):
     """``-darken`` is the paint's opacity, and ``brighten`` its colour times that, over the skin's."""
 
     skin: np.ndarray  # (3,) ``Head.light`` of the painted frame
-    white: float  # :func:`white_of` that frame
+    white: float  # :func:`estimate_white` that frame
 
     def scaled(self, strength: float) -> Paint:
         """With ``strength`` times the opacity; what is opaque stays as it is above 1."""
@@ -42,7 +42,7 @@ class Paint(Surface):
         exposure alters the first alone, and a lamp that comes into view the second.
         """
         absolute = np.log(self.skin / head.light)
-        relative = absolute - np.log(self.white / white_of(frame))
+        relative = absolute - np.log(self.white / estimate_white(frame))
         brightness = np.median([0, absolute.mean(), relative.mean()])
         change = absolute - absolute.mean() + brightness
         change = (change * ramp(np.abs(change).max(), OTHER_SKIN)).clip(-np.log(MOST_GAIN), np.log(MOST_GAIN))

@@ -10,9 +10,9 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, gray_crop, resized
+from tempcons.compositing.image_ops import blur, gray_crop, resized
 from tempcons.compositing.paste import Patch
-from tempcons.compositing.smoothing import Drawn, Motion, crop_motion, warped
+from tempcons.compositing.smoothing import CropValues, Motion, crop_motion, warp_to_frame
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Part
@@ -31,7 +31,7 @@ def dense_keyframes(aligned: Aligned, fps: float, part: Part = "face", sparser: 
         sparser: how many times farther apart they may be.
     """
     longest, chosen = max(1, int(sparser * APART_S[part] * fps)), []
-    path = np.cumsum(changes_over_time(aligned.frames, [EYES] if part == "eyes" else [EYES, MOUTH]))
+    path = np.cumsum(frame_differences(aligned.frames, [EYES] if part == "eyes" else [EYES, MOUTH]))
     for scene in aligned.scenes:
         at = scene[0]
         while at < scene[-1]:
@@ -42,7 +42,7 @@ def dense_keyframes(aligned: Aligned, fps: float, part: Part = "face", sparser: 
     return np.array(chosen)
 
 
-def changes_over_time(frames: Frames, parts: Sequence[Rectangle]) -> list[float]:
+def frame_differences(frames: Frames, parts: Sequence[Rectangle]) -> list[float]:
     """(T,) levels by which the part of a crop that changes most differs from the frame before; 0 for the first."""
     places = [rectangle(part, CHANGE_PX) for part in parts]
     small = (blur(resized(frame.astype(np.float32), CHANGE_PX), 1) for frame in frames.stream())
@@ -77,13 +77,13 @@ def _between(ends: dict[int, Patch], frames: Frames, motion: Motion) -> Iterator
         """(size, size) levels of the source."""
         return cv2.resize(gray_crop(frames, at).astype(np.float32), (size, size))
 
-    values = {at: Drawn(np.dstack([patch.keep, patch.add]), at) for at, patch in ends.items()}
-    sources = {at: Drawn(seen(at)[..., None], at) for at in ends}
+    values = {at: CropValues(np.dstack([patch.keep, patch.add]), at) for at, patch in ends.items()}
+    sources = {at: CropValues(seen(at)[..., None], at) for at in ends}
     for here in range(first + 1, last):
         source, moved, weights = seen(here)[window], [], []
         for at, other in ((first, last), (last, first)):
-            unlike = blur((warped(sources[at], here, motion, window)[..., 0] - source) ** 2, 2) / UNLIKE**2
-            moved.append(warped(values[at], here, motion, window))
+            unlike = blur((warp_to_frame(sources[at], here, motion, window)[..., 0] - source) ** 2, 2) / UNLIKE**2
+            moved.append(warp_to_frame(values[at], here, motion, window))
             weights.append(abs(other - here) / (1 + unlike))
         mean = moved[0] + (weights[1] / sum(weights))[..., None] * (moved[1] - moved[0])
         patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))

@@ -5,7 +5,7 @@ from typing import Literal
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import disc, ramp, smoothstep
+from tempcons.compositing.image_ops import disc, ramp, smoothstep
 from tempcons.compositing.surface import COVERS
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
@@ -25,7 +25,7 @@ HAIR = 1.2, 1.33  # width and height of the head with any hair, over those of th
 OUTLINE = 0.06  # how far a border moves to meet an outline
 
 
-def region_of(geometry: Geometry, index: int, size: int, region: Region) -> np.ndarray:
+def region_mask(geometry: Geometry, index: int, size: int, region: Region) -> np.ndarray:
     """(size, size) bool. "eyes" is where glasses may be, from ear to ear; "both eyes" are the eyes with their lids."""
     if region == "crop":
         return np.ones((size, size), bool)
@@ -44,7 +44,7 @@ def region_of(geometry: Geometry, index: int, size: int, region: Region) -> np.n
         return dilated(silhouette(points[height > EARS + 0.25], grid) > 0.5, AROUND_JAW)
     forehead = points[height < BRIM] - FOREHEAD * pose.scale * pose.rotation[:, 1]
     face = silhouette(np.concatenate([points, forehead]), grid) > 0.5
-    return with_hair(face) if region == "head" else face
+    return extend_to_hair(face) if region == "head" else face
 
 
 def occlusion(geometry: Geometry, index: int, size: int) -> np.ndarray:
@@ -54,7 +54,7 @@ def occlusion(geometry: Geometry, index: int, size: int) -> np.ndarray:
     return geometry.to_crop(index, occluder * face, size)
 
 
-def with_hair(face: np.ndarray) -> np.ndarray:
+def extend_to_hair(face: np.ndarray) -> np.ndarray:
     """(S, S) bool: the region of a face (S, S), and the same stretched to the sides and upwards from the chin."""
     if not face.any():
         return face
@@ -65,7 +65,7 @@ def with_hair(face: np.ndarray) -> np.ndarray:
     return face | cv2.warpAffine(face.astype(np.uint8), matrix, face.shape).astype(bool)
 
 
-def around_jaw(face: np.ndarray) -> np.ndarray:
+def jaw_surround_mask(face: np.ndarray) -> np.ndarray:
     """(S, S) bool: what is left and right of the lower part of a face (S, S)."""
     rows = np.nonzero(face.any(1))[0]
     beside = dilated(face, 0.15) & ~dilated(face, 0.03)
@@ -74,7 +74,7 @@ def around_jaw(face: np.ndarray) -> np.ndarray:
     return beside
 
 
-def fit_outline(mask: np.ndarray, image: np.ndarray) -> np.ndarray:
+def snap_to_edges(mask: np.ndarray, image: np.ndarray) -> np.ndarray:
     """(S, S) float32 in [0, 1]: a mask (S, S) whose border moves to an outline of the image (S, S, 3) uint8 near it.
 
     Around each pixel the mask is fitted as a linear function of the colours: a guided filter (He et al. 2010).

@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.blinks import find_blinks
-from tempcons.compositing.detail import detail_patches, leaves_eyes
+from tempcons.compositing.detail import detail_patches, preserves_eyes
 from tempcons.compositing.keyframes import Picture
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import Patch, paste, paste_feathered, paste_poisson
@@ -19,9 +19,9 @@ from tempcons.compositing.propagation import propagate
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, evenly_spaced
 from tempcons.results import Aligned
-from tempcons.runtime.threads import ahead
+from tempcons.runtime.threads import read_ahead
 
 COLOUR_FRAMES = 16  # of the clip, to fit the colours of a style
 
@@ -56,19 +56,21 @@ def keyframe_patches(
         nothing = np.zeros((*after.size, 3), np.float32)
         yield from (Patch(1 - mask(index, len(nothing)), nothing) for index in range(len(after)))
         return
-    own_eyes = spec.removes_glasses or spec.spares_eyes or leaves_eyes(keyframes, before, after)
+    own_eyes = spec.removes_glasses or spec.spares_eyes or preserves_eyes(keyframes, before, after)
     blink, gaps = find_blinks(keyframes), GAPS if are_all else GAPS_BETWEEN_SOME
     for index, patch in enumerate(detail_patches(keyframes, pictures, size, gaps, own_eyes, spec.removes_glasses)):
         shown = mask(index, size) * (not spec.makes_room or keyframes.wears(index, "glasses"))
         yield patch.faded(shown if own_eyes else shown * (1 - cv2.resize(blink(index), (size, size))))
 
 
-def pastes(
+def plan_pastes(
     patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned, after: Frames, spec: LayerSpec, config: StitchConfig
 ) -> Iterator[Paste]:
     """How to paste each aligned frame, from the :func:`keyframe_patches` and their images ``after`` the edit."""
     if keeps_detail(spec, config):
-        for quad, patch in zip(aligned.quads, ahead(propagate(ahead(patches), keyframes, aligned)), strict=False):
+        for quad, patch in zip(
+            aligned.quads, read_ahead(propagate(read_ahead(patches), keyframes, aligned)), strict=False
+        ):
             yield partial(paste, quad=quad, patch=patch)
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered
@@ -78,6 +80,6 @@ def pastes(
 
 def style_colours(before: Frames, after: Frames) -> np.ndarray:
     """(3, 4) affine map of colours: what a style does to those of the crops, by least squares over the clip."""
-    indices = spread(len(before), COLOUR_FRAMES)
+    indices = evenly_spaced(len(before), COLOUR_FRAMES)
     old, new = (frames.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32) for frames in (before, after))
     return np.linalg.lstsq(np.column_stack([old, np.ones(len(old), np.float32)]), new, rcond=None)[0].T

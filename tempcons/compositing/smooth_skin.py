@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, gray, ramp
+from tempcons.compositing.image_ops import blur, gray, ramp
 from tempcons.compositing.surface import COVERS, DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh

@@ -14,7 +14,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import gray_crop
+from tempcons.compositing.image_ops import gray_crop
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
@@ -30,14 +30,14 @@ Window = tuple[slice, slice]
 WHOLE = slice(None), slice(None)
 
 
-class Drawn(NamedTuple):
+class CropValues(NamedTuple):
     """What is drawn on one frame: (N, N, C) float32 values on its crop, and the position of the frame."""
 
     values: np.ndarray
     at: int
 
 
-def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
+def estimate_motion(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
     """The (H, W, 2) flow in px from one frame to another, by their positions, from (H, W) uint8 gray images.
 
     Args:
@@ -53,24 +53,26 @@ def motion_of(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
 
 def crop_motion(crops: Frames) -> Motion:
     """The flow between aligned crops."""
-    return motion_of(partial(gray_crop, crops))
+    return estimate_motion(partial(gray_crop, crops))
 
 
-def smooth_along_motion(frames: Iterable[Drawn], motion: Motion, gaps: Sequence[int] = GAPS) -> Iterator[Drawn]:
+def smooth_along_motion(
+    frames: Iterable[CropValues], motion: Motion, gaps: Sequence[int] = GAPS
+) -> Iterator[CropValues]:
     """The values of successive frames as means over time; about twice sum(gaps) frames are held."""
     for gap in gaps:
         frames = _mean_of_three(frames, motion, gap)
     return iter(frames)
 
 
-def _mean_of_three(frames: Iterable[Drawn], motion: Motion, gap: int) -> Iterator[Drawn]:
+def _mean_of_three(frames: Iterable[CropValues], motion: Motion, gap: int) -> Iterator[CropValues]:
     """Half of each frame and a quarter of those ``gap`` before and after it; less of them at the ends."""
-    window: deque[Drawn | None] = deque(repeat(None, gap), maxlen=2 * gap + 1)
+    window: deque[CropValues | None] = deque(repeat(None, gap), maxlen=2 * gap + 1)
     for frame in chain(frames, repeat(None, gap)):
         window.append(frame)
         middle = window[gap] if len(window) == window.maxlen else None
         if middle is not None:
-            others = [warped(other, middle.at, motion) for other in (window[0], window[-1]) if other is not None]
+            others = [warp_to_frame(other, middle.at, motion) for other in (window[0], window[-1]) if other is not None]
             shares = [_agreement(middle.values, other) for other in others]
             total = sum((share * other for share, other in zip(shares, others, strict=True)), 2 * middle.values)
             yield middle._replace(values=total / sum(shares, np.float32(2)))
@@ -78,16 +80,16 @@ def _mean_of_three(frames: Iterable[Drawn], motion: Motion, gap: int) -> Iterato
 
 def _agreement(here: np.ndarray, there: np.ndarray) -> np.ndarray:
     """(N, N, 1) in [0, 1]: how alike two arrays (N, N, C) of levels are."""
-    difference = cv2.GaussianBlur(largest(cv2.absdiff(here, there).reshape(here.shape)) ** 2, (0, 0), 2)
+    difference = cv2.GaussianBlur(channel_max(cv2.absdiff(here, there).reshape(here.shape)) ** 2, (0, 0), 2)
     return np.exp(-((difference / DIFFERENT**2) ** 2))[..., None]
 
 
-def largest(values: np.ndarray) -> np.ndarray:
+def channel_max(values: np.ndarray) -> np.ndarray:
     """(H, W) the largest of the channels of (H, W, C), several times as fast as ``max``."""
     return reduce(np.maximum, np.moveaxis(values, 2, 0))
 
 
-def warped(frame: Drawn, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:
+def warp_to_frame(frame: CropValues, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:
     """(h, w, C) values of a frame, warped onto a window of the frame at position ``to``."""
     flow, size = motion(to, frame.at), len(frame.values)
     return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)), window)

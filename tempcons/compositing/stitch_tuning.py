@@ -15,7 +15,7 @@ import torch
 from torch import Tensor
 
 from tempcons.cache import CHECKPOINT
-from tempcons.compositing.regions import dilated, region_of
+from tempcons.compositing.regions import dilated, region_mask
 from tempcons.compositing.settings import StitchConfig, TuningConfig
 from tempcons.context import Context
 from tempcons.errors import ConfigError
@@ -70,7 +70,7 @@ def tune_borders(
 
     def load(positions: range) -> Batch:
         size, at = frames.size[0], list(positions)
-        regions = [region_of(geometry, t, size, config.region) for t in at]
+        regions = [region_mask(geometry, t, size, config.region) for t in at]
         masks = [border_masks(r, aligned.quads[t], clip.frames.size, tuning) for r, t in zip(regions, at, strict=True)]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
         return Batch(codes[at], aligned.frames.images(at), frames.images(at), border, content)

@@ -15,13 +15,13 @@ import numpy as np
 from safetensors.numpy import load, save
 
 from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.filters import blur, coarse_blur, disc, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.parsing import Masks
 from tempcons.faces.raster import Raster, fill_polygon, rasterise
-from tempcons.faces.template import load_template, with_rings
+from tempcons.faces.template import append_rings, load_template
 from tempcons.video.buffer import FrameBuffer
 
 CHART = 512  # texels of a side
@@ -112,7 +112,7 @@ class Surface:
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
         """For a face that it wasn't baked on: without colour where the video has none."""
-        view = Viewport.around(with_rings(head.points), frame.size)
+        view = Viewport.around(append_rings(head.points), frame.size)
         if min(view.size) < 8 or not is_monochrome(frame.read(view.slices)):
             return self
         darken, brighten = (cv2.merge([gray(texture)] * 3) for texture in (self.darken, self.brighten))
@@ -130,7 +130,7 @@ class Surface:
         """Put the edit on a head in its frame; ``amount`` in [0, 1] fades it."""
         scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
         offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
-        moved, texels = with_rings(head.points) + offsets, texels_per_eye_distance() / scale
+        moved, texels = append_rings(head.points) + offsets, texels_per_eye_distance() / scale
         if offsets.any():
             view = Viewport.around(moved[: -len(mesh.OUTLINE)], frame.size, DISPLACED_MARGIN * scale)
         elif len(self._textured_points):

@@ -11,7 +11,7 @@ from tempcons.family import Family
 from tempcons.metrics.ewarp import WarpError
 from tempcons.metrics.quality import sharpness
 from tempcons.results import Edited
-from tempcons.warp import at_size, visible_xu
+from tempcons.warp import downscale, visible_xu
 
 PAIRS = 2  # measured after an epoch; the table has all
 
@@ -42,8 +42,8 @@ class EpochMetrics(pl.Callback):
         for pair in map(list, pairs[:: math.ceil(len(pairs) / PAIRS)]):
             images = pl_module.render(self.codes[pair].to(pl_module.device)).clamp(-1, 1)  # type: ignore[operator]
             # As the table measures them, in 8 bits.
-            images = at_size(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
-            direct = at_size(self.edited.frames.images(pair).to(images), size)
+            images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
+            direct = downscale(self.edited.frames.images(pair).to(images), size)
             distances.append(family.perceptual(images, direct))
             sharp.append(sharpness(images))
             direct_sharp.append(sharpness(direct))

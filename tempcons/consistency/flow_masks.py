@@ -11,7 +11,7 @@ from tempcons.consistency.losses import difference_mask, fuse_masks, visibility_
 from tempcons.consistency.settings import Recipe
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.perceptual import FeatureDistance, Features
-from tempcons.warp import at_size, round_trip_error, warp
+from tempcons.warp import downscale, round_trip_error, warp
 
 
 class RenderedPair:
@@ -34,7 +34,7 @@ class RenderedPair:
     @cached_property
     def small(self) -> Tensor:
         """The images at the size of the flow."""
-        return at_size(self.images, self.size)
+        return downscale(self.images, self.size)
 
     @cached_property
     def small_features(self) -> Features:
@@ -105,7 +105,7 @@ class FlowMaskCallback(pl.Callback):
         if inputs is not None:
             to_input = pair.distance_map(inputs)
             difference = self._mask(difference_mask(to_input))
-            small_difference = at_size(difference, self.size)
+            small_difference = downscale(difference, self.size)
         visible = self._mask(visibility_mask(error, self.recipe.visibility))
         mask = fuse_masks(visible, small_difference) * inside
         return PairFlow(flow, error, visible * inside, mask, warped, to_input, difference)

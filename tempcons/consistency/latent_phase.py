@@ -21,7 +21,7 @@ from tempcons.results import Edited, Rendering
 from tempcons.training.module import scheduled
 from tempcons.training.typical_codes import typical_codes
 from tempcons.video.render import render_frames
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 from tempcons.weights.stored import save_codes, saved_codes
 
 
@@ -51,10 +51,12 @@ class LatentMLPPhase(ConsistencyPhase):
         self.mapper, self.thumbnails = mapper, thumbnails
         self.before: dict[int, Tensor] = {}  # thumbnails of the direct edit, by frame id
 
-    def at_drawn_size(self, batch: Batch) -> Batch:
+    def at_rendered_size(self, batch: Batch) -> Batch:
         """The batch with images as large as those of :meth:`draw`."""
         size = (self.thumbnails or self.generator).size
-        return {name: torch.stack([at_size(two, size) for two in x]) if x.ndim == 5 else x for name, x in batch.items()}
+        return {
+            name: torch.stack([downscale(two, size) for two in x]) if x.ndim == 5 else x for name, x in batch.items()
+        }
 
     def draw(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
         """Images of refined codes (B, L, D); by thumbnails, the direct edit with what they show of the update."""
@@ -67,7 +69,7 @@ class LatentMLPPhase(ConsistencyPhase):
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
-        r, codes, batch = self.recipe, stack_pair(batch["codes"]), self.at_drawn_size(batch)
+        r, codes, batch = self.recipe, stack_pair(batch["codes"]), self.at_rendered_size(batch)
         residual = self.mapper(codes)
         refined = update_codes(codes, residual, r.alpha)
         direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0

@@ -8,9 +8,9 @@ import torch
 from torch import Tensor
 
 from tempcons.consistency.pairs import anchor_pairs
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.results import Edited
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state
 
 FILE = "masks.safetensors"
@@ -47,14 +47,14 @@ class MaskImages(pl.Callback):
         pl_module.to(trainer.strategy.root_device)  # where the flow network is; by now Lightning has it on the CPU
         pairs = anchor_pairs(self.edited.windows)
         found: dict[str, Tensor] = {}
-        for anchor, frame in (pairs[at] for at in spread(len(pairs), COUNT)):
+        for anchor, frame in (pairs[at] for at in evenly_spaced(len(pairs), COUNT)):
             both = [anchor, frame]
             batch = {"input": self.edited.aligned.images(both)[None].to(pl_module.device)}
             images = pl_module.render(self.codes[both].to(pl_module.device))  # type: ignore[operator]
             pair, flow = pl_module.pair(images, batch if self.edited.domain == "in" else {})  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:
-                parts["difference"] = at_size(flow.difference, pair.size)
+                parts["difference"] = downscale(flow.difference, pair.size)
             name = int(self.edited.frame_ids[frame])
             found |= {f"{name}.{part}": value[1].cpu().half() for part, value in parts.items()}
         save_state(self.path, found, {})

@@ -12,7 +12,7 @@ from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.training.losses import sharpness_loss
 from tempcons.training.module import PartialCheckpointModule, scheduled
-from tempcons.training.muon import Muon, with_kernels
+from tempcons.training.muon import Muon, parameter_groups
 
 
 class ConsistencyPhase(PartialCheckpointModule):
@@ -52,5 +52,5 @@ class ConsistencyPhase(PartialCheckpointModule):
 
     def optimiser(self, parameters: Iterable[nn.Parameter], settings: PhaseSettings) -> OptimizerLRScheduler:
         """Adam, and Muon for kernels where they have a rate of their own, with the phase's schedule."""
-        optimiser = Muon(with_kernels(parameters, settings.lr, settings.kernel_lr), lr=settings.lr, fused=True)
+        optimiser = Muon(parameter_groups(parameters, settings.lr, settings.kernel_lr), lr=settings.lr, fused=True)
         return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)

@@ -22,7 +22,7 @@ from tempcons.networks.flow import FlowNetwork
 from tempcons.results import Edited
 from tempcons.runtime.progress import track
 from tempcons.runtime.threads import in_threads
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 
 STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # of Adam, for so few steps
 SQUARED_WEIGHT = 10.0
@@ -38,7 +38,7 @@ def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | N
     def make(folder: Path) -> None:
         family.to_device()
         change = consistent_change(edited, recipe, family)
-        write_frames(folder / "frames.npy", (len(change), *edited.frames.size), with_change(edited.frames, change))
+        write_frames(folder / "frames.npy", (len(change), *edited.frames.size), add_change(edited.frames, change))
 
     depends = {
         "edited": edited.key,
@@ -58,7 +58,7 @@ def consistent_change(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
     for window in edited.windows:
         span = slice(window.frames.start, window.frames.stop)
         direct, source = (
-            small_video(frames, span, size).to(family.device) for frames in (edited.frames, edited.aligned)
+            downscale_video(frames, span, size).to(family.device) for frames in (edited.frames, edited.aligned)
         )
         anchor = window.anchor - span.start
         settings = recipe.target_anchor, recipe.target_data
@@ -69,13 +69,13 @@ def consistent_change(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
     return change.div_(weights)
 
 
-def small_video(frames: Frames, span: slice, size: int) -> Tensor:
+def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:
     """(T, 3, S, S) frames at the size of the flow."""
     starts = range(span.start, span.stop, BATCH)
-    return torch.cat([at_size(frames.images(slice(at, min(at + BATCH, span.stop))), size) for at in starts])
+    return torch.cat([downscale(frames.images(slice(at, min(at + BATCH, span.stop))), size) for at in starts])
 
 
-def with_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
+def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
     """Batches of frames with a change of another size added."""
     for at in range(0, len(frames), BATCH):
         direct, own = frames.images(slice(at, at + BATCH)), change[at : at + BATCH].float()

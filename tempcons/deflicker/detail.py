@@ -6,11 +6,11 @@ from functools import lru_cache, partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.smoothing import motion_of, warp_image
+from tempcons.compositing.smoothing import estimate_motion, warp_image
 from tempcons.consistency.along_flow import CHANGED
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.metrics.evaluate import reduced_size
 
 RADIUS = 3  # frames before and after
@@ -38,7 +38,7 @@ class Detail:
         cached: Callable = lru_cache(2 * RADIUS + 2)
         self.corrected, self.gray = cached(self._corrected), cached(self._gray)
         self.overlay = cached(partial(Overlays(pair).layer, size=self.flow_size))
-        self.flow = motion_of(self.gray, RADIUS * (RADIUS + 3))  # (h, w, 2) in pixels at ``flow_size``
+        self.flow = estimate_motion(self.gray, RADIUS * (RADIUS + 3))  # (h, w, 2) in pixels at ``flow_size``
         self.sharpen_gain = lru_cache(1)(self._sharpen_gain)
         rows, columns = np.indices(self.flow_size, np.float32)
         self.grid = np.dstack([columns, rows])
@@ -52,7 +52,7 @@ class Detail:
 
     def _sharpen_gain(self, scene: range) -> float:
         """Return the unsharp-mask gain that gives a scene the target sharpness (the variance of the Laplacian)."""
-        samples = [scene[index] for index in spread(len(scene), SHARPNESS_SAMPLES)]
+        samples = [scene[index] for index in evenly_spaced(len(scene), SHARPNESS_SAMPLES)]
         means = [self._temporal_mean(index, scene) for index in samples]
         base, added = (np.stack([laplacian(image) for image in images]) for images in (means, map(high_pass, means)))
         target = TARGET_SHARPNESS * np.mean([laplacian(self.pair.edited.take(index)).var() for index in samples])

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from tempcons.errors import InputError
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.results import Clip
 
 ASPECT_TOLERANCE = 0.03  # relative; tools round sides to multiples of 8 or 16
@@ -133,7 +133,7 @@ def _other_rates(nominal: np.ndarray, original: Clip) -> Iterator[list[float]]:
 def _best_offset(mismatch: Mismatch, line: np.ndarray) -> tuple[float, int]:
     """Return the lowest mean mismatch along a shifted line (T,) of positions, and that shift in frames."""
     start, stop = -round(line[-1]), len(mismatch.original)
-    offsets, indices = np.arange(start, stop), spread(len(line), SAMPLES)
+    offsets, indices = np.arange(start, stop), evenly_spaced(len(line), SAMPLES)
     costs = np.mean([mismatch.row(t, start + round(line[t]), stop + round(line[t])) for t in indices], 0)
     best = int((costs + COST_NOISE * (offsets != 0)).argmin())
     return float(costs[best]), int(offsets[best])

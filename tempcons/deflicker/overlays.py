@@ -11,8 +11,8 @@ import cv2
 import numpy as np
 from scipy.ndimage import binary_fill_holes
 
-from tempcons.compositing.filters import disc, gray
-from tempcons.compositing.smoothing import DIS, largest, warp_image
+from tempcons.compositing.image_ops import disc, gray
+from tempcons.compositing.smoothing import DIS, channel_max, warp_image
 from tempcons.deflicker.pair import Pair, resized
 from tempcons.metrics.evaluate import reduced_size
 
@@ -61,8 +61,8 @@ class Overlays:
         covariance = _local_mean(edited * original)
         slope = covariance / (original_energy + 1)
         unexplained = energy - slope * covariance
-        is_added = largest((unexplained > MIN_CONTRAST**2) & (unexplained > MIN_UNEXPLAINED * energy))
-        is_covered = (largest(energy) < FLAT_CONTRAST**2) & (largest(original_energy) > MIN_CONTRAST**2)
+        is_added = channel_max((unexplained > MIN_CONTRAST**2) & (unexplained > MIN_UNEXPLAINED * energy))
+        is_covered = (channel_max(energy) < FLAT_CONTRAST**2) & (channel_max(original_energy) > MIN_CONTRAST**2)
         return edited - slope * original, is_added | is_covered
 
     def _unchanged(self, position: int, step: int) -> np.ndarray:
@@ -97,7 +97,7 @@ def _high_pass(frame: np.ndarray) -> np.ndarray:
 
 def _magnitude(structure: np.ndarray, mask: np.ndarray) -> np.ndarray:
     """Return the magnitude (h, w) uint8 of a structure (h, w, 3) inside a mask, for flow estimation."""
-    return (largest(structure) * mask).clip(0, 255).astype(np.uint8)
+    return (channel_max(structure) * mask).clip(0, 255).astype(np.uint8)
 
 
 def _local_mean(values: np.ndarray) -> np.ndarray:

@@ -10,7 +10,7 @@ import numpy as np
 from tempcons.cache import Cache, write_json
 from tempcons.config import OutputConfig
 from tempcons.deflicker.steps import DeflickerResult, remove_flicker
-from tempcons.metrics.ewarp import share
+from tempcons.metrics.ewarp import safe_ratio
 from tempcons.metrics.full_frames import FaceMetrics, Metrics
 from tempcons.metrics.table import print_table
 from tempcons.networks.flow import DISFlow
@@ -19,7 +19,7 @@ from tempcons.report.page import Video, templates, write_copy
 from tempcons.report.report import environment, table
 from tempcons.runtime.latest import point_latest
 from tempcons.runtime.progress import track
-from tempcons.video.depth import onto_source
+from tempcons.video.depth import restore_depth
 from tempcons.video.output import is_deep
 from tempcons.video.write import write_video
 
@@ -39,7 +39,7 @@ def run(edited: str, original: str | None, folder: Path, output: OutputConfig) -
     result = remove_flicker(edited, original, Cache(Path(output.cache)))
     frames = track(result.stream(), "writing the video", len(result.pair.edited))
     deep = is_deep(result.edit.source, keep_depth=True)
-    write_video(folder / "steady.mp4", onto_source(frames, result.edit, deep, alpha=False), result.settings)
+    write_video(folder / "steady.mp4", restore_depth(frames, result.edit, deep, alpha=False), result.settings)
     metrics = write_report(folder, result, {"edited": edited, "original": original})
     point_latest(folder, Path(output.root))
     print_table("full frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])
@@ -56,7 +56,9 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
     copies = folder / "small"
     metrics = {name: _measure(copies / f"{name}.mp4", frames, result) for name, frames in videos.items()}
     edit_sharpness = metrics["edited"]["sharpness"]
-    metrics = {name: {**row, "sharpness": share(row["sharpness"], edit_sharpness)} for name, row in metrics.items()}
+    metrics = {
+        name: {**row, "sharpness": safe_ratio(row["sharpness"], edit_sharpness)} for name, row in metrics.items()
+    }
     write_json(folder / "metrics.json", metrics)
     write_json(folder / "manifest.json", {**inputs, "environment": environment()})
     players = [Video.read(copies / f"{name}.mp4", title=TITLES[name]) for name in videos]

@@ -6,7 +6,7 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, evenly_spaced
 from tempcons.video.bars import Area, picture_area
 
 THUMBNAIL, WINDOW_PX = (32, 18), 5
@@ -19,7 +19,7 @@ def common_area(*videos: Frames) -> Area:
     """Return the area, at ``ANALYSIS_SIZE``, outside all videos' bars. Their edges would make any frames similar."""
     areas = []
     for video in videos:
-        indices = spread(len(video), BAR_SAMPLES)
+        indices = evenly_spaced(len(video), BAR_SAMPLES)
         areas.append(picture_area(np.stack([crop_small(video.take(int(index)), FULL_AREA) for index in indices])))
     rows, columns = (slice(max(s.start for s in axis), min(s.stop for s in axis)) for axis in zip(*areas, strict=True))
     return rows, columns

@@ -55,14 +55,14 @@ def edit(
     def applied(folder: Path) -> tuple[FaceGenerator, Tensor, FaceGenerator]:
         """The generator without the edit; codes and generator with it. They are made as fast as they would be read."""
         kept = load_state(folder / KEPT)[0]["kept"]
-        plain = copy.deepcopy(kept_noise.with_less_noise(latents.generator, family.generator, kept)).cpu()
+        plain = copy.deepcopy(kept_noise.attenuate_noise(latents.generator, family.generator, kept)).cpu()
         codes, generator = latents.codes, plain
         for one in edits:
             codes, generator = one.apply(codes, generator)
         return plain, codes, generator
 
     def make(folder: Path) -> dict[str, Any]:
-        save_state(folder / KEPT, {"kept": kept_noise.share_left(config, latents, family)}, {})
+        save_state(folder / KEPT, {"kept": kept_noise.noise_weight(config, latents, family)}, {})
         plain, codes, generator = applied(folder)
         render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
         render_frames(generator, codes, folder / "frames.npy", family.device)

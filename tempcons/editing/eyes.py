@@ -5,7 +5,7 @@ from math import copysign
 
 import torch
 
-from tempcons.compositing.filters import GRID, fine_part, resized
+from tempcons.compositing.image_ops import GRID, fine_part, resized
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
 from tempcons.faces.region import rectangle

@@ -16,7 +16,7 @@ from torch import Tensor, nn
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
 from tempcons.family import Family
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.networks.generator import FaceGenerator
 from tempcons.results import Latents
 
@@ -29,12 +29,14 @@ OF_A_LOOK = 0.6  # share that a look (out-of-domain edit) keeps: its lines follo
 ChangeOf = Callable[[EditConfig, Tensor, Family], Tensor]
 
 
-def for_edit(config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None) -> FaceGenerator:
+def generator_for_edit(
+    config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None
+) -> FaceGenerator:
     """The clip's generator, with as much of its learned noise as an edit leaves."""
-    return with_less_noise(latents.generator, family.generator, share_left(config, latents, family, change_of))
+    return attenuate_noise(latents.generator, family.generator, noise_weight(config, latents, family, change_of))
 
 
-def share_left(config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None) -> Tensor:
+def noise_weight(config: EditConfig, latents: Latents, family: Family, change_of: ChangeOf | None = None) -> Tensor:
     """(1, 1, N, N) in [0, 1]: how much of the learned noise an edit leaves."""
     if all(noise.shape[1] == 1 for noise in latents.generator.const_noises()):
         return torch.ones(1, 1, 1, 1)
@@ -55,7 +57,7 @@ def change_at_strength_1(part: EditConfig, codes: Tensor, family: Family) -> Ten
         part: a single in-domain edit; of its strength only the sign counts.
         codes: (T, L, D) of the clip.
     """
-    some = codes[spread(len(codes), FRAMES)]
+    some = codes[evenly_spaced(len(codes), FRAMES)]
     edit = load_edit(replace(part, strength=-1.0 if part.strength < 0 else 1.0), family)
     before = _drawn(some, family.generator, family.device)
     after = _drawn(*edit.apply(some, family.generator), family.device)
@@ -66,7 +68,7 @@ def change_at_strength_1(part: EditConfig, codes: Tensor, family: Family) -> Ten
 
 
 @torch.no_grad()
-def with_less_noise(generator: FaceGenerator, base: FaceGenerator, kept: Tensor) -> FaceGenerator:
+def attenuate_noise(generator: FaceGenerator, base: FaceGenerator, kept: Tensor) -> FaceGenerator:
     """The clip's generator, whose learned noise is the base's where ``kept`` (1, 1, N, N) is 0.
 
     It shares all weights with the clip's.

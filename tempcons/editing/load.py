@@ -15,9 +15,9 @@ from tempcons.errors import ConfigError, WeightsError, near_names
 from tempcons.family import Family, Records
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.latent_transformer import EDITED_ROWS, LatentTransformer
+from tempcons.networks.linear_probes import LinearProbes
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
-from tempcons.networks.readouts import Readouts
 from tempcons.weights import registry
 from tempcons.weights.assets import Asset, load_asset
 from tempcons.weights.load import load_clip, load_generator, load_latent_transformer, load_mapper, load_tensor
@@ -56,19 +56,19 @@ def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) 
         asset = trained or load_asset(source.weights, "generator_difference")
         return Edit(lambda codes, generator: (codes, add_difference(generator, asset, strength)), [asset.record])
     if source.kind == "direction" and source.weights in ADDS and isinstance(family.generator, MobileStyleGAN):
-        return from_bare_face(config, family)
+        return replace_attribute(config, family)
     change, files = load_change(config, family, trained)
     return Edit(lambda codes, generator: (add_change(codes, strength * change(codes), generator), generator), files)
 
 
-def from_bare_face(config: EditConfig, family: Family) -> Edit:
+def replace_attribute(config: EditConfig, family: Family) -> Edit:
     """Glasses or a beard, put on or taken off: the face first loses its own, by as much as the edit is strong.
 
     So every frame gets the same ones, and who has some gets others: twice as much would break the picture.
     """
     source, (direction, files) = config.source_for(family.name), load_direction(config, family)
     asset, strength = load_asset(ADDS[source.weights]), config.strength * source.strength
-    bare, share = Readouts(**asset.tensors), min(1.0, abs(config.strength))
+    bare, share = LinearProbes(**asset.tensors), min(1.0, abs(config.strength))
 
     def apply(codes: Tensor, generator: FaceGenerator) -> tuple[Tensor, FaceGenerator]:
         less = codes + min(strength, 0.0) * direction

@@ -73,7 +73,7 @@ def text_change(source: str, target: str) -> Tensor:
     return after - before
 
 
-def announce(edit: EditConfig, family: str) -> None:
+def log_prompts(edit: EditConfig, family: str) -> None:
     """Say which edits are read as words, and warn of texts that won't do what they say."""
     for part in edit.parts:
         if part.source_for(family).kind != "words":
@@ -86,17 +86,17 @@ def announce(edit: EditConfig, family: str) -> None:
         # A token has a character or more, and a word takes one more token at most.
         if 2 * len(part.target) >= LENGTH and len(segment(part.target, vocabulary())) >= LENGTH:
             log.warning("edit: the text model reads only the first %d tokens of the text, some 50 words", LENGTH - 1)
-        if not is_shown(part):
+        if not is_renderable(part):
             other = shlex.quote(f"edit.target={part.target}")
             log.warning("edit: faces hardly show %r; edit=nada_text %s learns it as a look", part.target, other)
 
 
-def is_shown(part: EditConfig) -> bool:
+def is_renderable(part: EditConfig) -> bool:
     """Whether the generator's faces show what a text says; they show every named edit."""
     if not part.target:
         return True
     text = text_change(part.source, part.target)
-    is_seen = (text @ SeenInCodes().axes).norm() >= SHOWN * text.norm()
+    is_seen = (text @ LinearTextModel().axes).norm() >= SHOWN * text.norm()
     return bool(is_seen) and not DYED.search(part.target.lower())
 
 
@@ -106,14 +106,14 @@ def load_change(source: str, target: str, backwards: bool) -> tuple[Callable[[Te
     Args:
         backwards: the strength is negative: the change is that from ``target`` to ``source``, with its sign turned.
     """
-    seen, text = SeenInCodes(), text_change(source, target)
+    seen, text = LinearTextModel(), text_change(source, target)
     files = [seen.record, registry.record(WORDS[0])]
     if backwards:
         return lambda codes: -seen.change(codes, -text), files
     return lambda codes: seen.change(codes, text), files
 
 
-class SeenInCodes:
+class LinearTextModel:
     """SigLIP's features of a face as a linear function of its codes.
 
     Attributes:

@@ -72,7 +72,7 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
             tracked["quads"] = np.concatenate([steady_quads(clip, *pair, config.steady_s) for pair in pairs])
         # save_file would make the file readable only by its owner
         (folder / "track.safetensors").write_bytes(save(tracked))
-        frames_and_quads = zip(clip.frames.only(positions).stream(), tracked["quads"], strict=True)
+        frames_and_quads = zip(clip.frames.select(positions).stream(), tracked["quads"], strict=True)
         crops = in_threads(lambda pair: crop_face(pair[0], pair[1], size, fade=True)[None], frames_and_quads)
         shape = len(positions), size, size
         write_frames(folder / "frames.npy", shape, track(crops, "cropping the face", len(positions)))

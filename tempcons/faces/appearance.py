@@ -9,7 +9,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.head_tracking import Sighting
+from tempcons.faces.head_tracking import MeshDetection
 from tempcons.faces.mesh_tracking import CROP_PX, head_quad, map_mesh
 from tempcons.faces.raster import Raster, rasterise
 from tempcons.faces.template import load_template
@@ -21,13 +21,13 @@ BANDS, SIDES = 4, 48  # of the head crop from top to bottom, each with a histogr
 BINS, RANGES = [8, 12, 12], [0, 256, 104, 200, 80, 176]  # of Y, Cr and Cb
 
 
-def describe(sighting: Sighting) -> np.ndarray:
+def appearance_descriptor(sighting: MeshDetection) -> np.ndarray:
     """A unit vector; those of one person in one light have a product above ``SAME_PERSON``."""
     halves = _shading(sighting), _colours(sighting)
     return np.concatenate([half / (np.linalg.norm(half) + 1e-9) for half in halves]) / np.sqrt(2)
 
 
-def _shading(sighting: Sighting) -> np.ndarray:
+def _shading(sighting: MeshDetection) -> np.ndarray:
     points, chart = map_mesh(sighting.image.from_frame, sighting.measurement.points), _chart()
     image, on_face = cv2.GaussianBlur(sighting.image.pixels, (0, 0), BLUR_PX), chart.index >= 0
     unwrapped = np.log(cv2.remap(image, chart.interpolate(points[:, :2]), None, cv2.INTER_LINEAR) + BLACK)  # type: ignore[call-overload]
@@ -35,7 +35,7 @@ def _shading(sighting: Sighting) -> np.ndarray:
     return symmetric - symmetric.mean()
 
 
-def _colours(sighting: Sighting) -> np.ndarray:
+def _colours(sighting: MeshDetection) -> np.ndarray:
     crop = sighting.image.crop(head_quad(sighting.measurement.points))[:, SIDES : CROP_PX - SIDES]
     bands = np.split(cv2.cvtColor(crop, cv2.COLOR_RGB2YCrCb), BANDS)
     counts = np.stack([cv2.calcHist([band], [0, 1, 2], None, BINS, RANGES) for band in bands])

@@ -7,7 +7,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.family import load_own_encoder
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, evenly_spaced
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.weights.assets import load_asset
 
@@ -27,13 +27,13 @@ def attribute_features(attribute: str, encoder: FaceEncoder, images: Tensor) -> 
 
 
 @torch.no_grad()
-def worn(frames: Frames, attributes: Iterable[str] = PLACES) -> list[str]:
+def detect_attributes(frames: Frames, attributes: Iterable[str] = PLACES) -> list[str]:
     """Return the attributes that most aligned frames show: "glasses", "beard", "hat" (also hood, scarf or helmet)."""
     encoder, weights = load_own_encoder()[0], load_asset("attributes", "classifiers").tensors
-    images = frames.images(spread(len(frames), NUM_FRAMES))
+    images = frames.images(evenly_spaced(len(frames), NUM_FRAMES))
     return [name for name in attributes if (attribute_features(name, encoder, images) @ weights[name]).median() > 0]
 
 
-def shows(frames: Frames, attribute: str) -> bool:
-    """Return whether most aligned frames show the attribute; see :func:`worn`."""
-    return bool(worn(frames, [attribute]))
+def has_attribute(frames: Frames, attribute: str) -> bool:
+    """Return whether most aligned frames show the attribute; see :func:`detect_attributes`."""
+    return bool(detect_attributes(frames, [attribute]))

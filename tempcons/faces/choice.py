@@ -18,7 +18,7 @@ from tempcons.faces.track import Detection, Track, choose, format_box, link, pro
 from tempcons.family import Family
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
-from tempcons.runtime.threads import ahead
+from tempcons.runtime.threads import read_ahead
 from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)
@@ -35,7 +35,7 @@ def find_scenes(clip: Clip, faces: Faces, config: AlignConfig, family: Family) -
     if not config.scene_cuts or total == 1:
         return [range(total)]
     thumbnails = FaceThumbnails(faces)
-    cuts = find_cuts(track(thumbnails.collect(ahead(clip.frames.stream())), "looking for cuts", total))
+    cuts = find_cuts(track(thumbnails.collect(read_ahead(clip.frames.stream())), "looking for cuts", total))
     tracklets = [tracklet for scene in split_scenes(total, cuts) for tracklet in _link_scene(faces, scene)]
     swaps = find_swaps(thumbnails, tracklets, FaceEmbedder(clip.frames, faces, family))
     scenes = split_scenes(total, sorted([*cuts, *swaps]))

@@ -11,7 +11,7 @@ import numpy as np
 
 from tempcons.faces.crop import rot90
 from tempcons.faces.track import Detection
-from tempcons.video.buffer import FrameBuffer, Window, whole
+from tempcons.video.buffer import FrameBuffer, Window, full_window
 from tempcons.weights.lite import load_lite
 
 WEIGHTS = "face-detector"
@@ -29,7 +29,7 @@ def detect(frame: FrameBuffer, window: Window | None = None, quarters: int = 0) 
         quarters: counter-clockwise quarter turns that set the faces upright.
     """
     return _merged(
-        [face for zoom in (1, ZOOMED_OUT) for face in _candidates(frame, window or whole(frame), quarters, zoom)]
+        [face for zoom in (1, ZOOMED_OUT) for face in _candidates(frame, window or full_window(frame), quarters, zoom)]
     )
 
 

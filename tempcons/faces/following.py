@@ -12,14 +12,14 @@ from typing import NamedTuple, TypeVar
 import numpy as np
 
 from tempcons.errors import ConfigError
-from tempcons.faces.appearance import SAME_PERSON, describe
+from tempcons.faces.appearance import SAME_PERSON, appearance_descriptor
 from tempcons.faces.detection import detect, detect_small
 from tempcons.faces.head import Head
-from tempcons.faces.head_tracking import HeadTracker, Parser, Sighting, find_mesh, sight
+from tempcons.faces.head_tracking import HeadTracker, MeshDetection, Parser, detect_mesh, find_mesh
 from tempcons.faces.mesh_tracking import LOST, Measurement
 from tempcons.faces.track import MAX_STEP, Detection, choose
-from tempcons.video.buffer import FrameBuffer, whole
-from tempcons.video.cuts import NEIGHBOURS, THUMBNAIL, is_cut, new_share, thumbnail
+from tempcons.video.buffer import FrameBuffer, full_window
+from tempcons.video.cuts import NEIGHBOURS, THUMBNAIL, is_cut, thumbnail, unmatched_fraction
 
 LAG = 10  # frames that are held; a face that is lost for fewer is bridged by the flow
 PRESENT = 0.5  # presence from which the mesh network confirms a face
@@ -59,7 +59,7 @@ class TrackedHead(NamedTuple):
 class _Track:
     """One face from where it is found until it is lost; it puts its heads into the lists of their frames."""
 
-    def __init__(self, number: int, tracker: HeadTracker, first: Sighting, heads: list[TrackedHead]) -> None:
+    def __init__(self, number: int, tracker: HeadTracker, first: MeshDetection, heads: list[TrackedHead]) -> None:
         self.number, self.tracker, self.last = number, tracker, first
         self.shift, self.missed, self._lists = np.zeros(3), 0, deque([heads])
         self._deliver(tracker.add(first))
@@ -75,7 +75,7 @@ class _Track:
     def follow(self, frame: FrameBuffer, heads: list[TrackedHead], faces: Callable[[], list[Detection]]) -> None:
         """Find the face in the next frame; ``faces`` gives those in it that no other track follows."""
         seed = self.tracker.prediction if self.missed else self.last.measurement.points + self.shift
-        sighting = sight(frame, seed)
+        sighting = detect_mesh(frame, seed)
         is_seen = sighting.presence > PRESENT
         if sighting.presence < LOST and (near := [face for face in faces() if self.holds(face, MAX_STEP)]):
             nearest = min(near, key=lambda face: float(np.linalg.norm(face.centre - self.centre)))
@@ -83,7 +83,7 @@ class _Track:
         if is_seen:
             self.shift = (sighting.measurement.points - self.last.measurement.points).mean(0) * (not self.missed)
         else:
-            sighting = Sighting(Measurement(seed, 0.0), sighting.presence, sighting.image)
+            sighting = MeshDetection(Measurement(seed, 0.0), sighting.presence, sighting.image)
         self.last, self.missed = sighting, 0 if is_seen else self.missed + 1
         self._lists.append(heads)
         self._deliver(self.tracker.add(sighting))
@@ -145,7 +145,7 @@ class Follower:
                 self.people.append(len(self.people) if self.choice.face == "all" else self._person)
             self._vain_searches = 0 if self._tracks else self._vain_searches + 1
         elif revisits and self._tracks[0].last.presence > LOST:
-            self._gallery.append(describe(self._tracks[0].last))
+            self._gallery.append(appearance_descriptor(self._tracks[0].last))
 
     def _end(self, tracks: list[_Track]) -> None:
         for track in tracks:
@@ -156,10 +156,10 @@ class Follower:
         faces = detect(frame, track.last.image.window, self._quarters)
         return [face for face in faces if not any(other.holds(face) for other in self._tracks if other is not track)]
 
-    def _search(self, frame: FrameBuffer) -> list[tuple[Detection, Sighting]]:
+    def _search(self, frame: FrameBuffer) -> list[tuple[Detection, MeshDetection]]:
         """Faces that no track follows and that the mesh network confirms, the most prominent first."""
 
-        def confirmed(faces: list[Detection]) -> list[tuple[Detection, Sighting]]:
+        def confirmed(faces: list[Detection]) -> list[tuple[Detection, MeshDetection]]:
             known, new = [track.last for track in self._tracks], []
             for face in (face for face in faces if not any(track.holds(face) for track in self._tracks)):
                 sighting = find_mesh(frame, face.points)
@@ -179,11 +179,14 @@ class Follower:
                 return faces
         return []
 
-    def _choose(self, candidates: list[tuple[Detection, Sighting]]) -> list[Sighting]:
+    def _choose(self, candidates: list[tuple[Detection, MeshDetection]]) -> list[MeshDetection]:
         """Those to follow from now on."""
         if not candidates or self.choice.face == "all":
             return [sighting for _, sighting in candidates]
-        faces, appearances = [face for face, _ in candidates], [describe(sighting) for _, sighting in candidates]
+        faces, appearances = (
+            [face for face, _ in candidates],
+            [appearance_descriptor(sighting) for _, sighting in candidates],
+        )
         chosen = self._recognise(appearances)
         if not self._gallery or (chosen is None and not self.choice.is_named and not self._is_in_company):
             chosen, self._person = self._rank(faces), len(self.people)
@@ -219,8 +222,8 @@ def _with_cuts(frames: Iterable[Frame]) -> Iterator[tuple[Frame, bool]]:
     changes, before = deque[float](maxlen=NEIGHBOURS + 1), None
     for frame in frames:
         step = int(np.clip(max(frame.size) // (2 * THUMBNAIL[0]), 1, min(frame.size)))
-        after = thumbnail(frame.read(whole(frame), step))
+        after = thumbnail(frame.read(full_window(frame), step))
         if before is not None:
-            changes.append(new_share(before, after))
+            changes.append(unmatched_fraction(before, after))
         yield frame, bool(changes) and is_cut(list(changes), len(changes) - 1)
         before = after

@@ -18,11 +18,11 @@ from tempcons.faces import attributes, mesh, parsing
 from tempcons.faces.crop import crop_to_source, source_to_crop
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
-from tempcons.faces.head_tracking import HeadTracker, Sighting, find_mesh, sight, trained_parser
+from tempcons.faces.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh, trained_parser
 from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.parsing import MASK_PX
 from tempcons.frames import Positions
-from tempcons.results import Aligned, Clip, key_of_some
+from tempcons.results import Aligned, Clip, subset_key
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
@@ -42,11 +42,11 @@ class Geometry(HeadSequence):
     worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.PLACES``
     key: str
 
-    def only(self, indices: Positions) -> Geometry:
+    def select(self, indices: Positions) -> Geometry:
         """Some of the frames."""
-        some = super().only(indices)
+        some = super().select(indices)
         return replace(
-            some, aligned=self.aligned.only(indices), worn=self.worn[indices], key=key_of_some(self.key, indices)
+            some, aligned=self.aligned.select(indices), worn=self.worn[indices], key=subset_key(self.key, indices)
         )
 
     def in_crop(self, index: int, size: int) -> np.ndarray:
@@ -71,11 +71,11 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
         WeightsError: the mesh network is missing or damaged.
     """
     weights = [registry.record(mesh.WEIGHTS), *(load_asset(name).record for name in ("template", parsing.WEIGHTS))]
-    with_face = clip.only(np.searchsorted(clip.frame_ids, aligned.frame_ids))
+    with_face = clip.select(np.searchsorted(clip.frame_ids, aligned.frame_ids))
 
     def make(folder: Path) -> dict[str, Any]:
         with opencv_in_one_thread():
-            scenes = [_scene_arrays(with_face.only(scene), aligned.only(scene)) for scene in aligned.scenes]
+            scenes = [_scene_arrays(with_face.select(scene), aligned.select(scene)) for scene in aligned.scenes]
         arrays = {name: np.concatenate([scene[name] for scene in scenes]).copy(order="C") for name in scenes[0]}
         (folder / "geometry.safetensors").write_bytes(save(arrays))
         return {"weights": weights}
@@ -91,11 +91,11 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
 def _scene_arrays(clip: Clip, aligned: Aligned) -> dict[str, np.ndarray]:
     """What is stored of one scene, from one pass over its frames."""
 
-    def sightings() -> Iterator[Sighting]:
+    def sightings() -> Iterator[MeshDetection]:
         last = None
         for index, frame in enumerate(map(RgbBuffer, prefetch(clip.frames.stream()))):
             shift = aligned.landmarks[index].mean(0) - aligned.landmarks[max(index - 1, 0)].mean(0)
-            tracked = sight(frame, last.points + np.append(shift, 0)) if last and last.confidence else None
+            tracked = detect_mesh(frame, last.points + np.append(shift, 0)) if last and last.confidence else None
             sighting = find_mesh(frame, aligned.landmarks[index], tracked)
             last = sighting.measurement
             yield sighting
@@ -106,5 +106,8 @@ def _scene_arrays(clip: Clip, aligned: Aligned) -> dict[str, np.ndarray]:
             yield from tracker.add(sighting)
         yield from tracker.finish()
 
-    arrays, worn = pack_heads(track(heads(), "fitting the mesh", len(clip.frames))), attributes.worn(aligned.frames)
+    arrays, worn = (
+        pack_heads(track(heads(), "fitting the mesh", len(clip.frames))),
+        attributes.detect_attributes(aligned.frames),
+    )
     return arrays | {"worn": np.tile([name in worn for name in attributes.PLACES], (len(clip.frames), 1))}

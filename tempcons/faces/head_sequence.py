@@ -31,7 +31,7 @@ class HeadSequence:
     def __len__(self) -> int:
         return len(self.points)
 
-    def only(self, indices: Positions) -> Self:
+    def select(self, indices: Positions) -> Self:
         """Some of the frames."""
         return replace(self, **{field.name: getattr(self, field.name)[indices] for field in fields(HeadSequence)})
 

@@ -96,20 +96,20 @@ class HeadImage:
 
 
 @dataclass(frozen=True)
-class Sighting:
+class MeshDetection:
     """A mesh in one frame, before it is smoothed."""
 
     measurement: Measurement  # in px of the frame
     presence: float  # the network's probability that there is a face
     image: HeadImage
 
-    def is_at(self, other: Sighting) -> bool:
+    def is_at(self, other: MeshDetection) -> bool:
         """Whether two meshes of one frame are less than an eye distance apart, and so of one face."""
         offset = (self.measurement.points - other.measurement.points)[:, :2].mean(0)
         return bool(np.linalg.norm(offset) < load_template().pose_of(other.measurement.points).scale)
 
 
-Parser = Callable[[Sighting, np.ndarray, np.ndarray], np.ndarray]
+Parser = Callable[[MeshDetection, np.ndarray, np.ndarray], np.ndarray]
 """From a sighting, its head quad (4, 2) and the crop there (MASK_PX, MASK_PX, 3) uint8 to (MASK_PX, MASK_PX, 4) float32
 in the order of :class:`Masks`. It is called for the frames of one head in their order, and may remember them."""
 
@@ -119,7 +119,7 @@ def trained_parser() -> Parser:
     network = parsing.load_parser()
     parsed, masks, age = np.empty(0), np.empty(0), REUSED
 
-    def parse(sighting: Sighting, quad: np.ndarray, crop: np.ndarray) -> np.ndarray:
+    def parse(sighting: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> np.ndarray:
         nonlocal parsed, masks, age
         colours, age = _log_colours(crop), age + 1
         if age > REUSED or (_difference(colours, parsed) > 1).mean() > UNCHANGED:
@@ -129,17 +129,17 @@ def trained_parser() -> Parser:
     return parse
 
 
-def sight(frame: FrameBuffer, seed: np.ndarray, is_rough: bool = False) -> Sighting:
+def detect_mesh(frame: FrameBuffer, seed: np.ndarray, is_rough: bool = False) -> MeshDetection:
     """The mesh near a ``seed`` mesh (468, 3); a rough one, as from landmarks, is refined first."""
     network, image = mesh.load_face_mesh(), HeadImage.around(frame, seed)
     seed = map_mesh(image.from_frame, seed)
     if is_rough:
         seed = network(image.pixels, mesh.face_window(seed))[0]
     measurement, presence = measure_mesh(network, image.pixels, seed)
-    return Sighting(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
+    return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
 
 
-def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: Sighting | None = None) -> Sighting:
+def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: MeshDetection | None = None) -> MeshDetection:
     """The mesh at landmarks (K, 2): the one ``tracked`` from the previous frame, unless that has lost the face.
 
     Where the network sees no face, this is the template on the landmarks, with confidence 0.
@@ -152,9 +152,9 @@ def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: Sighting | Non
         if np.linalg.norm((points - guess)[:, :2].mean(0)) < template.pose_of(points).scale:
             attempts.append(tracked)
     if not attempts or attempts[0].presence < LOST:
-        attempts.append(sight(frame, guess, is_rough=True))
+        attempts.append(detect_mesh(frame, guess, is_rough=True))
     best = max(attempts, key=lambda attempt: attempt.presence)
-    return best if best.presence > ABSENT else Sighting(Measurement(guess, 0.0), best.presence, attempts[-1].image)
+    return best if best.presence > ABSENT else MeshDetection(Measurement(guess, 0.0), best.presence, attempts[-1].image)
 
 
 @dataclass
@@ -185,7 +185,7 @@ class HeadTracker:
         """(468, 3) where the mesh is expected in the next frame; after the first sighting."""
         return self._smoother.latest
 
-    def add(self, sighting: Sighting) -> list[Head]:
+    def add(self, sighting: MeshDetection) -> list[Head]:
         """Take the next frame; returns the head of the one ``lag`` frames before it, if there is one."""
         quad = head_quad(sighting.measurement.points)
         crop = sighting.image.mask_crop(quad)

@@ -18,7 +18,7 @@ from tempcons.faces.track import Detection, match_detections
 from tempcons.frames import Frames
 from tempcons.runtime.progress import track
 from tempcons.runtime.threads import in_threads
-from tempcons.video.cuts import LIKELY, new_share, thumbnail
+from tempcons.video.cuts import LIKELY, thumbnail, unmatched_fraction
 
 log = logging.getLogger(__name__)
 
@@ -96,7 +96,7 @@ def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
         detections[index], thumbnails[index] = detect(frame, smallest_px), thumbnail(frame)
 
     def detect_frames(smallest_px: dict[int, float]) -> Iterator[None]:
-        stream = frames.only(list(smallest_px)).stream()
+        stream = frames.select(list(smallest_px)).stream()
         return in_threads(detect_one, zip(smallest_px, stream, smallest_px.values(), strict=True))
 
     def two_passes() -> Iterator[None]:
@@ -112,7 +112,7 @@ def _detect_all(detect: Detector, frames: Frames) -> list[list[Detection]]:
     list(track(two_passes(), "finding the face", len({*range(0, len(frames), DETECTION_STRIDE), *fully_searched})))
     uncertain = []
     for first, last in pairwise(sorted(detections)):
-        same_scene = new_share(thumbnails[first], thumbnails[last]) < LIKELY
+        same_scene = unmatched_fraction(thumbnails[first], thumbnails[last]) < LIKELY
         pairs = match_detections(detections[first], detections[last]) if same_scene else None
         for index in range(first + 1, last):
             fraction = (index - first) / (last - first)

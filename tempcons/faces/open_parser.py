@@ -11,12 +11,12 @@ import numpy as np
 
 from tempcons.faces import hands, mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
-from tempcons.faces.head_tracking import HeadImage, Sighting
+from tempcons.faces.head_tracking import HeadImage, MeshDetection
 from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.parsing import MASK_PX
 from tempcons.faces.raster import rasterise, silhouette
 from tempcons.faces.skin_model import DISC, SQUARE, SkinModel
-from tempcons.faces.template import load_template, with_rings
+from tempcons.faces.template import append_rings, load_template
 from tempcons.weights.lite import load_lite
 
 PERSON_WEIGHTS = "person-segmenter"
@@ -48,13 +48,13 @@ class OpenParser:
         self._parsed = self._searched = self._segmented = _Snapshot(-SEARCH_FRAMES, np.zeros(3), np.empty(0))
         self._masks = self._person = np.empty(0)
 
-    def __call__(self, sighting: Sighting, quad: np.ndarray, crop: np.ndarray) -> np.ndarray:
+    def __call__(self, sighting: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> np.ndarray:
         template, in_frame = load_template(), sighting.measurement.points
         pose, points = template.pose_of(in_frame), map_mesh(source_to_crop(quad, MASK_PX), in_frame)
         self._frame += 1
         now = _Snapshot(self._frame, pose.view, _log_colours(crop))
         # The mesh ends below the hairline; its first ring has the rest of the forehead.
-        forehead = with_rings(points)[mesh.POINTS + np.flatnonzero(template.shape[mesh.OUTLINE, 1] < -0.5)]
+        forehead = append_rings(points)[mesh.POINTS + np.flatnonzero(template.shape[mesh.OUTLINE, 1] < -0.5)]
         outline = silhouette(np.concatenate([points, forehead]), (MASK_PX, MASK_PX))
         inside = (outline[::2, ::2] > 0.5).view(np.uint8)
         band = cv2.dilate(inside, np.ones((11, 11), np.uint8)) > cv2.erode(inside, DISC)
@@ -85,7 +85,7 @@ class OpenParser:
         for hand in near:
             core |= hands.hand_mask(hand, MASK_PX, CORE * hands.finger_width(hand))
             halo |= hands.hand_mask(hand, MASK_PX, HALO * hands.finger_width(hand))
-        raster = rasterise(with_rings(points), load_template().triangles, (MASK_PX, MASK_PX))
+        raster = rasterise(append_rings(points), load_template().triangles, (MASK_PX, MASK_PX))
         compared = self._skin.compare(crop, raster, face & (1 - core))
         moving = (
             cv2.morphologyEx(core | (halo & (compared.change > UNLIKE_FACE)), cv2.MORPH_CLOSE, DISC) | compared.arrived

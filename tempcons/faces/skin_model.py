@@ -16,7 +16,7 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.parsing import MASK_PX
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
-from tempcons.faces.template import load_template, with_rings
+from tempcons.faces.template import append_rings, load_template
 
 CHART_PX = 112
 BLACK = 0.15  # of the skin's intensity; added before a logarithm, as dark places are noisy
@@ -130,7 +130,7 @@ class SkinModel:
 
     def update(self, compared: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
         """Learn a frame within a mask; ``points`` (468, 3) are the mesh on it."""
-        chart, points = _chart().raster, with_rings(points)
+        chart, points = _chart().raster, append_rings(points)
         weight = cv2.erode(visible * np.where(compared.change > 1, SUSPECT, 1).astype(np.float32), SQUARE)
         places = chart.interpolate(points[:, :2], -1)
         colours, weight = (cv2.remap(one, places, None, cv2.INTER_LINEAR) for one in (compared.colours, weight))  # type: ignore[call-overload]
@@ -248,7 +248,7 @@ def _chart() -> Chart:
     template, size = load_template(), (CHART_PX, CHART_PX)
     points = template.uv.astype(np.float64) * (CHART_PX - 1)
     raster = rasterise(points, template.triangles, size)
-    shape = raster.interpolate(with_rings(template.shape)[:, :2])
+    shape = raster.interpolate(append_rings(template.shape)[:, :2])
 
     def within(*contours: np.ndarray) -> np.ndarray:
         return cv2.dilate(np.max([fill_polygon(points[contour], size) for contour in contours], axis=0), DISC) > 0

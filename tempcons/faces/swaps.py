@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.faces.people import OTHER_PERSON_DISTANCE, FaceEmbedder
 from tempcons.faces.track import MIN_TRACK_FRAMES, OCCLUSION_DISTANCE, Detection, Track
-from tempcons.video.cuts import is_cut, new_share, thumbnail
+from tempcons.video.cuts import is_cut, thumbnail, unmatched_fraction
 
 WINDOW = 6  # frames before and after a change that are compared
 
@@ -37,7 +37,7 @@ def find_swaps(thumbnails: FaceThumbnails, tracks: Sequence[Track], embedder: Fa
     swaps = set()
     for track in tracks:
         positions = sorted(track)
-        changes = [new_share(before, after) for before, after in pairwise(thumbnails.for_track(track))]
+        changes = [unmatched_fraction(before, after) for before, after in pairwise(thumbnails.for_track(track))]
         sudden = [positions[i + 1] for i in range(len(changes)) if is_cut(changes, i)]
         swaps |= {
             index for index in sudden if _is_alone(track, index, tracks) and _is_other_person(track, index, embedder)

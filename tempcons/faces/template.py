@@ -51,7 +51,7 @@ def load_template() -> Template:
     return Template(**load_arrays(asset_path("template")))
 
 
-def with_rings(points: np.ndarray) -> np.ndarray:
+def append_rings(points: np.ndarray) -> np.ndarray:
     """(N, 3): a mesh (468, 3), followed by the points of the rings around it."""
     outline = points[mesh.OUTLINE]
     centre = outline.mean(0)

@@ -51,7 +51,7 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     is_photo, parser = len(clip.frames) == 1, parser_for(filter_)
     if not is_photo:
         settings.span.check(clip.timestamps_s)
-    amounts = [1.0] if is_photo else settings.span.shares(clip.timestamps_s).tolist()
+    amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
     layers, (has_face, has_glasses) = filter_.scaled(settings.strength).layers, np.zeros((2, len(amounts)), bool)
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:

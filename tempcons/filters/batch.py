@@ -83,8 +83,8 @@ def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySett
     versions = [(path.stat().st_size, path.stat().st_mtime_ns) for path in _files_of(source)]
     key = hashlib.sha256(repr((str(source.resolve()), versions, recipe)).encode(errors="replace")).hexdigest()
     label = re.sub(r"[^\w+-]+", "_", filter_.name)
-    name = f"{shortened(source.resolve().name if source.is_dir() else source.stem, STEM_BYTES)}"
-    name += f"_{shortened(label, FILTER_BYTES)}"
+    name = f"{truncate_name(source.resolve().name if source.is_dir() else source.stem, STEM_BYTES)}"
+    name += f"_{truncate_name(label, FILTER_BYTES)}"
     (folder / RECORDS).mkdir(parents=True, exist_ok=True)
     with FileLock(folder / RECORDS / f"{name}.lock"):  # two starts may share a folder
         for number in count(1):
@@ -116,7 +116,7 @@ def _recorded(record: Path, key: str) -> dict[str, str]:
         return {}
 
 
-def shortened(text: str, length: int) -> str:
+def truncate_name(text: str, length: int) -> str:
     """At most ``length`` bytes of a file's name."""
     return os.fsencode(text)[:length].decode(errors="ignore")
 

@@ -26,7 +26,7 @@ PNG_START = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART
 LENS_RANGE = LensShape(0.05, -0.3, 0.1, 0.1, 1.5, 1.5, -0.3, 0.005), LensShape(0.4, 0.4, 0.7, 0.6, 8, 8, 0.3, 0.2)
 
 
-def checked(arrays: Arrays, name: str, shape: tuple[int, ...], low: Any, high: Any) -> np.ndarray:
+def validate_array(arrays: Arrays, name: str, shape: tuple[int, ...], low: Any, high: Any) -> np.ndarray:
     """An array as float64; raises ValueError unless it has this shape and lies within these bounds."""
     values = arrays[name].astype(np.float64)
     if values.shape != shape or not ((low <= values) & (values <= high)).all():
@@ -60,12 +60,12 @@ def _decode_surface(arrays: Arrays) -> Surface:
     if not 1 <= (count := len(arrays["weights"])) <= MAX_KEYFRAMES:
         raise ValueError(f"{count} keyframes")
     displacement = Displacement(
-        checked(arrays, "offsets", (count, mesh.POINTS, 3), -3, 3),
-        checked(arrays, "expressions", (count, 2), 0, 100),
-        checked(arrays, "weights", (count,), 1e-30, 1e3),
-        checked(arrays, "gains", (len(mesh.OPENINGS),), -10, 10),
+        validate_array(arrays, "offsets", (count, mesh.POINTS, 3), -3, 3),
+        validate_array(arrays, "expressions", (count, 2), 0, 100),
+        validate_array(arrays, "weights", (count,), 1e-30, 1e3),
+        validate_array(arrays, "gains", (len(mesh.OPENINGS),), -10, 10),
     )
-    peak = checked(arrays, "peak", (1,), 1, BRIGHTEST).item()
+    peak = validate_array(arrays, "peak", (1,), 1, BRIGHTEST).item()
     return Surface(-decode_texture(arrays["darken"]), peak * decode_texture(arrays["brighten"]) ** 2, displacement)
 
 
@@ -74,9 +74,13 @@ def _encode_paint(paint: Paint) -> Arrays:
 
 
 def _decode_paint(arrays: Arrays) -> Paint:
-    surface, skin = _decode_surface(arrays), checked(arrays, "skin", (3,), 0.5, 257)
+    surface, skin = _decode_surface(arrays), validate_array(arrays, "skin", (3,), 0.5, 257)
     return Paint(
-        surface.darken, surface.brighten, surface.displacement, skin, checked(arrays, "white", (1,), 1, 256).item()
+        surface.darken,
+        surface.brighten,
+        surface.displacement,
+        skin,
+        validate_array(arrays, "white", (1,), 1, 256).item(),
     )
 
 
@@ -85,8 +89,10 @@ def _encode_glasses(glasses: Glasses) -> Arrays:
 
 
 def _decode_glasses(arrays: Arrays) -> Glasses:
-    lens = LensShape(*checked(arrays, "lens", (len(LensShape()),), *LENS_RANGE).tolist())
-    return Glasses.of(lens, checked(arrays, "colour", (3,), -1, 10), checked(arrays, "transmission", (3,), 0, 1))
+    lens = LensShape(*validate_array(arrays, "lens", (len(LensShape()),), *LENS_RANGE).tolist())
+    return Glasses.of(
+        lens, validate_array(arrays, "colour", (3,), -1, 10), validate_array(arrays, "transmission", (3,), 0, 1)
+    )
 
 
 def _encode_lipstick(lipstick: Lipstick) -> Arrays:
@@ -94,7 +100,9 @@ def _encode_lipstick(lipstick: Lipstick) -> Arrays:
 
 
 def _decode_lipstick(arrays: Arrays) -> Lipstick:
-    return Lipstick(checked(arrays, "colour", (3,), 0, 1), checked(arrays, "coats", (1,), *STRENGTHS).item())
+    return Lipstick(
+        validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTHS).item()
+    )
 
 
 def _encode_smooth_skin(skin: SmoothSkin) -> Arrays:
@@ -102,7 +110,7 @@ def _encode_smooth_skin(skin: SmoothSkin) -> Arrays:
 
 
 def _decode_smooth_skin(arrays: Arrays) -> SmoothSkin:
-    return SmoothSkin(checked(arrays, "strength", (1,), *STRENGTHS).item())
+    return SmoothSkin(validate_array(arrays, "strength", (1,), *STRENGTHS).item())
 
 
 class Codec(NamedTuple):

@@ -2,16 +2,16 @@
 
 The encoder misses thin glasses, and no gradient leads to rims that are absent, so the codes of a person with glasses
 are initialised with a pair. For a person without, the components that determine the appearance of glasses are held
-fixed (:mod:`~tempcons.networks.readouts`).
+fixed (:mod:`~tempcons.networks.linear_probes`).
 """
 
 import torch
 from torch import Tensor, nn
 
-from tempcons.faces.attributes import shows
+from tempcons.faces.attributes import has_attribute
 from tempcons.frames import Frames
 from tempcons.networks.face_encoder import FaceEncoder
-from tempcons.networks.readouts import Readouts
+from tempcons.networks.linear_probes import LinearProbes
 from tempcons.weights.assets import load_asset
 
 STRENGTH = 0.8  # of the eyeglasses direction that is added
@@ -22,6 +22,6 @@ def glasses_prior(frames: Frames, encoder: nn.Module | None) -> tuple[Tensor | f
     """Return an offset (L, D) for the encoder's codes and a constraint on them; no-ops for other encoders."""
     if not isinstance(encoder, FaceEncoder):
         return 0.0, nn.Identity()
-    if shows(frames, "glasses"):
+    if has_attribute(frames, "glasses"):
         return STRENGTH * load_asset("directions", "directions").tensors["eyeglasses"], nn.Identity()
-    return 0.0, Readouts(**load_asset("glasses", "glasses").tensors)
+    return 0.0, LinearProbes(**load_asset("glasses", "glasses").tensors)

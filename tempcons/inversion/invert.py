@@ -13,7 +13,7 @@ from torch import Tensor
 from tempcons.context import Context
 from tempcons.errors import ConfigError, NotCachedError
 from tempcons.family import Family
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, evenly_spaced
 from tempcons.inversion.frame_data import frame_loader
 from tempcons.inversion.joint_codes import Pass, project_clip, resume_draft
 from tempcons.inversion.learned_noise import fit_noise
@@ -150,7 +150,7 @@ def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context,
 def reconstruction_psnr(generator: FaceGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
     """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
     generator.to(device)
-    indices = spread(len(codes), PSNR_FRAMES)
+    indices = evenly_spaced(len(codes), PSNR_FRAMES)
     rendered = (generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu() for index in indices)
     errors = [
         (image - aligned.images([index])).div(2).square().mean() for index, image in zip(indices, rendered, strict=True)

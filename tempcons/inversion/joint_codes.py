@@ -35,7 +35,7 @@ from tempcons.training.fit import LAST, fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import TypicalCodes, atypicality, typical_codes
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state
 
 MAX_DEVIATION = 3.0  # the encoder's whitened codes are clamped to this many standard deviations
@@ -88,12 +88,12 @@ def project_clip(
     if isinstance(start, Path):
         module.continue_from(start / STATE)
     else:
-        encoded = typical.whiten(start(frames.only(selected))).clamp(-MAX_DEVIATION, MAX_DEVIATION)
+        encoded = typical.whiten(start(frames.select(selected))).clamp(-MAX_DEVIATION, MAX_DEVIATION)
         module.initialise(
             typical.whiten(typical(encoded - (1 - INITIAL_MEAN_WEIGHT) * encoded.mean(0)) + glasses), scores[selected]
         )
     oversampled = oversample_rare_frames(scores, selected)
-    loader = frame_loader(scores[oversampled], frames.only(oversampled), module.batch, context.seed)
+    loader = frame_loader(scores[oversampled], frames.select(oversampled), module.batch, context.seed)
     stop_step = min(steps, len(loader)) if stage == "draft_codes" else steps
     fit(module, loader, folder, context.trainer.alone(), stage.replace("_", " "), steps=stop_step, metric="distance")
     if stage == "draft_codes":
@@ -169,7 +169,7 @@ class JointCodes(PartialCheckpointModule):
 
     def training_step(self, batch: tuple[Tensor, Tensor], batch_idx: int) -> Tensor:
         """Return the reconstruction loss plus a penalty for atypical codes."""
-        scores, frames = batch[0], at_size(batch[1], self.generator.size)
+        scores, frames = batch[0], downscale(batch[1], self.generator.size)
         shared = scale_gradient(self.shared[None], scores.new_tensor([1.0] + [INNER_WEIGHT] * (len(scores) - 1)))
         # As in normalised least mean squares: a rare frame has large scores, and its step would overshoot.
         motion = scale_gradient(self.motion(scores), 2 / (1 + scores.square().sum(1)))
@@ -179,7 +179,7 @@ class JointCodes(PartialCheckpointModule):
             return face_distance(self.generator.synthesis(w).clamp(-1, 1), frames[:1], self.lpips)
 
         def inner_face_loss(w: Tensor) -> Tensor:
-            rendered = self.generator.draw_window(w, *rectangle(INNER, self.generator.size))
+            rendered = self.generator.render_window(w, *rectangle(INNER, self.generator.size))
             return expression_distance(rendered.clamp(-1, 1), frames[1:], self.lpips)
 
         distance = sum_in_threads((full_face_loss, codes[:1]), (inner_face_loss, codes[1:]))

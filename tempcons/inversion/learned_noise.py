@@ -26,7 +26,7 @@ from tempcons.networks.generator import FaceGenerator, Features
 from tempcons.networks.thumbnail import FEATURE_SIZE, Thumbnails
 from tempcons.training.fit import fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 
 # All frames use the same noise, so it is fitted to the most diverse ones only.
 NUM_FRAMES, NUM_FRAMES_FINEST = 48, 16
@@ -146,7 +146,7 @@ class LearnedNoise(PartialCheckpointModule):
     @torch.no_grad()
     def sample(self, codes: Tensor, images: Tensor) -> Sample:
         """Precompute the inputs of a training step that don't depend on the trainable noise."""
-        images = at_size(images, self.generator.size)
+        images = downscale(images, self.generator.size)
         return codes, images, self.lpips.features(images), self.generator.features(codes, self.frozen_size)
 
     def training_step(self, sample: Sample, batch_idx: int) -> Tensor:

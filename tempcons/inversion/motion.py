@@ -5,7 +5,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.faces.region import EYES, MOUTH, rectangle
-from tempcons.frames import Frames, spread
+from tempcons.frames import Frames, evenly_spaced
 from tempcons.inversion.face_distance import face_weight
 
 CROP_SIZE = 128  # px at which eyes and mouth are analysed; the head is analysed at half of it
@@ -17,7 +17,9 @@ MAX_MOTION_RANK = 6.0  # learning rate and steps of the codes grow with the moti
 
 def motion_scores(frames: Frames, components: int) -> Tensor:
     """Return scores (T, K), K about ``components``: a third each for head, eyes and mouth, so that blinks get one."""
-    samples = zip(*map(_region_pixels, _batches(frames.only(spread(len(frames), MAX_PCA_FRAMES)))), strict=True)
+    samples = zip(
+        *map(_region_pixels, _batches(frames.select(evenly_spaced(len(frames), MAX_PCA_FRAMES)))), strict=True
+    )
     bases = [_principal_axes(torch.cat(region), max(1, components // 3)) for region in samples]
 
     def scores(batch: Frames) -> Tensor:
@@ -34,7 +36,7 @@ def motion_rank(scores: Tensor) -> float:
 
 
 def _batches(frames: Frames) -> list[Frames]:
-    return [frames.only(indices.tolist()) for indices in torch.arange(len(frames)).split(BATCH)]
+    return [frames.select(indices.tolist()) for indices in torch.arange(len(frames)).split(BATCH)]
 
 
 def _region_pixels(frames: Frames) -> list[Tensor]:

@@ -9,7 +9,7 @@ from tempcons.family import Family
 from tempcons.frames import Frames
 from tempcons.inversion.settings import ProjectionConfig
 from tempcons.runtime.progress import track
-from tempcons.warp import at_size
+from tempcons.warp import downscale
 
 
 def project(frames: Frames, family: Family, config: ProjectionConfig, checkpointing: bool = False) -> Tensor:
@@ -30,13 +30,13 @@ def project(frames: Frames, family: Family, config: ProjectionConfig, checkpoint
 
 def project_batch(images: Tensor, family: Family, config: ProjectionConfig) -> Tensor:
     """Optimise codes (B, L, D) of images (B, 3, S, S) in [-1, 1]."""
-    target = at_size(images.to(family.device), config.size)
+    target = downscale(images.to(family.device), config.size)
     target_features = family.perceptual.features(target)
     codes = family.mean_code.to(target).expand(len(target), -1, -1).clone().requires_grad_(True)
     optimiser = torch.optim.Adam([codes])
     for step in range(config.steps):
         optimiser.param_groups[0]["lr"] = config.lr * projector_lr_factor(step / config.steps)
-        rendered = at_size(family.generator.synthesis(codes), config.size)
+        rendered = downscale(family.generator.synthesis(codes), config.size)
         distance = family.perceptual.distance_of_features(
             family.perceptual.features(rendered.clamp(-1, 1)), target_features
         )

@@ -20,7 +20,7 @@ from torch import Tensor
 
 from tempcons.errors import InputError
 from tempcons.frames import Frames
-from tempcons.metrics.ewarp import MeanOver, e_warp, e_warp_lai2018, mean_motion, mean_of, share
+from tempcons.metrics.ewarp import NanMean, e_warp, e_warp_lai2018, mean_motion, running_mean, safe_ratio
 from tempcons.metrics.quality import Distance, sharpness
 from tempcons.networks.flow import FlowNetwork
 from tempcons.results import Edited
@@ -57,7 +57,7 @@ class VideoMetrics:
     def relative_to(self, direct: VideoMetrics) -> VideoMetrics:
         """With motion and sharpness as shares of the direct edit's."""
         shares = {"motion": "motion_px", "sharpness": "sharpness_abs"}
-        found = {name: share(self.summary[of], direct.summary[of]) for name, of in shares.items()}
+        found = {name: safe_ratio(self.summary[of], direct.summary[of]) for name, of in shares.items()}
         return replace(self, summary=self.summary | found)
 
 
@@ -126,10 +126,10 @@ class Evaluator:
             InputError: an input of another length or size.
         """
         check_same_clip(source, self.direct, "input", "direct edit")
-        error = MeanOver(e_warp_lai2018)
+        error = NanMean(e_warp_lai2018)
         for pair in self.pairs["e_warp"]:
             error.update(*self._images(frames, *pair), *self.flows[0].pair(*self._images(source, *pair)))
-        return mean_of(error)
+        return running_mean(error)
 
     def _along_flow(
         self, frames: Frames, flow: FlowNetwork, rows: list[dict[str, Any]], *names: str
@@ -208,7 +208,7 @@ def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> d
     return {name: metrics.relative_to(found["direct"]) for name, metrics in found.items()}
 
 
-def conditions(edited: Edited, family: Family) -> dict[str, Any]:
+def metric_conditions(edited: Edited, family: Family) -> dict[str, Any]:
     """What the metrics of a run depend on, for ``metrics.json`` and the page."""
     height, width = reduced_size(edited.frames.size, family.flow_size)
     return {

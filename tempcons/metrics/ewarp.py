@@ -12,7 +12,7 @@ from torch import Tensor
 from torchmetrics import MeanMetric
 
 from tempcons.errors import check_images, check_range, check_shape
-from tempcons.warp import Padding, length, visible_lai, warp
+from tempcons.warp import Padding, flow_magnitude, visible_lai, warp
 
 
 def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
@@ -49,10 +49,10 @@ def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
     """(B,) mean length in pixels of a flow (B, 2, H, W) over visible pixels."""
     check_shape(flow, (None, 2, None, None), "flow")
     check_shape(mask, (len(flow), 1, *flow.shape[-2:]), "mask")
-    return (length(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
+    return (flow_magnitude(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
-class MeanOver(MeanMetric):
+class NanMean(MeanMetric):
     """The mean of what ``measure`` gives for frames or pairs, (B,) values, without those that have none (NaN)."""
 
     def __init__(self, measure: Callable[..., Tensor]) -> None:
@@ -64,15 +64,15 @@ class MeanOver(MeanMetric):
         super().update(self.measure(*inputs).to(self.device))
 
 
-WarpError = partial(MeanOver, e_warp)
+WarpError = partial(NanMean, e_warp)
 
 
-def mean_of(metric: MeanMetric) -> float | None:
+def running_mean(metric: MeanMetric) -> float | None:
     """The mean so far; None where nothing could be measured."""
     return metric.compute().item() if metric.weight else None
 
 
-def share(value: float | None, whole: float | None) -> float | None:
+def safe_ratio(value: float | None, whole: float | None) -> float | None:
     """``value / whole``; None where one of them wasn't measured."""
     return value / whole if value is not None and whole else None
 

@@ -8,7 +8,7 @@ import torch
 
 from tempcons.frames import to_images
 from tempcons.metrics.evaluate import LONG_STEP, reduced_size
-from tempcons.metrics.ewarp import MeanOver, WarpError, mean_of, share
+from tempcons.metrics.ewarp import NanMean, WarpError, running_mean, safe_ratio
 from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import FlowNetwork
 from tempcons.warp import visible_xu
@@ -39,7 +39,7 @@ class FaceMetrics:
         device: torch.device | str = "cpu",
     ) -> None:
         self.faces, self.flow, self.cuts, self.device = faces, flow, cuts, device
-        self.sharpness, self.errors = MeanOver(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
+        self.sharpness, self.errors = NanMean(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
         """Measure (H, W, 3) uint8 frames and hand them on, so that one pass can write them too."""
@@ -69,7 +69,9 @@ class FaceMetrics:
 
     def compute(self) -> Metrics:
         """``e_warp``, ``e_long`` and ``sharpness``, absolute; None where nothing was measured."""
-        return {name: mean_of(error) for name, error in self.errors.items()} | {"sharpness": mean_of(self.sharpness)}
+        return {name: running_mean(error) for name, error in self.errors.items()} | {
+            "sharpness": running_mean(self.sharpness)
+        }
 
 
 def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
@@ -95,5 +97,5 @@ def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
     found = {}
     for name, metrics in videos.items():
         known = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
-        found[name] = known | {"sharpness": share(known["sharpness"], source["sharpness"])}
+        found[name] = known | {"sharpness": safe_ratio(known["sharpness"], source["sharpness"])}
     return found

@@ -16,7 +16,7 @@ from torch import Tensor
 from tempcons.errors import WeightsError
 from tempcons.frames import Frames
 from tempcons.metrics.evaluate import VideoMetrics
-from tempcons.metrics.ewarp import share
+from tempcons.metrics.ewarp import safe_ratio
 
 IDENTITY = ("tl_id", "tg_id")
 FACENET_RECORD = {
@@ -77,7 +77,7 @@ def identity_scores(
     usual, scores = similarities(embed(source, network, device), scenes), {}
     for name, frames in videos.items():
         own = similarities(embed(frames, network, device), scenes)
-        scores[name] = {metric: share(*pair) for metric, *pair in zip(IDENTITY, own, usual, strict=True)}
+        scores[name] = {metric: safe_ratio(*pair) for metric, *pair in zip(IDENTITY, own, usual, strict=True)}
     return scores
 
 

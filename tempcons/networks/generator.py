@@ -117,7 +117,7 @@ class FaceGenerator(nn.Module, ABC):
             noises = [None] * len(self.convolutions()) if noise == "none" else noise
         return self.to_image(self._features_from_input(w, noises, self.size), w)
 
-    def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
+    def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
         """Render a window (B, 3, h, w) of the images of codes (B, L, D)."""
         return self.synthesis(w)[..., rows, columns]
 

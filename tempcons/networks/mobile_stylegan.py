@@ -189,7 +189,7 @@ class MobileStyleGAN(FaceGenerator):
         blocks = zip(count(1, 2), list(self.channels)[1:], self.blocks, strict=False)
         return [entry for entry in blocks if above < entry[1] <= size]
 
-    def draw_window(self, w: Tensor, rows: slice, columns: slice, size: int | None = None) -> Tensor:
+    def render_window(self, w: Tensor, rows: slice, columns: slice, size: int | None = None) -> Tensor:
         """Render a window (B, 3, h, w) of the images, computing only the features in its receptive field.
 
         Args:

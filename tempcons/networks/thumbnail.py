@@ -57,7 +57,7 @@ class Thumbnails(nn.Module):
         image: Tensor = self.head(*self.generator.features(w, FEATURE_SIZE, features), w)
         return image
 
-    def draw_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
+    def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
         x, window = self.generator.window_features(w, rows, columns, SIZE, FEATURE_SIZE)
         image: Tensor = self.head(x, w)[(..., *window)]

@@ -7,11 +7,11 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.filters import blur, disc, ramp
-from tempcons.compositing.paint import Paint, white_of
+from tempcons.compositing.image_ops import blur, disc, ramp
+from tempcons.compositing.paint import Paint, estimate_white
 from tempcons.compositing.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
 from tempcons.faces.raster import Raster, rasterise, signed_areas
-from tempcons.faces.template import load_template, with_rings
+from tempcons.faces.template import append_rings, load_template
 from tempcons.painting.keyframe import Keyframe
 
 BRIGHTEST = 32.0  # times the skin
@@ -31,19 +31,19 @@ def bake_paint(keyframes: Sequence[Keyframe]) -> Paint:
     weights = (near + 1e-3) ** 2 * (facing + 0.3) ** PREFERENCE
     mixed = ((weights / weights.sum(0))[..., None] * textures).sum(0).astype(np.float32)
     darken, brighten = mixed[..., :3].clip(-1, 0), mixed[..., 3:].clip(0, BRIGHTEST)
-    return Paint(darken, brighten, Displacement.none(), keyframes[0].head.light, white_of(keyframes[0].frame))
+    return Paint(darken, brighten, Displacement.none(), keyframes[0].head.light, estimate_white(keyframes[0].frame))
 
 
 def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     """(CHART, CHART, 6) ``darken`` and ``brighten``, and (CHART, CHART) in [0, 1] how well each texel is seen."""
     template, patch = load_template(), keyframe.face
-    points, scale = patch.view.local(with_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
+    points, scale = patch.view.local(append_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
     places, texels = _chart().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
 
     def unwrapped(image: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
         return cv2.remap(image, places, None, method)  # type: ignore[call-overload]
 
-    frontal = signed_areas(with_rings(template.shape), template.triangles).clip(1e-6)
+    frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-6)
     facing = blur(
         _chart().per_triangle((signed_areas(points, template.triangles) / scale**2 / frontal).clip(0, 1.5)), 3
     )

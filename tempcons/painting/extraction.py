@@ -8,7 +8,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, disc, gray, ramp
+from tempcons.compositing.image_ops import blur, disc, gray, ramp
 
 SAMPLES, FITS, RIDGE = 20_000, 8, 1e-4  # of the colour map; weight of the identity in it
 COLOUR_BIN, CLIPPED = 24, 2  # intensities
@@ -21,14 +21,14 @@ DETAIL, PATCH = 0.03, 0.035  # eye distances: blur below which structure is deta
 FAINT = 0.015  # relative contrast of detail that tells as much as ``OPAQUE``
 
 
-class Coat(NamedTuple):
+class PaintFilm(NamedTuple):
     """``painted = transmission * frame + colour``; both are (H, W, 3) float32."""
 
     transmission: np.ndarray  # in [0, 1]
     colour: np.ndarray  # 0 or more
 
     @classmethod
-    def of_layer(cls, layer: np.ndarray) -> "Coat":
+    def of_layer(cls, layer: np.ndarray) -> "PaintFilm":
         """Of (H, W, 4) intensities whose colours are multiplied by their alpha."""
         return cls(np.repeat(1 - layer[..., 3:] / 255, 3, axis=2), np.ascontiguousarray(layer[..., :3]))
 
@@ -69,7 +69,7 @@ def _terms(colours: np.ndarray) -> np.ndarray:
     return np.concatenate([centred, centred**2, np.ones_like(centred[..., :1])], axis=-1)
 
 
-def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> Coat:
+def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> PaintFilm:
     """The paint of a picture on a face of ``scale`` px per eye distance."""
     softer = (blur(frame, sigma) if sigma else frame for sigma in SOFTNESS_PX)
     frame = min(softer, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12).mean()))
@@ -80,7 +80,7 @@ def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> Coat:
     washes = blur(_significant(rest, blur(edges, BROAD * scale)), BROAD * scale)[..., None]
     painted = (frame + strokes * change + (1 - strokes) * washes * rest).clip(0)
     transmission = np.minimum(_transmission(painted, frame, scale)[..., None], (painted + 1e-3) / (frame + 1e-3))
-    return Coat(transmission, (painted - transmission * frame).clip(0))
+    return PaintFilm(transmission, (painted - transmission * frame).clip(0))
 
 
 def _significant(change: np.ndarray, edges: np.ndarray) -> np.ndarray:

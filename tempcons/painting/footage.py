@@ -12,9 +12,9 @@ from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
 from tempcons.faces.open_parser import OpenParser
 from tempcons.filters.apply import OPEN_WEIGHTS
-from tempcons.filters.batch import STEM_BYTES, shortened
+from tempcons.filters.batch import STEM_BYTES, truncate_name
 from tempcons.filters.settings import ApplySettings
-from tempcons.results import Clip, seconds_of
+from tempcons.results import Clip, parse_seconds
 from tempcons.runtime.streams import prefetch
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 from tempcons.video.clip import ROUNDED_S, open_clip
@@ -40,7 +40,7 @@ class Footage:
     def stem(self) -> str:
         """What the names of results begin with."""
         source = self.clip.source.resolve()
-        return shortened(source.name if source.is_dir() else source.stem, STEM_BYTES)
+        return truncate_name(source.name if source.is_dir() else source.stem, STEM_BYTES)
 
     def frames(self) -> Iterator[FrameBuffer]:
         """In the pixel format that a filter is applied in, so that the meshes are the same to the last bit."""
@@ -61,7 +61,7 @@ class Footage:
         if isinstance(place, int):
             positions = np.flatnonzero(ids == place)
         else:
-            time_s = (seconds_of("frame", place) or 0) + ROUNDED_S
+            time_s = (parse_seconds("frame", place) or 0) + ROUNDED_S
             positions = np.flatnonzero((times <= time_s) & (time_s < times[-1] + 1 / self.clip.fps))
         if not len(positions):
             extent = f"it has {ids[0]} to {ids[-1]}, from {times[0]:.2f}s to {times[-1]:.2f}s"

@@ -7,14 +7,14 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import disc
+from tempcons.compositing.image_ops import disc
 from tempcons.compositing.surface import project_chart
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
-from tempcons.faces.template import with_rings
-from tempcons.painting.extraction import Coat, extract, fit_colours, recolour
+from tempcons.faces.template import append_rings
+from tempcons.painting.extraction import PaintFilm, extract, fit_colours, recolour
 from tempcons.painting.likeness import Likeness, measure_likeness
 from tempcons.painting.matching import align
 from tempcons.painting.picture import Picture, grid_matrix
@@ -32,7 +32,7 @@ class Patch(NamedTuple):
     view: Viewport
     frame: np.ndarray
     picture: np.ndarray  # in the frame's colours
-    coat: Coat
+    coat: PaintFilm
 
     @property
     def change(self) -> np.ndarray:
@@ -53,7 +53,7 @@ class Keyframe:
     def face(self) -> Patch:
         """Around the head, at least as fine as the chart."""
         scale = self.head.pose.scale
-        view = Viewport.around(with_rings(self.head.points), self.frame.size, MARGIN * scale)
+        view = Viewport.around(append_rings(self.head.points), self.frame.size, MARGIN * scale)
         view, to_frame = _reduced(view, int(scale // EYES_PX)), self.to_frame
         if not self.picture.is_layer:  # an image model may move the head against its background
             picture = self.picture.on_grid(to_frame, view)[0].astype(np.uint8)
@@ -65,7 +65,7 @@ class Keyframe:
     @cached_property
     def skin(self) -> np.ndarray:
         """(h, w) in [0, 1] on ``face``: where a filter shows."""
-        return project_chart(self.head, with_rings(self.head.points), self.face.view)[2]
+        return project_chart(self.head, append_rings(self.head.points), self.face.view)[2]
 
     @property
     def painted_area(self) -> float:
@@ -82,7 +82,7 @@ class Keyframe:
         """In words, where there is paint that is on neither this face nor those of ``others``; the largest first."""
         patch, heads = self._patch(self._overview, self.to_frame), [self.head, *others]
         view, size = patch.view, patch.frame.shape[:2]
-        skin = np.max([project_chart(head, with_rings(head.points), view)[2] for head in heads], axis=0)
+        skin = np.max([project_chart(head, append_rings(head.points), view)[2] for head in heads], axis=0)
         width = LEAST_MARK * self.head.pose.scale / view.step
         painted, near = patch.coat.over(patch.frame), disc(7)  # an image model moves edges by a few pixels
         is_paint = (
@@ -124,7 +124,7 @@ class Keyframe:
         frame = self.frame.read(view.slices, view.step).astype(np.float32)
         picture, inside = self.picture.on_grid(to_frame, view)
         if self.picture.is_layer:
-            coat = Coat.of_layer(picture)
+            coat = PaintFilm.of_layer(picture)
             return Patch(view, frame, coat.over(frame), coat)
         picture = np.where(inside[..., None], recolour(picture, self._colours), frame)
         return Patch(view, frame, picture, extract(picture, frame, self.head.pose.scale / view.step))

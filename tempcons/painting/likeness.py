@@ -9,7 +9,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.filters import blur, gray
+from tempcons.compositing.image_ops import blur, gray
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 

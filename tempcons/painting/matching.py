@@ -12,7 +12,7 @@ import numpy as np
 
 from tempcons.painting.footage import Footage
 from tempcons.runtime.progress import track
-from tempcons.video.buffer import whole
+from tempcons.video.buffer import full_window
 
 COARSE_PX, FINE_PX = 384, 1280  # longer side at which all frames are compared, and the likeliest again
 SHORTLIST = 8
@@ -37,7 +37,7 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], given: Sequenc
     if None in given:
         step = int(np.clip(max(size) // (2 * COARSE_PX), 1, min(size)))
         for frame in track(footage.frames(), "finding the painted frame", len(footage.clip.frames)):
-            detail = _detail(frame.read(whole(frame), step), coarse[0].size)
+            detail = _detail(frame.read(full_window(frame), step), coarse[0].size)
             for template, values, position in zip(coarse, mismatches, given, strict=True):
                 values += [template.register(detail)[1]] if position is None else []
     matches = []
@@ -52,11 +52,11 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], given: Sequenc
 def align(picture: np.ndarray, frame: np.ndarray) -> np.ndarray:
     """(3, 3) the affine map from a picture to a frame, both (H, W, 3) uint8, that it nearly lies on."""
     template = _Template(picture, (len(frame), frame.shape[1]), FINE_PX)
-    down = resizing(frame.shape, template.size)
+    down = resize_matrix(frame.shape, template.size)
     return np.linalg.inv(down) @ template.register(_detail(frame, template.size))[0] @ down
 
 
-def resizing(source: Sequence[int], target: Sequence[int]) -> np.ndarray:
+def resize_matrix(source: Sequence[int], target: Sequence[int]) -> np.ndarray:
     """(3, 3) from px of an image of size (H, W) to those of it at another size."""
     y, x = np.divide(target[:2], source[:2])
     return np.array([[x, 0, (x - 1) / 2], [0, y, (y - 1) / 2], [0, 0, 1]])
@@ -92,10 +92,12 @@ class _Template:
 
 
 def _match(frame: np.ndarray, position: int, coarse: _Template, fine: _Template) -> Match:
-    rough, up = coarse.register(_detail(frame, coarse.size))[0], resizing(coarse.size, fine.size)
+    rough, up = coarse.register(_detail(frame, coarse.size))[0], resize_matrix(coarse.size, fine.size)
     matrix, mismatch = fine.register(_detail(frame, fine.size), up @ rough @ np.linalg.inv(up))
     return Match(
-        position, (resizing(fine.size, frame.shape) @ matrix @ resizing(fine.own_size, fine.size))[:2], mismatch
+        position,
+        (resize_matrix(fine.size, frame.shape) @ matrix @ resize_matrix(fine.own_size, fine.size))[:2],
+        mismatch,
     )
 
 

@@ -8,7 +8,7 @@ import numpy as np
 
 from tempcons.compositing.viewport import Viewport
 from tempcons.errors import InputError
-from tempcons.painting.matching import resizing
+from tempcons.painting.matching import resize_matrix
 from tempcons.video.image_file import read_image
 
 CLEAR = 0.2  # fraction of a picture that is transparent, from which it is a layer with the paint alone
@@ -64,7 +64,7 @@ class Picture:
             pixels = cv2.resize(
                 pixels, np.ceil(factors * pixels.shape[1::-1]).astype(int).tolist(), interpolation=cv2.INTER_AREA
             )
-            matrix = matrix @ resizing(pixels.shape, self.pixels.shape)
+            matrix = matrix @ resize_matrix(pixels.shape, self.pixels.shape)
         warped = cv2.warpAffine(pixels, matrix, view.grid[::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
         inside = cv2.warpAffine(np.full(pixels.shape[:2], 255, np.uint8), matrix, view.grid[::-1]) > 127
         return warped.astype(np.float32), inside

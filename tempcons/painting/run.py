@@ -18,7 +18,7 @@ from tempcons.painting.bake import bake_paint
 from tempcons.painting.canvas import best_frames, frame_id_in
 from tempcons.painting.footage import Footage
 from tempcons.painting.keyframe import Keyframe
-from tempcons.painting.matching import Match, find_frames, resizing
+from tempcons.painting.matching import Match, find_frames, resize_matrix
 from tempcons.painting.picture import Picture
 from tempcons.painting.settings import FOLDER, PaintSettings
 from tempcons.runtime.progress import track
@@ -97,7 +97,7 @@ def _matches(footage: Footage, pictures: list[Picture], settings: PaintSettings)
                 "paint: %s names no frame, so it is taken for the one of tempcons frame; else set frame=ID",
                 picture.path.name,
             )
-        matches[index] = Match(position, resizing(picture.pixels.shape, footage.clip.frames.size)[:2], 0.0)
+        matches[index] = Match(position, resize_matrix(picture.pixels.shape, footage.clip.frames.size)[:2], 0.0)
     return [matches[index] for index in range(len(pictures))]
 
 

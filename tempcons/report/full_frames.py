@@ -9,20 +9,20 @@ import pandas as pd
 
 from tempcons.context import Context
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import around
+from tempcons.frames import centred_range
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
 from tempcons.report.page import write_copy
 from tempcons.report.report import StepResults
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
-from tempcons.runtime.threads import ahead
+from tempcons.runtime.threads import read_ahead
 
 COMPARED = 48  # frames at most
 PER_FRAME = "per_frame.csv"  # next to the copies: a row for each video and frame with a face
 
 
-def compare_whole(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
+def compare_composited(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
     """Composited clips next to the source, around the anchor; see :func:`compare_full_frames`.
 
     Args:
@@ -30,9 +30,9 @@ def compare_whole(steps: StepResults, edits: Mapping[str, Clip], context: Contex
     """
     whole = steps.person
     middle = int(np.searchsorted(whole.clip.frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
-    piece = around(middle, len(whole.clip.frame_ids), COMPARED)
-    clips = {name: clip.only(piece) for name, clip in {"source": whole.clip, **edits}.items()}
-    geometry = whole.geometry.only(np.flatnonzero(np.isin(whole.aligned.frame_ids, clips["source"].frame_ids)))
+    piece = centred_range(middle, len(whole.clip.frame_ids), COMPARED)
+    clips = {name: clip.select(piece) for name, clip in {"source": whole.clip, **edits}.items()}
+    geometry = whole.geometry.select(np.flatnonzero(np.isin(whole.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}
     keys = {name: clip.key for name, clip in clips.items()}
     return compare_full_frames(videos, keys, clips["source"], geometry, context)
@@ -66,7 +66,7 @@ def compare_full_frames(
         found, scorer = {}, FaceScorer(geometry)
         for name, frames in videos.items():
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
-            measured = track(metrics.watch(ahead(frames)), f"measuring full frames, {name}", len(crops))
+            measured = track(metrics.watch(read_ahead(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_copy(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
             found[name] = metrics.compute()

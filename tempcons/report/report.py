@@ -27,7 +27,7 @@ from tempcons.context import Context
 from tempcons.faces.landmarks import MTCNN_RECORD
 from tempcons.frames import Frames
 from tempcons.metrics import delivered
-from tempcons.metrics.evaluate import VideoMetrics, conditions
+from tempcons.metrics.evaluate import VideoMetrics, metric_conditions
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.identity import FACENET_RECORD
 from tempcons.metrics.table import cells, columns_of, print_table, write_per_frame
@@ -94,16 +94,16 @@ class Run:
         return {name: value for name, value in last.items() if isinstance(value, float)}
 
 
-def gather(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], context: Context) -> Run:
-    """Contents of the report; ``whole`` is from :func:`tempcons.report.full_frames.compare_whole`."""
+def collect_report(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], context: Context) -> Run:
+    """Contents of the report; ``whole`` is from :func:`tempcons.report.full_frames.compare_composited`."""
     first, last = np.searchsorted(steps.person.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
     return Run(
         title=config.title,
         videos={"input": steps.edited.aligned, **steps.videos},
         fps=steps.person.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
         metrics=steps.metrics,
-        conditions=conditions(steps.edited, context.family),
-        manifest=made_of(config, steps.person.clip, context),
+        conditions=metric_conditions(steps.edited, context.family),
+        manifest=provenance(config, steps.person.clip, context),
         settings=config.composed,
         slice_row=config.metrics.slice_row,
         masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
@@ -111,7 +111,7 @@ def gather(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], co
     )
 
 
-def made_of(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
+def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
     """What a manifest says of a run: its steps, its source, every network with its licence, and the machine."""
     found = [] if config.align.landmarks_path else [MTCNN_RECORD]
     found += [FACENET_RECORD] if config.metrics.identity else []

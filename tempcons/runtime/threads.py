@@ -35,7 +35,7 @@ def limit_threads(requested: int | None = None) -> None:
 limit_threads()  # for every command that computes; a run may request another number later
 
 
-def ahead(items: Iterable[Item]) -> Iterator[Item]:
+def read_ahead(items: Iterable[Item]) -> Iterator[Item]:
     """The same items, none of them None; each is made in another thread while the one before it is used."""
     source = iter(items)
     with ThreadPoolExecutor(1, initializer=_use_threads, initargs=(torch.get_num_threads(),)) as other:

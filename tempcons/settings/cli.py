@@ -18,7 +18,7 @@ from tempcons.errors import ConfigError, NotCachedError, TempconsError, near_nam
 from tempcons.settings import files as settings_files  # noqa: F401  Hydra reads files with it
 from tempcons.settings.old_names import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
-from tempcons.settings.quoting import STACKS, TEXTS, edit_in_words, for_shell, quote_argument
+from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument
 
 # An installed package has its settings inside it; in a checkout they are next to it.
 PACKAGE = Path(__file__).parents[1]
@@ -141,7 +141,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     sweep = [a for a in arguments if a in SWEEP_FLAGS]
     edits = [path.stem for path in (CONF / "edit").glob("*.yaml")]
     has_source = any(a.startswith("edit.source=") for a in arguments)
-    found = [edit_in_words(a, edits, bool(sweep), has_source) for a in arguments if a not in sweep]
+    found = [edit_argument(a, edits, bool(sweep), has_source) for a in arguments if a not in sweep]
     found = [quote_argument(a, bool(sweep)) for a in found]
     found = [DRY_RUN if a == "--dry-run" else re.sub(r"^edit=\[", "edit.stack=[", a) for a in found]
     if any(a.startswith("edit.stack=") for a in found):

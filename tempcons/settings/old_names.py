@@ -74,6 +74,7 @@ MOVED = {
     "compositing.one_pair": "compositing.accessory",
     "compositing.placement": "compositing.glasses_fit",
     "compositing.temples": "compositing.glasses_removal",
+    "networks.readouts": "networks.linear_probes",
     "old_names": "settings.old_names",
     "people_settings": "settings.people",
     "progress": "runtime.progress",

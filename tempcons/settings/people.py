@@ -9,7 +9,7 @@ SHARED = ("strength", "from", "to", "fade")  # of edit, which people have in com
 PERSON = re.compile(r"(?P<edits>[^@]+)(@(?P<x>\d+)x(?P<y>\d+))?")
 
 
-def each_person(composed: dict[str, Any]) -> list[dict[str, Any]]:
+def settings_per_person(composed: dict[str, Any]) -> list[dict[str, Any]]:
     """The composed settings for each person in turn; as they are without ``people``.
 
     Raises:
@@ -33,7 +33,7 @@ def _person(composed: dict[str, Any], number: int, text: str) -> dict[str, Any]:
         raise ConfigError("config", f"people: {text!r}", "an edit, smile+beard:0.5, or smile@320x180 by place")
     align = {**composed["align"], "face": number}
     if found["x"]:
-        align["face_box"] = around(int(found["x"]), int(found["y"]))
+        align["face_box"] = face_box_at(int(found["x"]), int(found["y"]))
     if align["on_missing"] == "error":  # people come and go
         align["on_missing"] = "keep_original"
     shared = {name: composed["edit"][name] for name in SHARED if name in composed["edit"]}
@@ -42,6 +42,6 @@ def _person(composed: dict[str, Any], number: int, text: str) -> dict[str, Any]:
     return {**composed, "align": align, "edit": edit, "stitch": {**composed["stitch"], "recolour": False}}
 
 
-def around(x: int, y: int) -> list[float]:
+def face_box_at(x: int, y: int) -> list[float]:
     """``align.face_box`` for the face at a point."""
     return [x - 1.0, y - 1.0, x + 1.0, y + 1.0]

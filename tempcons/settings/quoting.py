@@ -39,7 +39,7 @@ def is_description(text: str, edits: Collection[str]) -> bool:
     return " " in text or (text not in edits and not get_close_matches(text, edits, cutoff=0.8))
 
 
-def edit_in_words(argument: str, edits: Collection[str], sweeps: bool = False, has_source: bool = False) -> str:
+def edit_argument(argument: str, edits: Collection[str], sweeps: bool = False, has_source: bool = False) -> str:
     """``edit=VALUE`` as it is for names of edits, ``edit.target=VALUE`` for a text.
 
     An everyday name or a negation becomes the edit's name, or ``edit.stack`` if it takes more than a name. In a sweep

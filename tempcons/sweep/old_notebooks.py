@@ -14,7 +14,7 @@ from tempcons import config
 from tempcons.settings.old_names import renew
 from tempcons.sweep import results
 from tempcons.sweep.page import draw_pareto, front
-from tempcons.sweep.tables import jobs_table, readable, to_text
+from tempcons.sweep.tables import format_cells, jobs_table, to_text
 
 if __name__ == "tempcons.schema":  # the notebook that imports it gives old settings to Hydra itself
     compose = hydra.compose
@@ -73,4 +73,4 @@ def draw(finished: Sequence[Job], path: Path) -> list[tuple]:
     draw_pareto(metrics).savefig(path)
     fronts = [front(jobs) for _, jobs in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
     columns = ["edit", "settings", "e_warp", "distance", "sharpness"]
-    return list(readable(pd.concat(fronts)[columns]).itertuples(index=False, name="Point"))
+    return list(format_cells(pd.concat(fronts)[columns]).itertuples(index=False, name="Point"))

@@ -10,7 +10,7 @@ from matplotlib.figure import Figure
 
 from tempcons.report.page import Video, data_url, templates, title_of
 from tempcons.sweep.results import command_line, count, describe, read_jobs, read_metrics
-from tempcons.sweep.tables import jobs_table, readable
+from tempcons.sweep.tables import format_cells, jobs_table
 
 # Below this share of the direct edit's sharpness, a low e_warp is bought with blur.
 SHARP = 0.9
@@ -34,7 +34,7 @@ def write_sweep_page(folder: Path) -> Path:
         light=plot_url(metrics, "default"),
         dark=plot_url(metrics, "dark_background"),
         sharp=SHARP,
-        jobs=dict(enumerate(readable(table).to_dict("records"), 1)),
+        jobs=dict(enumerate(format_cells(table).to_dict("records"), 1)),
         unfinished=[f"{job.state}: {describe(job)} {job.error}" for _, job in jobs[jobs.state != "done"].iterrows()],
         videos=videos,
         command=command_line(folder),

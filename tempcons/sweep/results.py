@@ -43,7 +43,7 @@ def read_jobs(folder: Path, latest: bool = False) -> pd.DataFrame:
         if path.stat().st_size
     }
     rows = []
-    asked = planned(folder)
+    asked = planned_jobs(folder)
     for overrides in dict.fromkeys(asked if latest and asked else [*asked, *started]):
         run = started.get(overrides)
         status = read_status(run) if run else {"state": "missing"}
@@ -63,7 +63,7 @@ def read_command(folder: Path) -> Any:
     return OmegaConf.load(path).hydra if path.exists() else None
 
 
-def planned(folder: Path) -> list[tuple[str, ...]]:
+def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
     """Jobs that the latest command asked for; none where the sweeper chooses them as it goes."""
     command = read_command(folder)
     if command is None or not command.sweeper._target_.endswith(".BasicSweeper"):

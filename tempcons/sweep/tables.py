@@ -83,11 +83,11 @@ def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
     if kind == "csv":
         return f"# {command}\n{table.to_csv(index=False)}"
     if kind == "tex":
-        return f"% {command}\n{readable(table).to_latex(index=False, escape=True)}"
-    return f"`{command}`\n\n{readable(table).to_markdown(index=False, disable_numparse=True)}\n"
+        return f"% {command}\n{format_cells(table).to_latex(index=False, escape=True)}"
+    return f"`{command}`\n\n{format_cells(table).to_markdown(index=False, disable_numparse=True)}\n"
 
 
-def readable(table: pd.DataFrame) -> pd.DataFrame:
+def format_cells(table: pd.DataFrame) -> pd.DataFrame:
     """Cells as text: three digits, a change in percent, a dash where nothing was measured."""
     formats = {name: "{:+.0%}" if name == "change" else "{:.3g}" for name in table.select_dtypes("number")}
     texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}

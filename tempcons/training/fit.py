@@ -21,7 +21,7 @@ from tempcons.cache import CHECKPOINT
 from tempcons.errors import ConfigError
 from tempcons.networks.generator import FaceGenerator
 from tempcons.training.callbacks import EpochLog, SaveEpoch, StopAfter
-from tempcons.training.processes import SpawnedDDP, relayed
+from tempcons.training.processes import SpawnedDDP, relay_messages
 from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
@@ -85,7 +85,7 @@ def fit(
         for network in module.modules():
             if isinstance(network, FaceGenerator):
                 network.checkpointing = trainer.checkpointing
-        with relayed(runner.strategy), _stoppable(runner):
+        with relay_messages(runner.strategy), _stoppable(runner):
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
 

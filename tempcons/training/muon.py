@@ -90,7 +90,9 @@ class Muon(torch.optim.Adam):
         parameter.sub_(step.reshape(parameter.shape), alpha=rate)
 
 
-def with_kernels(parameters: Iterable[nn.Parameter], rate: float, kernel_rate: float | None) -> list[dict[str, Any]]:
+def parameter_groups(
+    parameters: Iterable[nn.Parameter], rate: float, kernel_rate: float | None
+) -> list[dict[str, Any]]:
     """Groups for :class:`Muon`: kernels by Muon at ``kernel_rate``, all else by Adam; without it, Adam takes all."""
     kernels: list[nn.Parameter] = []
     others: list[nn.Parameter] = []

@@ -37,7 +37,7 @@ class SpawnedDDP(DDPStrategy):
         ignored: patterns of warnings; a new process knows nothing of its parent's filters or log handlers.
     """
 
-    pipe: Connection  # to the parent, within :func:`relayed`
+    pipe: Connection  # to the parent, within :func:`relay_messages`
 
     def __init__(self, ignored: Sequence[str]) -> None:
         super().__init__(start_method="spawn")
@@ -70,7 +70,7 @@ class _Launcher(_MultiProcessingLauncher):
 
 
 @contextmanager
-def relayed(strategy: Strategy) -> Iterator[None]:
+def relay_messages(strategy: Strategy) -> Iterator[None]:
     """Log here what the processes of a :class:`SpawnedDDP` log, and raise the errors that users can fix as they are."""
     if not isinstance(strategy, SpawnedDDP):
         yield

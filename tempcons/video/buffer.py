@@ -33,7 +33,7 @@ class FrameBuffer(Protocol):
         """Change a window from what :meth:`read` gave to ``after``; pixels that are the same keep their values."""
 
 
-def whole(frame: FrameBuffer) -> Window:
+def full_window(frame: FrameBuffer) -> Window:
     """The window of all of a frame."""
     return slice(0, frame.size[0]), slice(0, frame.size[1])
 

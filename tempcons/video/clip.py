@@ -15,7 +15,7 @@ import numpy as np
 from tempcons.cache import Cache, hash_file
 from tempcons.errors import ConfigError, InputError, WeightsError, check_number, id_ranges
 from tempcons.frames import PACKED_ABOVE, PACKED_SIZE_RATIO, Frames, StreamedFrames, write_frames
-from tempcons.results import Clip, seconds_of
+from tempcons.results import Clip, parse_seconds
 from tempcons.runtime.progress import track
 from tempcons.video.animation import is_animation
 from tempcons.video.companions import check_subtitles
@@ -26,7 +26,7 @@ from tempcons.video.read import check_source, decode_frames, open_video, probe, 
 from tempcons.video.shown import VideoInfo, frame_converter
 from tempcons.video.sound import check_sound
 from tempcons.video.tracks import check_video_tracks
-from tempcons.video.transparency import is_transparent, on_grey
+from tempcons.video.transparency import composite_on_grey, is_transparent
 from tempcons.weights.registry import require
 
 log = logging.getLogger(__name__)
@@ -58,7 +58,7 @@ class ClipConfig:
         if not self.path.strip():
             raise ConfigError("config", "clip.path is empty", "give a video or a folder of images")
         for name, value in {"clip.start": self.start, "clip.end": self.end}.items():
-            check_number(name, value if isinstance(value, int) else seconds_of(name, value), 0)
+            check_number(name, value if isinstance(value, int) else parse_seconds(name, value), 0)
         check_number("clip.stride", self.stride, 1)
         check_number("clip.num_frames", self.num_frames, FEWEST)
         check_number("clip.fps", self.fps, 0, above=True)
@@ -69,7 +69,7 @@ class ClipConfig:
         def frame_at(position: int | float | str | None) -> int | None:
             if position is None or isinstance(position, int):
                 return position
-            return int((times_s + ROUNDED_S < (seconds_of("clip", position) or 0)).sum())
+            return int((times_s + ROUNDED_S < (parse_seconds("clip", position) or 0)).sum())
 
         return range(len(times_s))[frame_at(self.start) : frame_at(self.end) : self.stride][: self.num_frames]
 
@@ -120,7 +120,7 @@ def open_clip(config: ClipConfig) -> Clip:
         return read_images([media[frame_id] for frame_id in ids[first:]])
 
     has_alpha = may_be_transparent and any(map(is_transparent, decode(0)))
-    frames = Frames(StreamedFrames((len(ids), *size), decode, on_grey, max_skip=MAX_SKIP))
+    frames = Frames(StreamedFrames((len(ids), *size), decode, composite_on_grey, max_skip=MAX_SKIP))
     return Clip(frames, np.array(ids), _times_s(media, config)[ids], fps / config.stride, source, reader, "", has_alpha)
 
 
@@ -244,7 +244,7 @@ def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConf
 
     def opaque(frame: np.ndarray) -> np.ndarray:
         transparent.append(is_transparent(frame))
-        return on_grey(frame)[None]
+        return composite_on_grey(frame)[None]
 
     check_space(folder, len(ids), size, is_copied)
     if is_copied:

@@ -31,13 +31,13 @@ def find_cuts(frames: Iterable[np.ndarray]) -> list[int]:
     changes: list[float] = []
     thumbnails: dict[int, np.ndarray] = {}  # of the frames before and after large changes
     for index, (before, after) in enumerate(pairwise(map(thumbnail, frames)), start=1):
-        changes.append(new_share(before, after))
+        changes.append(unmatched_fraction(before, after))
         if changes[-1] > LIKELY:
             thumbnails |= {index - 1: before, index: after}
     cuts = [position + 1 for position in range(len(changes)) if is_cut(changes, position)]
     flashes: set[int] = set()
     for start, end in pairwise(cuts):
-        if end - start <= MAX_FLASH_FRAMES and new_share(thumbnails[start - 1], thumbnails[end]) < LIKELY:
+        if end - start <= MAX_FLASH_FRAMES and unmatched_fraction(thumbnails[start - 1], thumbnails[end]) < LIKELY:
             flashes |= {start, end}
     return [cut for cut in cuts if cut not in flashes]
 
@@ -64,7 +64,7 @@ def thumbnail(frame: np.ndarray) -> np.ndarray:
     return cv2.resize(frame, THUMBNAIL, interpolation=cv2.INTER_AREA)
 
 
-def new_share(before: np.ndarray, after: np.ndarray) -> float:
+def unmatched_fraction(before: np.ndarray, after: np.ndarray) -> float:
     """Return the fraction of pixels in either thumbnail that have no match nearby in the other.
 
     Searching nearby tolerates motion. Letterbox bars common to both are excluded, since they would hide a cut.

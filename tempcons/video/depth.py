@@ -9,7 +9,7 @@ from tempcons.results import Clip
 from tempcons.video.image_file import image_depth
 from tempcons.video.images import image_paths, is_photo, read_images
 from tempcons.video.read import probe, read_pyav
-from tempcons.video.transparency import changed_box, on_grey
+from tempcons.video.transparency import changed_box, composite_on_grey
 
 
 def source_depth(source: Path) -> int:
@@ -19,7 +19,7 @@ def source_depth(source: Path) -> int:
     return image_depth(source) if is_photo(source) else probe(source, last=0).depth
 
 
-def onto_source(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: bool) -> Iterator[np.ndarray]:
+def restore_depth(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: bool) -> Iterator[np.ndarray]:
     """Restore the source's bit depth and alpha in the edited frames of a clip.
 
     Args:
@@ -43,7 +43,7 @@ def onto_source(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: boo
 def with_channels(pixels: np.ndarray, alpha: bool) -> np.ndarray:
     """Convert uint8 or uint16 RGB or RGBA pixels to (H, W, 4) if ``alpha``, else to (H, W, 3) composited on grey."""
     if not alpha:
-        return on_grey(pixels)
+        return composite_on_grey(pixels)
     if pixels.shape[2] == 4:
         return pixels
     return np.dstack([pixels, np.full(pixels.shape[:2], np.iinfo(pixels.dtype).max, pixels.dtype)])

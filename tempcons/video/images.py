@@ -11,9 +11,9 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.errors import InputError
-from tempcons.frames import spread
+from tempcons.frames import evenly_spaced
 from tempcons.video.animation import is_animation
-from tempcons.video.cuts import LIKELY, THUMBNAIL, new_share, thumbnail
+from tempcons.video.cuts import LIKELY, THUMBNAIL, thumbnail, unmatched_fraction
 from tempcons.video.image_file import DECODER_ERRORS, image_size, open_header, open_image, read_image
 from tempcons.video.limits import MAX_FOLDER_FILES, check_frame_size
 
@@ -93,9 +93,11 @@ def list_images(folder: Path) -> list[Path]:
 
 def check_sequence(images: Sequence[Path]) -> None:
     """Raise InputError if most neighbours among a folder's images show different scenes, as separate photos do."""
-    starts = spread(len(images) - 1, COMPARED_PAIRS) if len(images) > 1 else []
+    starts = evenly_spaced(len(images) - 1, COMPARED_PAIRS) if len(images) > 1 else []
     majority = len(starts) // 2 + 1
-    cuts = (start for start in starts if new_share(*map(_normalised_thumbnail, images[start : start + 2])) > LIKELY)
+    cuts = (
+        start for start in starts if unmatched_fraction(*map(_normalised_thumbnail, images[start : start + 2])) > LIKELY
+    )
     if len(list(islice(cuts, majority))) == majority:
         folder = images[0].parent
         finding = f"{folder} holds separate photos ({_first_names(images)}), not the frames of one clip"

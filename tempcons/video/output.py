@@ -15,13 +15,13 @@ from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
-from tempcons.video.depth import add_change, onto_source, source_depth, with_channels
+from tempcons.video.depth import add_change, restore_depth, source_depth, with_channels
 from tempcons.video.encode import COMMENT, VideoSettings
 from tempcons.video.image_file import read_image
 from tempcons.video.labels import with_label
 from tempcons.video.photo import read_metadata, write_photo
 from tempcons.video.read import decode_frames, probe
-from tempcons.video.transparency import change_layers, on_grey
+from tempcons.video.transparency import change_layers, composite_on_grey
 from tempcons.video.write import settings_like, write_video
 
 log = logging.getLogger(__name__)
@@ -116,7 +116,7 @@ def write_full(
     is_vp9 = clip.has_alpha and clip.source.suffix.lower() in VP9_FILES and not config.lossless
     deep = is_deep(clip.source, config.keep_depth and not is_vp9)  # VP9 has alpha with 8 bits only
     kind = "webm" if is_vp9 else "mov" if clip.has_alpha or (deep and config.lossless) else "mp4"
-    frames = onto_source(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha)
+    frames = restore_depth(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha)
     with opencv_in_one_thread():  # the frames are pasted in several
         files = {"full": write_video(targets.folder / f"{targets.full}.{kind}", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
@@ -156,7 +156,7 @@ def save_photo(targets: Targets, photo: Clip, config: RenderConfig) -> dict[str,
     metadata, deep = read_metadata(photo.source, config.keep_location), is_deep(photo.source, config.keep_depth)
     if deep or photo.has_alpha or config.layer:
         source = read_image(photo.source)
-        before = on_grey(source)
+        before = composite_on_grey(source)
     if deep or photo.has_alpha:
         source = read_image(photo.source, deep) if deep else source
         pixels = add_change(with_channels(source, photo.has_alpha), before, edited)

@@ -11,7 +11,7 @@ FEATHER_PX = 9  # distance over which a layer fades out
 CHUNK_ROWS = 256  # converted to float at once; a whole large photo would take gigabytes
 
 
-def on_grey(picture: np.ndarray) -> np.ndarray:
+def composite_on_grey(picture: np.ndarray) -> np.ndarray:
     """Composite a uint8 or uint16 image (H, W, 3 or 4) on grey, giving (H, W, 3) RGB."""
     if picture.shape[2] == 3:
         return picture

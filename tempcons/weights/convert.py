@@ -11,10 +11,10 @@ def keep_convolutions(path: Path) -> None:
     """
     from safetensors.torch import save  # torch takes seconds to load
 
-    from tempcons.weights.load import reading
+    from tempcons.weights.load import explain_read_errors
     from tempcons.weights.pickles import as_tensor, read_pickle
 
-    with reading(path):
+    with explain_read_errors(path):
         state = read_pickle(path)
         if "AlexNet_0" in state:
             layers = [state["AlexNet_0"][f"Conv_{index}"] for index in range(5)]
@@ -33,9 +33,9 @@ def keep_text_half(path: Path) -> None:
     import torch
     from safetensors.torch import save
 
-    from tempcons.weights.load import reading
+    from tempcons.weights.load import explain_read_errors
 
-    with reading(path), path.open("rb") as file:
+    with explain_read_errors(path), path.open("rb") as file:
         header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
         start, kept = file.tell(), {}
         for name in (name for name in header if name.startswith("text.")):

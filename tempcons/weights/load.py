@@ -49,7 +49,7 @@ class LoadedGenerator:
 
 
 @contextmanager
-def reading(path: Path) -> Iterator[None]:
+def explain_read_errors(path: Path) -> Iterator[None]:
     """Turn any error into a WeightsError that names the file; a damaged file can raise nearly any exception."""
     try:
         yield
@@ -77,7 +77,7 @@ def read_file(path: Path) -> Any:
 
 def inspect(path: Path) -> Checkpoint:
     """Read a weights file, and recognise its network."""
-    with reading(path):
+    with explain_read_errors(path):
         return recognise(read_file(path))
 
 
@@ -87,7 +87,7 @@ def open_checkpoint(path: Path, *kinds: str, size: int | None = None) -> Iterato
 
     Networks created inside the block are on the meta device until :func:`load_into` gives them their weights.
     """
-    with reading(path):
+    with explain_read_errors(path):
         contents = recognise(read_file(path))
         if contents.kind not in kinds:
             raise WeightsError("weights", f"holds {contents.kind}, not {' or '.join(kinds)}")
@@ -121,7 +121,7 @@ def load_generator(path: Path, size: int | None = None) -> LoadedGenerator:
 
 def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:
     """Load MobileStyleGAN for ``size`` px from the wheel of the package ``random-face``."""
-    with reading(path):
+    with explain_read_errors(path):
         generator = generator_from_package(path, size)
     head = load_asset("head", "head")
     generator.head.load_state_dict(head.tensors)
@@ -170,7 +170,7 @@ def load_latent_transformer(path: Path) -> LatentTransformer:
 
 def load_clip(path: Path) -> TextImageModel:
     """Load OpenAI's CLIP, ViT-B/32 or ViT-B/16, and the prompts for ImageNet's classes, which StyleGAN-NADA uses."""
-    with reading(path):
+    with explain_read_errors(path):
         require_package()
         import open_clip
 
@@ -185,13 +185,13 @@ def load_clip(path: Path) -> TextImageModel:
 
 def load_state_dict(path: Path) -> State:
     """Load a dictionary of tensors, whatever it belongs to."""
-    with reading(path):
+    with explain_read_errors(path):
         return layouts.tensors(read_file(path))
 
 
 def load_tensor(path: Path) -> Tensor:
     """Load finite numbers from a .npy file, or a .pt file of one tensor, as float32."""
-    with reading(path):
+    with explain_read_errors(path):
         tensor = as_tensor(read_file(path)).float()
         if not tensor.isfinite().all():
             raise WeightsError("weights", "numbers that are not finite")

@@ -57,19 +57,19 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
     ],
 )
 def test_a_step_depends_on_what_it_imports(package, file, step, counts):
-    before = step_code.step_code(f"tempcons.{step}")
+    before = step_code.hash_code(f"tempcons.{step}")
     with (package / file).open("a", encoding="utf-8") as module:
         module.write("\nmore = 1\n")
     step_code._read.cache_clear()
-    assert (step_code.step_code(f"tempcons.{step}") != before) == counts
+    assert (step_code.hash_code(f"tempcons.{step}") != before) == counts
 
 
 @pytest.mark.parametrize("step", ["faces.align", "inversion.invert"])
 def test_no_line_of_compositing_invalidates_the_inversion(package, step):
-    before = step_code.step_code(f"tempcons.{step}")
+    before = step_code.hash_code(f"tempcons.{step}")
     for file in [*(package / "compositing").glob("*.py"), package / "faces" / "mesh_tracking.py"]:
         change(file, "", "more = 1\n")
-    assert step_code.step_code(f"tempcons.{step}") == before
+    assert step_code.hash_code(f"tempcons.{step}") == before
 
 
 def test_every_way_to_import_counts(package):
@@ -83,5 +83,5 @@ def test_every_way_to_import_counts(package):
         for value in "12":
             (package / "mine" / "loss.py").write_text(f"loss = {value}", encoding="utf-8")
             step_code._read.cache_clear()
-            keys.add(step_code.step_code("tempcons.consistency.step"))
+            keys.add(step_code.hash_code("tempcons.consistency.step"))
     assert len(keys) == 6

@@ -7,8 +7,8 @@ import torch
 from template_face import geometry_of
 from tiny import tiny_codes, tiny_generator
 
-from tempcons.compositing.close_up import SIZE, close_up
-from tempcons.compositing.regions import region_of
+from tempcons.compositing.close_up import SIZE, render_close_up
+from tempcons.compositing.regions import region_mask
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.results import Aligned, Rendering
@@ -32,13 +32,13 @@ def test_a_large_face_is_drawn_finer_in_the_light_of_its_learned_frames() -> Non
     learned = Frames(np.full((1, 256, 256, 3), 100, np.uint8))
     rendering = Rendering(codes=codes, generator=generator, frames=learned, folder=Path())
     fine, eyes, coarse = (
-        close_up(rendering, aligned_of(learned, side), region, torch.device("cpu"))(0, SIZE)
+        render_close_up(rendering, aligned_of(learned, side), region, torch.device("cpu"))(0, SIZE)
         for side, region in ((600, "crop"), (600, "eyes"), (300, "crop"))
     )
     assert fine.shape == (SIZE, SIZE, 3) and fine.std() > 0 and coarse.std() == 0
     np.testing.assert_allclose(fine.reshape(256, 2, 256, 2, 3).mean((1, 3)), 100, atol=1)
     assert abs(fine.mean() - 100) < 1 and generator.size == 256
-    shown = region_of(aligned_of(learned, 600), 0, SIZE, "eyes")
+    shown = region_mask(aligned_of(learned, 600), 0, SIZE, "eyes")
     np.testing.assert_allclose(eyes[shown], fine[shown], atol=1e-3)  # what is around them isn't drawn anew
     assert (eyes[440:] == 100).all()
 
@@ -49,5 +49,5 @@ def test_other_generators_frames_are_taken_as_they_are() -> None:
     frames = Frames(to_frames(generator.synthesis(tiny_codes(generator))))
     drawing = Rendering(codes=tiny_codes(generator), generator=generator, frames=frames, folder=Path())
     np.testing.assert_array_equal(
-        close_up(drawing, aligned_of(frames, 900), "crop", torch.device("cpu"))(1, 32), frames.take([1])[0]
+        render_close_up(drawing, aligned_of(frames, 900), "crop", torch.device("cpu"))(1, 32), frames.take([1])[0]
     )

@@ -7,8 +7,8 @@ import numpy as np
 import pytest
 from template_face import geometry_of
 
-from tempcons.compositing.detail import detail_patches, leaves_eyes, stubble_that_goes
-from tempcons.compositing.filters import GRID, load
+from tempcons.compositing.detail import detail_patches, preserves_eyes, removed_stubble_mask
+from tempcons.compositing.image_ops import GRID, load
 from tempcons.compositing.paste import paste
 from tempcons.compositing.regions import soften
 from tempcons.faces.crop import corners
@@ -44,7 +44,7 @@ def transfer(
     """Results (SIDE, SIDE, 3) of TOTAL equal frames."""
     shown, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
     mask, drawn = soften(np.ones((GRID, GRID), bool), 0.1), [partial(load, Frames(frames)) for frames in (old, new)]
-    own_eyes = not removes_glasses and leaves_eyes(aligned_of(shown), Frames(old), Frames(new))
+    own_eyes = not removes_glasses and preserves_eyes(aligned_of(shown), Frames(old), Frames(new))
     layers = list(detail_patches(aligned_of(shown), drawn, GRID, own_eyes=own_eyes, removes_glasses=removes_glasses))
     assert len(layers) == TOTAL
     return [paste(source, QUAD, layer.faded(mask)) for layer in layers]
@@ -131,9 +131,9 @@ def test_all_of_a_beard_goes_though_the_generator_draws_less_of_it() -> None:
     skin = np.full((GRID, GRID, 3), 150, np.float32)
     source, before = skin + 20 * np.random.default_rng(0).standard_normal((GRID, GRID, 1), np.float32), skin.copy()
     before[180:230, 100:160] = source[180:230, 100:160]
-    gone = stubble_that_goes(source, before, skin)
+    gone = removed_stubble_mask(source, before, skin)
     assert gone[160:240, 70:190].min() > 0.95 and not gone[:120].any()
-    assert not stubble_that_goes(source, before, before).any()
+    assert not removed_stubble_mask(source, before, before).any()
 
 
 def test_a_large_generator_in_a_4k_frame() -> None:

@@ -47,7 +47,7 @@ def test_a_change_moves_with_the_face_between_two_drawn_frames(texture):
         return Patch(keep, 80 * (1 - keep[..., None]).repeat(3, 2))
 
     aligned = aligned_of(moving)
-    layers = list(propagate([mark(0), mark(3)], aligned.only([0, 3]), aligned))
+    layers = list(propagate([mark(0), mark(3)], aligned.select([0, 3]), aligned))
     assert len(layers) == 4
     for t in (1, 2):
         wanted = mark(t)

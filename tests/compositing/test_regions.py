@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from template_face import geometry_of
 
-from tempcons.compositing.regions import dilated, fit_outline, region_of, soften
+from tempcons.compositing.regions import dilated, region_mask, snap_to_edges, soften
 from tempcons.faces.crop import corners, source_to_crop, transform
 from tempcons.frames import Frames
 from tempcons.results import Aligned
@@ -38,9 +38,9 @@ def test_a_rough_mask_moves_to_the_outline() -> None:
         0, 4, (128, 128, 3)
     )
     rough = np.hypot((x - 64) / 37, (y - 64) / 44) < 1
-    fitted = fit_outline(rough, image.clip(0, 255).astype(np.uint8))
+    fitted = snap_to_edges(rough, image.clip(0, 255).astype(np.uint8))
     assert np.abs(fitted - disc).mean() < 0.3 * (rough != disc).mean()
-    plain = fit_outline(rough, np.full((128, 128, 3), 90, np.uint8))
+    plain = snap_to_edges(rough, np.full((128, 128, 3), 90, np.uint8))
     assert ((plain > 0.5) != rough).mean() < 0.02
 
 
@@ -48,7 +48,7 @@ def test_regions_lie_within_each_other_and_hold_their_landmarks() -> None:
     crop = Frames(np.zeros((1, 64, 64, 3), np.uint8))
     geometry = geometry_of(Aligned(crop, np.arange(1), FIVE[None], QUAD[None], np.ones(1, bool), (), "aligned"))
     names = "both eyes", "below hat", "face", "head", "crop"
-    regions = [region_of(geometry, 0, 128, name) for name in names]
+    regions = [region_mask(geometry, 0, 128, name) for name in names]
     assert all((inner <= outer).all() and inner.sum() < outer.sum() for inner, outer in pairwise(regions))
     x, y = transform(source_to_crop(QUAD, 128), FIVE).round().astype(int).T
-    assert regions[2][y, x].all() and region_of(geometry, 0, 128, "eyes")[y, x].tolist() == [True] * 3 + [False] * 2
+    assert regions[2][y, x].all() and region_mask(geometry, 0, 128, "eyes")[y, x].tolist() == [True] * 3 + [False] * 2

@@ -14,8 +14,8 @@ from videos import moving_square
 
 from tempcons.compositing.composite import composite
 from tempcons.compositing.layers import LayerSource, make_layer
-from tempcons.compositing.mask import blend_mask, colours_long_hair, outlines_of
-from tempcons.compositing.regions import region_of
+from tempcons.compositing.mask import blend_mask, jaw_reference_frames, recolours_long_hair
+from tempcons.compositing.regions import region_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames
@@ -121,13 +121,13 @@ def test_a_look_gives_its_colours_to_the_whole_clip(clip, aligned) -> None:
 
 @pytest.mark.parametrize("lowest", [SIZE // 2, SIZE])
 def test_hair_that_is_longer_than_the_crop_keeps_its_colour(aligned, lowest) -> None:
-    outside = ~region_of(geometry_of(aligned), 0, SIZE, "face") & (np.arange(SIZE)[:, None] < lowest)
+    outside = ~region_mask(geometry_of(aligned), 0, SIZE, "face") & (np.arange(SIZE)[:, None] < lowest)
     after = Frames(np.where(outside[..., None], np.uint8(150), aligned.frames.array))
-    assert colours_long_hair(geometry_of(aligned), aligned.frames, after) == (lowest == SIZE)
+    assert recolours_long_hair(geometry_of(aligned), aligned.frames, after) == (lowest == SIZE)
 
 
 def test_an_edit_leaves_out_what_is_drawn_next_to_the_face(aligned) -> None:
-    face = region_of(geometry_of(aligned), 0, 128, "face")
+    face = region_mask(geometry_of(aligned), 0, 128, "face")
     left = face & np.roll(face, 6, axis=1)  # long hair has come over the rest
     before, after = (Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, left))
     aligned = replace(aligned, frames=before)
@@ -140,11 +140,15 @@ def test_an_edit_leaves_out_what_is_drawn_next_to_the_face(aligned) -> None:
 
 def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -> None:
     before = Frames(np.full((1, 128, 128, 3), 180, np.uint8))
-    aligned, face = replace(aligned.only([0]), frames=before), region_of(geometry_of(aligned), 0, 128, "face")
+    aligned, face = replace(aligned.select([0]), frames=before), region_mask(geometry_of(aligned), 0, 128, "face")
     lips, hair, beard = (Frames(before.array.copy()) for _ in range(3))
     lips.array[0, 88:98, 50:78], hair.array[0, ~face, :], beard.array[0, 80:] = 60, 60, 60
     hair.array[0, 100:, 50:78] = 180
-    assert [len(outlines_of(geometry_of(aligned), before, after)) for after in (lips, hair, beard)] == [0, 2, 2]
+    assert [len(jaw_reference_frames(geometry_of(aligned), before, after)) for after in (lips, hair, beard)] == [
+        0,
+        2,
+        2,
+    ]
     free, fitted = (blend_mask(geometry_of(aligned), outlines, "face", DETAIL, 0, 128) for outlines in ([], [before]))
     assert (free >= fitted).all() and free[~face].sum() > 1.5 * fitted[~face].sum()
 
@@ -161,7 +165,7 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
 @pytest.mark.parametrize(("config", "drawn"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["carried", "drawn"])
 def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, drawn) -> None:
     aligned = replace(aligned, cuts=())
-    edited = edit_of(aligned.only(drawn), [50 * at for at in drawn])
+    edited = edit_of(aligned.select(drawn), [50 * at for at in drawn])
     frames = replaced(clip, aligned, edited, config, cache=tmp_path).frames
     in_order = np.stack(list(frames.stream()))
     assert (in_order != clip.frames.array).any(axis=(1, 2, 3)).nonzero()[0].tolist() == WITH_FACE.tolist()

@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from tempcons.compositing.filters import blur
+from tempcons.compositing.image_ops import blur
 from tempcons.compositing.lipstick import Lipstick
 from tempcons.compositing.smooth_skin import BROWS, SmoothSkin
 from tempcons.faces import mesh

@@ -4,7 +4,7 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.smoothing import Drawn, motion_of, smooth_along_motion, warp_image
+from tempcons.compositing.smoothing import CropValues, estimate_motion, smooth_along_motion, warp_image
 
 SIDE, TOTAL, STEP = 64, 16, 1
 
@@ -19,7 +19,7 @@ def texture() -> np.ndarray:
 def test_a_single_flicker_is_spread_and_the_order_stays(texture) -> None:
     flicker = 0.01  # levels: a strong one counts as another picture
     values = [np.full((SIDE, SIDE, 1), flicker * (at == 8), np.float32) for at in range(17)]
-    frames = list(smooth_along_motion(map(Drawn, values, range(17)), motion_of(lambda at: texture)))
+    frames = list(smooth_along_motion(map(CropValues, values, range(17)), estimate_motion(lambda at: texture)))
     assert [frame.at for frame in frames] == list(range(17))
     means = np.array([frame.values.mean() for frame in frames]) / flicker
     np.testing.assert_allclose(means[4:13], np.array([0, 1, 2, 3, 4, 3, 2, 1, 0]) / 16, atol=1e-6)
@@ -33,7 +33,7 @@ def test_what_moves_with_the_face_stays_sharp(texture) -> None:
     clean = [np.roll(square, STEP * at, axis=1) for at in range(TOTAL)]
     noisy = [image + 10 * random.standard_normal(image.shape).astype(np.float32) for image in clean]
     sources = [np.roll(texture, STEP * at, axis=1) for at in range(TOTAL)]
-    drawn = list(smooth_along_motion(map(Drawn, noisy, range(TOTAL)), motion_of(sources.__getitem__)))
+    drawn = list(smooth_along_motion(map(CropValues, noisy, range(TOTAL)), estimate_motion(sources.__getitem__)))
     inner = slice(4, -4)
     errors = [np.abs(frame.values - image)[inner, inner].mean() for frame, image in zip(drawn, clean, strict=True)]
     before = [np.abs(image - true)[inner, inner].mean() for image, true in zip(noisy, clean, strict=True)]
@@ -43,14 +43,14 @@ def test_what_moves_with_the_face_stays_sharp(texture) -> None:
 def test_what_changes_at_once_does_not_blur(texture) -> None:
     """A mouth that opens while the source is still."""
     values = [np.full((SIDE, SIDE, 1), 100 * (at >= 8), np.float32) for at in range(16)]
-    drawn = list(smooth_along_motion(map(Drawn, values, range(16)), motion_of(lambda at: texture)))
+    drawn = list(smooth_along_motion(map(CropValues, values, range(16)), estimate_motion(lambda at: texture)))
     for frame, value in zip(drawn, values, strict=True):
         np.testing.assert_allclose(frame.values, value, atol=1e-3)
 
 
 def test_one_frame_stays_as_it_is(texture) -> None:
     image = np.random.default_rng(0).standard_normal((SIDE, SIDE, 7)).astype(np.float32)
-    [alone] = smooth_along_motion([Drawn(image, 0)], motion_of(lambda at: texture))
+    [alone] = smooth_along_motion([CropValues(image, 0)], estimate_motion(lambda at: texture))
     np.testing.assert_allclose(alone.values, image, rtol=1e-6)
 
 

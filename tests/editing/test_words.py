@@ -5,7 +5,7 @@ import torch
 from composed import parsed
 
 from tempcons.editing import words
-from tempcons.editing.words import FARTHEST, GOAL, LEAST, SeenInCodes, load_change
+from tempcons.editing.words import FARTHEST, GOAL, LEAST, LinearTextModel, load_change
 from tempcons.weights import assets, registry
 from tempcons.weights.assets import save_asset
 
@@ -36,7 +36,7 @@ def test_codes_change_until_the_text_is_true_and_nowhere_else():
     expected = torch.zeros(8, WIDTH)
     expected[:2, 0] = GOAL
     torch.testing.assert_close(change(codes), expected)
-    torch.testing.assert_close(SeenInCodes().change(codes, HAT)[:, 1], torch.tensor([0.0] * 2 + [GOAL] * 6))
+    torch.testing.assert_close(LinearTextModel().change(codes, HAT)[:, 1], torch.tensor([0.0] * 2 + [GOAL] * 6))
 
 
 def test_what_is_already_true_changes_little():
@@ -64,5 +64,5 @@ def test_codes_go_no_farther_than_faces_bear():
 )
 def test_a_text_that_faces_hardly_show_is_said_to_be_one(text, strange, is_seen, monkeypatch, caplog):
     monkeypatch.setattr(words, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, strange]))
-    words.announce(parsed("edit=words", f"edit.target='{text}'").edit, "mobile")
+    words.log_prompts(parsed("edit=words", f"edit.target='{text}'").edit, "mobile")
     assert ("edit=nada_text 'edit.target=" in caplog.text) != is_seen

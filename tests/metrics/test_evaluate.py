@@ -11,7 +11,7 @@ from torchvision.transforms.functional import gaussian_blur
 from tempcons.errors import InputError
 from tempcons.frames import Frames, to_frames
 from tempcons.metrics.evaluate import Evaluator, VideoMetrics
-from tempcons.metrics.ewarp import MeanOver
+from tempcons.metrics.ewarp import NanMean
 from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import DISFlow, FarnebackFlow
 
@@ -130,7 +130,7 @@ def test_sharpness_by_hand():
 
 def test_distance_is_averaged_over_frames():
     x, y = torch.zeros(4, 3, 8, 8), torch.arange(4.0).view(4, 1, 1, 1).expand(4, 3, 8, 8)
-    metric = MeanOver(difference)
+    metric = NanMean(difference)
     metric.update(x[:1], y[:1])
     metric.update(x[1:], y[1:])
     assert metric.compute() == (0 + 1 + 4 + 9) / 4

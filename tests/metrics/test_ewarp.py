@@ -7,12 +7,12 @@ import torch
 from torch import Tensor
 
 from tempcons.metrics.ewarp import (
-    MeanOver,
+    NanMean,
     WarpError,
     e_warp,
     e_warp_lai2018,
     mean_motion,
-    mean_of,
+    running_mean,
 )
 
 
@@ -50,9 +50,9 @@ def test_pairs_without_a_visible_pixel_are_left_out():
     flow, mask = still(2)
     mask[1] = 0
     metric = WarpError()
-    assert mean_of(metric) is None
+    assert running_mean(metric) is None
     assert math.isnan(metric(a[1:], b[1:], flow[1:], mask[1:]))
-    assert mean_of(metric) is None
+    assert running_mean(metric) is None
     metric.update(a, b, flow, mask)
     torch.testing.assert_close(metric.compute(), e_warp(a[:1], b[:1], flow[:1], mask[:1])[0])
 
@@ -62,7 +62,7 @@ def test_every_pair_counts_once_however_batched(measure):
     a, b = noise(4), noise(4, seed=1)
     flow, mask = still(4)
     last = mask if measure is e_warp else flow
-    whole, parts = MeanOver(measure), MeanOver(measure)
+    whole, parts = NanMean(measure), NanMean(measure)
     whole.update(a, b, flow, last)
     for part in (slice(0, 1), slice(1, 4)):
         parts.update(a[part], b[part], flow[part], last[part])
@@ -74,7 +74,7 @@ def test_motion_is_that_of_visible_pixels():
     flow[:, 0, :2], flow[:, 1, :2] = 3, 4
     assert mean_motion(flow, mask).item() == 2.5
     mask[:, :, 2:] = 0
-    metric = MeanOver(mean_motion)
+    metric = NanMean(mean_motion)
     metric.update(flow, mask)
     assert metric.compute() == 5
 

@@ -9,8 +9,8 @@ import torch
 from safetensors.torch import load_file
 
 from tempcons.frames import to_images
-from tempcons.metrics.ewarp import MeanOver, e_warp_lai2018
-from tempcons.warp import inside, round_trip_error, visible_lai, visible_xu, warp
+from tempcons.metrics.ewarp import NanMean, e_warp_lai2018
+from tempcons.warp import in_bounds_mask, round_trip_error, visible_lai, visible_xu, warp
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = Path(os.environ.get("TEMPCONS_ORACLES", ROOT / "../shared/oracles"))
@@ -54,7 +54,7 @@ def test_warped_next_frame(case):
 def test_warp_error_of_lai2018(case):
     pair = *frame_pairs(case), case["in/flow_fw"], case["in/flow_bw"]
     close(e_warp_lai2018(*pair), case["out/warp_error_per_pair"].flatten())
-    metric = MeanOver(e_warp_lai2018)
+    metric = NanMean(e_warp_lai2018)
     for index in range(len(pair[0])):
         metric.update(*(tensor[index : index + 1] for tensor in pair))
     close(metric.compute(), case["out/warp_error_video"].flatten()[0])
@@ -69,6 +69,6 @@ def test_round_trip_error(case):
 
 def test_forward_backward_check(case):
     flows = case["in/flow_fw"], case["in/flow_bw"]
-    within = inside(flows[0])
+    within = in_bounds_mask(flows[0])
     # Ours also masks pixels that leave the image; the reference judges them by the check alone.
     mostly_equal(visible_xu(*flows), within * (1 - case["out/veg_occ_bidirection"].float()))

@@ -4,7 +4,7 @@ import pytest
 import torch
 from tiny import tiny_codes, tiny_generator, tiny_mobile
 
-from tempcons.editing.kept_noise import with_less_noise
+from tempcons.editing.kept_noise import attenuate_noise
 from tempcons.editing.load import add_change
 from tempcons.networks.generator import noise_at
 from tempcons.weights.stored import save_generator, saved_generator
@@ -31,7 +31,7 @@ def test_learned_noises_begin_as_the_networks_own_and_are_kept(make, tmp_path):
     save_generator(tmp_path / "clip.safetensors", clip)
     assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), changed)
     torch.testing.assert_close(
-        with_less_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
+        attenuate_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
     )
 
 
@@ -48,7 +48,7 @@ def test_learned_noises_change_with_the_last_row_of_the_codes(tmp_path):
     save_generator(tmp_path / "clip.safetensors", clip)
     assert torch.equal(saved_generator(tmp_path / "clip.safetensors").synthesis(codes), clip.synthesis(codes))
     torch.testing.assert_close(
-        with_less_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
+        attenuate_noise(clip, base, torch.zeros(1, 1, 1, 1)).synthesis(codes), base.synthesis(codes)
     )
 
 

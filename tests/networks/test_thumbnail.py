@@ -29,4 +29,4 @@ def test_a_window_is_a_part_of_the_proxy_image(family):
         (slice(48, 108), slice(36, 92)),
     )
     whole = proxy.synthesis(code)
-    torch.testing.assert_close(proxy.draw_window(code, *window), whole[(..., *window)], atol=0.02, rtol=0)
+    torch.testing.assert_close(proxy.render_window(code, *window), whole[(..., *window)], atol=0.02, rtol=0)

@@ -15,6 +15,6 @@ def test_a_window_has_the_pixels_and_gradients_of_the_whole_image(size, window):
     for noise in generator.learn_noises([16, 64], changes=2):
         noise.data.normal_(std=0.1)
     codes = torch.randn(2, 18, 8, dtype=torch.float64, requires_grad=True)
-    both = generator.draw_window(codes, *window), generator.synthesis(codes)[(..., *window)]
+    both = generator.render_window(codes, *window), generator.synthesis(codes)[(..., *window)]
     torch.testing.assert_close(*both)
     torch.testing.assert_close(*(torch.autograd.grad(image.square().sum(), codes) for image in both))

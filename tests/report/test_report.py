@@ -106,7 +106,7 @@ def test_whole_frames_are_measured_once_and_made_smaller(tmp_path, monkeypatch):
     # The last two frames show no face.
     ids = np.arange(FRAMES - 2)
     points, quads = (one[None].repeat(len(ids), 0) for one in (FACE - 5, quad))
-    geometry = geometry_of(Aligned(source.only(ids), ids, points, quads, np.ones(len(ids), bool), (), "a"))
+    geometry = geometry_of(Aligned(source.select(ids), ids, points, quads, np.ones(len(ids), bool), (), "a"))
     context = small_context(tmp_path, replace(small_family(), flow=DISFlow()))
 
     def compare(videos):

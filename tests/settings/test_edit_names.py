@@ -7,7 +7,7 @@ import pytest
 
 import tempcons
 from tempcons.api import compose
-from tempcons.config import build
+from tempcons.config import build_dataclass
 from tempcons.editing import words
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError
@@ -29,7 +29,7 @@ NAMED = {
 
 
 def stacked(*texts: str) -> EditConfig:
-    return parse_edit({"name": "stack", "description": "", "stack": list(texts)}, build)
+    return parse_edit({"name": "stack", "description": "", "stack": list(texts)}, build_dataclass)
 
 
 @pytest.mark.parametrize(("name", "text"), [(name, text) for name in NAMED for text in NAMED[name].split("; ")])
@@ -102,18 +102,18 @@ def test_what_the_tokenizer_does_not_know_is_refused_before_the_download(text, f
 
 
 def test_known_accents_are_read_and_an_unread_end_is_announced(tokenizer_only, monkeypatch, caplog):
-    monkeypatch.setattr(words, "is_shown", lambda part: True)
+    monkeypatch.setattr(words, "is_renderable", lambda part: True)
     edit = stacked("Beyoncé's “look”", "Beyonce\u0301")
     words.check_texts(edit, "mobile")
-    words.announce(edit, "mobile")
+    words.log_prompts(edit, "mobile")
     assert "first 63 tokens" not in caplog.text
-    words.announce(stacked("very " * 20 + "old"), "mobile")
+    words.log_prompts(stacked("very " * 20 + "old"), "mobile")
     assert "first 63 tokens" in caplog.text
 
 
 def test_a_negation_in_an_explicit_target_is_warned_of(monkeypatch, caplog):
-    monkeypatch.setattr(words, "is_shown", lambda part: True)
-    words.announce(compose("edit.target=no beard").edit, "mobile")
+    monkeypatch.setattr(words, "is_renderable", lambda part: True)
+    words.log_prompts(compose("edit.target=no beard").edit, "mobile")
     assert "'edit=no beard' resolves it" in caplog.text
 
 

@@ -54,7 +54,7 @@ def test_a_named_sweep_ends_as_its_latest_command_did(tmp_path: Path, monkeypatc
     write_job(tmp_path / "a", "alpha=1", "logger.wandb=disabled")
     write_json(write_job(tmp_path / "b", "alpha=-1") / "status.json", {"state": "failed"})
     write_job(tmp_path / "c", "alpha=2")
-    monkeypatch.setattr(results, "planned", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
+    monkeypatch.setattr(results, "planned_jobs", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
     assert count(read_jobs(tmp_path)) == "2 done, 1 failed"
     latest = read_jobs(tmp_path, latest=True)
     assert count(latest) == "2 done" and list(latest.columns) == ["state", "error", "alpha"]

@@ -6,7 +6,7 @@ from torch import nn
 
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.stylegan2 import Generator
-from tempcons.training.muon import MOMENTUM, RMS, Muon, is_kernel, orthogonalised, with_kernels
+from tempcons.training.muon import MOMENTUM, RMS, Muon, is_kernel, orthogonalised, parameter_groups
 
 
 @pytest.mark.parametrize("shape", [(16, 90), (90, 16), (20, 20)])
@@ -22,7 +22,7 @@ def learner(kernel_rate: float | None) -> tuple[nn.ParameterList, Muon]:
     """A kernel, a weight of styles and a bias, and their optimiser."""
     torch.manual_seed(3)
     parts = nn.ParameterList(nn.Parameter(torch.randn(shape)) for shape in ((1, 16, 4, 3, 3), (6, 5), (6,)))
-    return parts, Muon(with_kernels(parts, 1e-2, kernel_rate), lr=1e-2)
+    return parts, Muon(parameter_groups(parts, 1e-2, kernel_rate), lr=1e-2)
 
 
 def learn(parts: nn.ParameterList, optimiser: torch.optim.Optimizer, steps: int) -> None:

@@ -5,7 +5,7 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.video.buffer import RgbBuffer, YuvBuffer, whole
+from tempcons.video.buffer import RgbBuffer, YuvBuffer, full_window
 from tempcons.video.colour import ACCURATE, BT601, BT709, Colour
 from tempcons.video.shown import Orientation
 
@@ -45,7 +45,7 @@ def test_downscaled_window_is_the_mean_of_its_pixels(step):
 @pytest.mark.parametrize("flags", [(True, True, False), (True, False, True), (False, True, True)])
 def test_rotated_video_is_read_upright(flags):
     frame = YuvBuffer(yuv_frame(Colour(), "yuv420p"), Colour(), Orientation(*flags))
-    assert np.abs(frame.read(whole(frame)) - Orientation(*flags).apply(PIXELS).astype(int)).mean() < 1
+    assert np.abs(frame.read(full_window(frame)) - Orientation(*flags).apply(PIXELS).astype(int)).mean() < 1
 
 
 def test_buffer_does_not_modify_its_input():

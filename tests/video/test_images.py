@@ -10,7 +10,7 @@ from PIL import Image
 from videos import moving_square
 
 from tempcons.video.images import list_images, missing_numbers, natural_key, read_images
-from tempcons.video.transparency import on_grey
+from tempcons.video.transparency import composite_on_grey
 
 FRAMES = moving_square(20)
 
@@ -41,7 +41,7 @@ def test_images_of_any_depth(tmp_path) -> None:
     Image.fromarray(gray.astype(np.uint16) * 257).save(tmp_path / "2.png")
     Image.fromarray(np.dstack([gray] * 3 + [np.full_like(gray, 255)])).save(tmp_path / "10.png")
     for image in read_images(list_images(tmp_path)):
-        np.testing.assert_array_equal(on_grey(image), np.dstack([gray] * 3))
+        np.testing.assert_array_equal(composite_on_grey(image), np.dstack([gray] * 3))
 
 
 def test_exif_orientation_is_applied(tmp_path) -> None:

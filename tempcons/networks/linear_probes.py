@@ -8,7 +8,7 @@ import torch
 from torch import Tensor, nn
 
 
-class Readouts(nn.Module):
+class LinearProbes(nn.Module):
     """Projects codes (B, L, D) so that K linear probes take the typical values of a face without the attribute.
 
     Args:
