@@ -1,35 +1,38 @@
 app_name: tempcons
 header: |
-  tempcons: edit a video of a face so that the edit does not flicker.
-footer: |
-  Any setting can be overridden: ${program:} edit=surprised alpha=0.08 phase2.epochs=3
-  Sweeps: ${program:} -m lambda_r=50,200 alpha=0.04,0.12
-  All settings with their values: ${program:} --cfg job
+  tempcons: edit a face in a video so that the edit does not flicker.
 
-  Other commands, each with its own --help:
-  ${program:} apply beard talk.mp4              a ready-made filter, or a run's, on videos and photos
-  ${program:} frame talk.mp4                    a good frame to paint on
-  ${program:} paint talk.mp4 painted.png        what you painted on it, in the whole video
-  ${program:} steady original.mp4 edited.mp4    take the flicker out of a video that another tool edited
-  ${program:} compare source.mp4 a.mp4 b.mp4    score the videos of any tools on the face
-  ${program:} metrics result.mp4                E_warp, LPIPS and sharpness of any videos
-  ${program:} app                               the page in your browser
-  ${program:} sweep table FOLDER                status, tables and report of a sweep
-  ${program:} weights list                      list, fetch and verify the networks
-  ${program:} doctor                            try each stage on this machine, for a bug report
+  ${program:} clip.path=talk.mp4 edit=beard     edit a video or photo; the result is in outputs/latest
+
+  == other commands, each with its own --help ==
+  ${program:} apply beard talk.mp4              apply a ready-made filter, or a run's, to videos and photos
+  ${program:} frame talk.mp4                    write a frame to paint on
+  ${program:} paint talk.mp4 painted.png        apply a painted frame to the whole video
+  ${program:} steady original.mp4 edited.mp4    remove the flicker from another tool's edit
+  ${program:} compare source.mp4 a.mp4 b.mp4    score any tools' edits of a video on the face
+  ${program:} metrics result.mp4                measure E_warp, LPIPS and sharpness of any video
+  ${program:} app                               edit in your browser
+  ${program:} sweep table FOLDER                show a sweep's status, tables or report
+  ${program:} weights list                      list, download or verify the networks
+  ${program:} doctor                            test each stage on this machine, for a bug report
+footer: |
+  Override any setting: ${program:} edit=surprised alpha=0.08 phase2.epochs=3
+  Run a sweep: ${program:} -m lambda_r=50,200 alpha=0.04,0.12
+  Print all settings with their values: ${program:} --cfg job
+  docs/reference.md explains each of them.
 template: |
   ${hydra.help.header}
   == phases (phase=...) ==
-  direct     the edit frame by frame, nothing more
+  direct     only the frame-by-frame edit
   latent     phase 1: an MLP refines the W+ codes
   generator  phase 2 alone: the generator is tuned
   both       phase 1, then phase 2
-  full       both, then the face pasted back into the full frames, with the source's sound
+  full       both phases, then the edit is composited into the source video (default)
 
   == edits (edit=...) ==
   ${edits:}
 
-  == choices (group=option): edits, families, clips, recipes, ... ==
+  == groups and their options (group=option) ==
   $APP_CONFIG_GROUPS
 
   ${hydra.help.footer}
