@@ -1,4 +1,4 @@
-"""Blinks, which stay whatever a replacement shows there."""
+"""Preserve the source's blinks, whatever a replacement layer renders for the eyes."""
 
 from collections.abc import Callable, Iterator
 
@@ -11,37 +11,41 @@ from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, StreamedFrames
 
-USUAL = 75  # percentile of a scene that tells how far the person's eyes are open
-CLOSED = 0.5, 0.7  # fraction of that: eyes are closed below the first, and open above the second
-AROUND, FEATHER = 21, 2.5  # px of GRID: an eye that is rendered wide open is larger than the source's
+OPEN_PERCENTILE = 75  # percentile of a scene's eye openings that counts as the person's normal opening
+OPENING_RAMP = 0.5, 0.7  # fraction of the normal opening: closed below the first value, open above the second
+EYE_DILATION, FEATHER_SIGMA = 21, 2.5  # px at GRID; an eye that is rendered wide open is larger than the source's
 
 
-def find_blinks(geometry: Geometry) -> Callable[[int], np.ndarray]:
-    """From the index of a frame to (GRID, GRID) in [0, 1]: 1 around both eyes while one is closed."""
+def blink_masks(geometry: Geometry) -> Callable[[int], np.ndarray]:
+    """Return a function from a frame index to a mask (GRID, GRID) in [0, 1] that covers both eyes during a blink."""
     opening = np.minimum(*(mesh.opening(geometry.points, eye) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)))
-    relative = [opening[scene] / (np.percentile(opening[scene], USUAL) + 1e-6) for scene in geometry.aligned.scenes]
-    closed = 1 - ramp(np.concatenate(relative), CLOSED)
+    relative = [
+        opening[scene] / (np.percentile(opening[scene], OPEN_PERCENTILE) + 1e-6) for scene in geometry.aligned.scenes
+    ]
+    closed = 1 - ramp(np.concatenate(relative), OPENING_RAMP)
 
-    def blink(index: int) -> np.ndarray:
+    def blink_mask(index: int) -> np.ndarray:
         if not closed[index]:
             return np.zeros((GRID, GRID), np.float32)
-        eyes = cv2.dilate(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), disc(AROUND))
-        return float(closed[index]) * blur(eyes, FEATHER)
+        eyes = cv2.dilate(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), disc(EYE_DILATION))
+        return float(closed[index]) * blur(eyes, FEATHER_SIGMA)
 
-    return blink
+    return blink_mask
 
 
 def restore_blinks(frames: Frames, direct: Frames, geometry: Geometry) -> Frames:
-    """Frames of the phases, which take a blink for flicker, with the direct edit's eyes while the source blinks.
+    """Copy the direct edit's eyes into ``frames`` wherever the source blinks.
+
+    The consistency phases treat a blink as flicker and smooth it away.
 
     Args:
-        frames, direct: (T, S, S, 3) uint8, one for each of the geometry's.
+        frames, direct: (T, S, S, 3) uint8 after the phases and before them, one per frame of ``geometry``.
     """
-    blink = find_blinks(geometry)
+    blink_mask = blink_masks(geometry)
 
     def frames_from(first: int) -> Iterator[np.ndarray]:
-        for at in range(first, len(frames)):
-            share = cv2.resize(blink(at), frames.size[::-1])
-            yield cv2.blendLinear(direct.take(at), frames.take(at), share, 1 - share)
+        for index in range(first, len(frames)):
+            weight = cv2.resize(blink_mask(index), frames.size[::-1])
+            yield cv2.blendLinear(direct.take(index), frames.take(index), weight, 1 - weight)
 
     return Frames(StreamedFrames((len(frames), *frames.size), frames_from))

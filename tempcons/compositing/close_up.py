@@ -1,8 +1,8 @@
-"""Faces that are large in the frame, drawn finer than the clip was learned.
+"""Render faces that are large in the frame at a higher resolution than the clip was inverted at.
 
-The small generator has a head for 256 px in place of its last blocks. The same features lead through these blocks to
-512 px, with rims and lashes as sharp as a camera's. Light and colour stay those of the learned frames. Only the part of
-the crop that an edit may change is drawn so.
+The mobile generator replaces its last blocks with a 256 px output head. Running the same features through those blocks
+instead gives 512 px, with rims and lashes as sharp as a camera's. Light and colour still come from the 256 px frames.
+Only the part of the crop that an edit may change is rendered this way.
 """
 
 import copy
@@ -12,9 +12,9 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.image_ops import blur, load
-from tempcons.compositing.keyframes import Picture
-from tempcons.compositing.regions import OUTLINE, Region, region_mask
+from tempcons.compositing.image_ops import blur, load_crop
+from tempcons.compositing.keyframes import CropRenderer
+from tempcons.compositing.regions import SNAP_RADIUS, Region, region_mask
 from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
@@ -22,42 +22,45 @@ from tempcons.results import Rendering
 from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
-LARGE = 1.25  # times the learned size
-LIGHT = 4.0  # px of blur: what is finer comes from the last blocks alone, as the head's lines are paler
-MARGIN = round(OUTLINE * BEFORE_HEAD) + 2  # px of the features: an edit reaches as far as the outline that it meets
+LARGE_FACE_RATIO = 1.25  # a face counts as large above this multiple of the inversion's size
+LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because the 256 px head renders paler lines
+# px of the feature map; a mask's border may move this far to meet an edge.
+MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
 
 
 def render_close_up(
     rendering: Rendering, geometry: Geometry, region: Region, device: torch.device, precision: Precision = "32-true"
-) -> Picture:
-    """What a generator renders, at ``SIZE`` px if the face is that large and the generator has no finer frames yet.
+) -> CropRenderer:
+    """Return a renderer for a rendering's frames, at ``SIZE`` px if the face is large and the generator uses its head.
+
+    Otherwise the renderer reads the existing frames.
 
     Args:
-        geometry: of the rendering's frames.
-        region: of the crop, in which the edit shows; what is around it stays as it was learned.
+        geometry: geometry of the rendering's frames.
+        region: the part of the crop in which the edit is visible; the rest is upsampled from the existing frames.
     """
-    generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE * HEAD_SIZE
+    generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE_FACE_RATIO * HEAD_SIZE
     if not isinstance(generator, MobileStyleGAN) or not generator.uses_head or is_small:
-        return partial(load, rendering.frames)
+        return partial(load_crop, rendering.frames)
     network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)
 
     @torch.no_grad()
-    def picture(at: int, size: int) -> np.ndarray:
-        learned = rendering.frames.take(at).astype(np.float32)
-        rows, columns = window_around(geometry, at, region)
+    def render(index: int, size: int) -> np.ndarray:
+        coarse = rendering.frames.take(index).astype(np.float32)
+        rows, columns = region_window(geometry, index, region)
         with autocast(device, precision):
-            image = network.render_window(rendering.codes[[at]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
+            image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
-        shown = cv2.resize(learned, (SIZE, SIZE))
-        shown[rows, columns] = fine + blur(shown[rows, columns] - fine, LIGHT)
-        return cv2.resize(shown, (size, size), interpolation=cv2.INTER_AREA)
+        result = cv2.resize(coarse, (SIZE, SIZE))
+        result[rows, columns] = fine + blur(result[rows, columns] - fine, LIGHT_SIGMA)
+        return cv2.resize(result, (size, size), interpolation=cv2.INTER_AREA)
 
-    return picture
+    return render
 
 
-def window_around(geometry: Geometry, at: int, region: Region) -> tuple[slice, slice]:
-    """Rows and columns at ``SIZE`` px that hold a region."""
-    left, top, width, height = cv2.boundingRect(region_mask(geometry, at, BEFORE_HEAD, region).astype(np.uint8))
+def region_window(geometry: Geometry, index: int, region: Region) -> tuple[slice, slice]:
+    """Return the rows and columns, at ``SIZE`` px, that contain a region."""
+    left, top, width, height = cv2.boundingRect(region_mask(geometry, index, BEFORE_HEAD, region).astype(np.uint8))
     edges = SIZE // BEFORE_HEAD * np.array([top - MARGIN, top + height + MARGIN, left - MARGIN, left + width + MARGIN])
     top, bottom, left, right = edges.clip(0, SIZE).tolist()
     return slice(top, bottom), slice(left, right)

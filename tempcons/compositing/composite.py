@@ -1,4 +1,4 @@
-"""A person's layers over the frames of a clip."""
+"""Composite one person's layers onto the frames of a clip."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
@@ -14,11 +14,11 @@ from tempcons.runtime.threads import in_threads
 
 
 def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: Span) -> Clip:
-    """The clip with layers, the first at the bottom; frames are painted as they are read.
+    """Return the clip with the layers applied, the first at the bottom. Frames are painted lazily, as they are read.
 
     Args:
-        face_ids: (T,) ids of the aligned frames that the layers belong to; the clip may be a part of them.
-        span: when the layers show.
+        face_ids: (T,) ids of the aligned frames that the layers belong to; the clip may hold only some of them.
+        span: the time range in which the layers are visible.
     """
     amounts, has_face = span.weights(clip.timestamps_s).tolist(), np.isin(clip.frame_ids, face_ids)
 
@@ -26,7 +26,7 @@ def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: S
         start = int(np.searchsorted(face_ids, clip.frame_ids[first]))
         painters = [layer.painters(start) for layer in layers]
         for index, frame in enumerate(clip.frames.select(range(first, len(amounts))).stream(), first):
-            yield frame, amounts[index], [next(one) for one in painters] if has_face[index] else []
+            yield frame, amounts[index], [next(stream) for stream in painters] if has_face[index] else []
 
     def paint(job: tuple[np.ndarray, float, list[Painter]]) -> np.ndarray:
         frame, amount, painters = job

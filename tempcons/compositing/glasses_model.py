@@ -8,40 +8,40 @@ from typing import NamedTuple
 
 import numpy as np
 
-WRAP, TILT = 0.13, 0.05  # how the front recedes to the sides (by x squared) and towards the cheeks (by y)
+WRAP, TILT = 0.13, 0.05  # depth of the front per x squared (to the sides) and per y (towards the cheeks)
 RIM_POINTS, SECTION_POINTS = 48, 12
-ARM_POINTS = 32  # each triangle is hidden as a whole, so they are short
-LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)  # of each ring; their sizes
-LEAST_DEPTH = 0.04  # of a rim, front to back
+ARM_POINTS = 32  # occlusion is tested per triangle, so the triangles must be short
+LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)  # points per ring; relative sizes of the rings
+MIN_RIM_DEPTH = 0.04  # of a rim, front to back
 MIRROR = np.array([-1.0, 1.0, 1.0])
 
 
 class LensShape(NamedTuple):
-    """The centre line of the right rim: a superellipse. The defaults are an ordinary pair."""
+    """The centre line of the right rim, a superellipse. The defaults describe ordinary glasses."""
 
     gap: float = 0.14  # from the middle of the bridge to the rim
-    y: float = 0.1  # of its centre
+    y: float = 0.1  # of the lens centre
     half_width: float = 0.42
     half_height: float = 0.29
     top_power: float = 3.6  # 2 is round, more is angular
     bottom_power: float = 2.8
-    taper: float = 0.1  # how far its inner side slants away from the nose
+    taper: float = 0.1  # how far the inner side slants away from the nose
     thickness: float = 0.04  # of the rim
 
     @property
     def centre(self) -> np.ndarray:
-        """(2,) x and y."""
+        """The x and y (2,) of the lens centre."""
         return np.array([self.gap + self.half_width, self.y])
 
     def outline(self, count: int = RIM_POINTS) -> np.ndarray:
-        """(count, 2) points, from the outer side downwards."""
+        """Return ``count`` points (count, 2) on the centre line, starting at the outer side and going down."""
         angles = np.linspace(0, 2 * np.pi, count, endpoint=False)
         x, y = np.cos(angles), np.sin(angles)
         x, y = np.array([x, y]) / self._norm(x, y)
         return self.centre + np.column_stack([(x + (1 - x) * self.taper * y) * self.half_width, y * self.half_height])
 
     def level(self, x: np.ndarray, y: np.ndarray) -> np.ndarray:
-        """Below 1 inside the outline and above 1 outside, at points of the front."""
+        """Evaluate the outline's implicit function at points on the front: below 1 inside, above 1 outside."""
         down = (y - self.y) / self.half_height
         across, slant = (x - self.centre[0]) / self.half_width, self.taper * down.clip(-2, 2)
         return self._norm((across - slant) / (1 - slant), down)
@@ -52,7 +52,7 @@ class LensShape(NamedTuple):
 
 
 class TriangleMesh(NamedTuple):
-    """Triangles that face outwards."""
+    """A mesh whose triangles face outwards."""
 
     points: np.ndarray  # (N, 3)
     triangles: np.ndarray  # (F, 3)
@@ -60,22 +60,22 @@ class TriangleMesh(NamedTuple):
 
 @dataclass(frozen=True)
 class GlassesModel:
-    """A pair that fits one person."""
+    """The shape of glasses that fit one person."""
 
     lens: LensShape
     front_z: float  # depth of the bridge
     ear: tuple[float, float, float]  # where the right arm goes behind the ear
 
     def on_front(self, points: np.ndarray) -> np.ndarray:
-        """Points (..., 2) of the front, with their depth (..., 3)."""
+        """Lift points (..., 2) onto the curved front of the glasses, giving (..., 3)."""
         depth = self.front_z + WRAP * points[..., :1] ** 2 + TILT * points[..., 1:]
         return np.concatenate([points, depth], axis=-1)
 
     @cached_property
     def frame(self) -> TriangleMesh:
-        """Rims, bridge and arms."""
+        """The mesh of the rims, bridge and arms."""
         lens, outline = self.lens, self.lens.outline()
-        half, depth = lens.thickness / 2, max(lens.thickness, LEAST_DEPTH) / 2
+        half, depth = lens.thickness / 2, max(lens.thickness, MIN_RIM_DEPTH) / 2
         heavier_on_top = 1 - 0.2 * (outline[:, 1] - lens.y) / lens.half_height
         rim = _sweep(self.on_front(outline), [0, 0, 1], half * heavier_on_top, depth, closed=True)
         inner, outer = (outline[np.argmax((outline - lens.centre) @ towards)] for towards in ([-1, -0.45], [1, -0.55]))
@@ -96,23 +96,23 @@ class GlassesModel:
 
     @cached_property
     def facets(self) -> tuple[np.ndarray, np.ndarray]:
-        """(F, 3) the middles and the unit normals of the triangles of ``frame``."""
+        """The centroids (F, 3) and unit normals (F, 3) of the triangles of ``frame``."""
         corners = self.frame.points[self.frame.triangles]
         normals = np.cross(corners[:, 2] - corners[:, 0], corners[:, 1] - corners[:, 0])
         return corners.mean(1), normals / (np.linalg.norm(normals, axis=1, keepdims=True) + 1e-12)
 
     @cached_property
     def lenses(self) -> TriangleMesh:
-        """Both lenses, as concentric rings."""
+        """The mesh of both lenses, made of concentric rings."""
         centre, outline = self.lens.centre, self.lens.outline(LENS_POINTS)
         points = np.concatenate([centre + size * (outline - centre) for size in LENS_RINGS])
         rings = np.arange(len(points)).reshape(len(LENS_RINGS), -1)
-        right = TriangleMesh(self.on_front(points), _between(rings[:-1], rings[1:]))
+        right = TriangleMesh(self.on_front(points), _connect_rings(rings[:-1], rings[1:]))
         return _join([right, _mirrored(right)])
 
 
-def _between(a: np.ndarray, b: np.ndarray) -> np.ndarray:
-    """(F, 3) triangles between closed rings of points, as indices (K, P), and the rings that follow them."""
+def _connect_rings(a: np.ndarray, b: np.ndarray) -> np.ndarray:
+    """Triangulate the bands between closed rings ``a`` and ``b``, point indices (K, P) each; return (F, 3)."""
     c, d = np.roll(b, -1, 1), np.roll(a, -1, 1)
     return np.stack([a, d, c, a, c, b], axis=-1).reshape(-1, 3)
 
@@ -120,7 +120,7 @@ def _between(a: np.ndarray, b: np.ndarray) -> np.ndarray:
 def _sweep(
     path: np.ndarray, axis: list[int], across: np.ndarray | float, along: np.ndarray | float, closed: bool = False
 ) -> TriangleMesh:
-    """A tube around a path (K, 3). Its section, a rounded box, has half sides ``along`` an axis and ``across`` it."""
+    """Sweep a rounded box along a path (K, 3). Its half sides are ``along`` the ``axis`` and ``across`` it."""
     tangents = np.roll(path, -1, 0) - np.roll(path, 1, 0) if closed else np.gradient(path, axis=0)
     normals = np.cross(tangents, axis)
     normals /= np.linalg.norm(normals, axis=1, keepdims=True)
@@ -130,7 +130,7 @@ def _sweep(
     points = path[:, None] + first[:, None] * sides[0][:, None] + second[:, None] * sides[1][:, None]
     ring = np.arange(len(path) * SECTION_POINTS).reshape(len(path), -1)
     a, b = (ring, np.roll(ring, -1, 0)) if closed else (ring[:-1], ring[1:])
-    return TriangleMesh(points.reshape(-1, 3), _between(a, b))
+    return TriangleMesh(points.reshape(-1, 3), _connect_rings(a, b))
 
 
 def _mirrored(part: TriangleMesh) -> TriangleMesh:

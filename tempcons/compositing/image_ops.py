@@ -1,76 +1,77 @@
-"""Crops as (N, N, 3) float32 levels from 0 to 255, and the filters that compositing measures them with."""
+"""Image filters for compositing. Crops are (N, N, 3) float32 with intensities from 0 to 255."""
 
 import cv2
 import numpy as np
 
 from tempcons.frames import Frames
 
-GRID = 256  # px: side at which structure is measured; lengths are in its pixels
-FINE = 2.5  # blur
-WIDE = 8.0  # blur; smaller things are structure, such as eyes, lips and the rims of glasses
-MONOCHROME = 1.5  # intensity by which the colours of a grey or toned video differ from a function of its brightness
-BLACK = 20.0  # levels that are added before a logarithm, as dark places are noisy
+GRID = 256  # px; structure is measured at this size, and lengths below are in its pixels
+FINE_SIGMA = 2.5  # sigma of the window in which structure is measured
+WIDE_SIGMA = 8.0  # anything finer counts as structure, such as eyes, lips and the rims of glasses
+# Intensity; largest deviation of a grey or toned video's colours from a function of brightness.
+MONOCHROME_TOLERANCE = 1.5
+LOG_OFFSET = 20.0  # intensity added before taking a logarithm, because dark areas are noisy
 
 
-def load(frames: Frames, at: int, size: int) -> np.ndarray:
-    """One frame as (size, size, 3) float32 levels."""
-    return resized(frames.take(at).astype(np.float32), size)
+def load_crop(frames: Frames, index: int, size: int) -> np.ndarray:
+    """Read one frame as (size, size, 3) float32."""
+    return resized(frames.take(index).astype(np.float32), size)
 
 
-def gray_crop(frames: Frames, at: int) -> np.ndarray:
-    """(GRID, GRID) uint8: one aligned frame as flow is estimated on it."""
-    return cv2.cvtColor(load(frames, at, GRID).astype(np.uint8), cv2.COLOR_RGB2GRAY)
+def gray_crop(frames: Frames, index: int) -> np.ndarray:
+    """Read one aligned frame as (GRID, GRID) uint8, for estimating optical flow."""
+    return cv2.cvtColor(load_crop(frames, index, GRID).astype(np.uint8), cv2.COLOR_RGB2GRAY)
 
 
 def resized(image: np.ndarray, size: int) -> np.ndarray:
-    """An image (N, N, C) with another side."""
+    """Resize an image (N, N, C) to (size, size, C)."""
     method = cv2.INTER_AREA if size < len(image) else cv2.INTER_CUBIC
     return cv2.resize(image, (size, size), interpolation=method).reshape(size, size, -1)
 
 
 def gray(image: np.ndarray) -> np.ndarray:
-    """(H, W) the mean of the colours of (H, W, 3), many times as fast as ``mean``."""
+    """Average the channels of (H, W, 3), giving (H, W). This is many times faster than ``mean``."""
     return image @ np.full(3, 1 / 3, np.float32)
 
 
 def blur(image: np.ndarray, sigma: float) -> np.ndarray:
-    """Gaussian blur; a wide one on a smaller grid."""
+    """Apply a Gaussian blur; wide blurs are computed at a lower resolution."""
     if sigma <= 8:
         return cv2.GaussianBlur(image, (0, 0), sigma)
     return coarse_blur(image, sigma)
 
 
 def coarse_blur(image: np.ndarray, sigma: float) -> np.ndarray:
-    """Gaussian blur at a quarter of the resolution: fast, and never narrower than about 2 px."""
+    """Apply a Gaussian blur at a quarter of the resolution. It is fast, but never narrower than about 2 px."""
     small = image
-    for _ in range(2):  # each the mean of 2 x 2 pixels, and much faster than one of 4 x 4
+    for _ in range(2):  # averaging 2 x 2 pixels twice is much faster than 4 x 4 once
         small = cv2.resize(small, (-(-small.shape[1] // 2), -(-small.shape[0] // 2)))
     return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
 
 
-def fine_part(image: np.ndarray) -> np.ndarray:
-    """An image or change (N, N, 3) without the light and colour of whole parts of the face."""
-    return image - blur(image, WIDE * len(image) / GRID)
+def high_pass(image: np.ndarray) -> np.ndarray:
+    """Remove the low frequencies (light and colour of whole face regions) from an image or a change (N, N, 3)."""
+    return image - blur(image, WIDE_SIGMA * len(image) / GRID)
 
 
 def smoothstep(x: np.ndarray) -> np.ndarray:
-    """0 up to 0, 1 from 1 on, and smooth between."""
+    """Return 0 below 0, 1 above 1, and a smooth transition in between."""
     x = np.clip(x, 0, 1)
     return x * x * (3 - 2 * x)
 
 
 def ramp(values: np.ndarray, ends: tuple[float, float]) -> np.ndarray:
-    """0 up to the first end, 1 from the second on, and smooth between."""
+    """Return 0 below the first end, 1 above the second, and a smooth transition in between."""
     return smoothstep((values - ends[0]) / (ends[1] - ends[0]))
 
 
 def disc(width: int) -> np.ndarray:
-    """A structuring element, ``width`` px wide."""
+    """Return a round structuring element, ``width`` px wide."""
     return cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (width, width))
 
 
 def is_monochrome(crop: np.ndarray) -> bool:
-    """Whether an image (H, W, 3) uint8 has one hue at most; a generator would add colours to it."""
+    """Return whether an image (H, W, 3) uint8 has at most one hue. A generator would add colours to such a video."""
     colours = crop[::4, ::4].reshape(-1, 3).astype(np.float32)
     powers = np.vander(colours.mean(1) / 255, 3)
-    return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME)
+    return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME_TOLERANCE)

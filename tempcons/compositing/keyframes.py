@@ -10,46 +10,47 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.raster import silhouette
 
-PER_SCENE, PER_CLIP, FEWEST = 10, 40, 2  # keyframes; the scenes of a clip share theirs, down to the fewest
-FAST = 2.0  # eye distances per second at which motion blur halves a frame's quality
-FRONTAL = 0.35  # sine of the angle at which it halves too, for the first keyframe
+PER_SCENE, PER_CLIP = 10, 40  # maximum numbers of keyframes; the scenes of a clip share its budget
+MIN_PER_SCENE = 2  # keyframes that each scene gets even when the budget is exceeded
+BLUR_SPEED = 2.0  # eye distances per second at which motion blur halves a frame's quality
+FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first keyframe
 
-Picture = Callable[[int, int], np.ndarray]
-"""From the index of a frame and a side in px to its aligned crop, (side, side, 3) float32 from 0 to 255."""
+CropRenderer = Callable[[int, int], np.ndarray]
+"""Maps a frame index and a side in px to that frame's aligned crop, (side, side, 3) float32 from 0 to 255."""
 
 
 @dataclass(frozen=True)
 class Keyframes:
-    """Frames of one scene, rendered without and with an edit; the best comes first."""
+    """Frames of one scene, rendered before and after an edit, with the best frame first."""
 
     geometry: Geometry
-    before: Picture
-    after: Picture
-    size: int  # side in px up to which these have detail
+    before: CropRenderer
+    after: CropRenderer
+    size: int  # largest side in px at which the renderers add detail
 
 
 def frame_quality(geometry: HeadSequence) -> np.ndarray:
-    """(T,) above 0: high where the mesh is confident, the face still and uncovered, and the eyes open."""
+    """Score each frame, (T,) above 0: high for a confident mesh, a still and unoccluded face, and open eyes."""
     poses = [geometry.pose(index) for index in range(len(geometry))]
     speed = np.linalg.norm(geometry.velocity, axis=1) / [pose.scale for pose in poses]
     eyes = mesh.opening(geometry.points, mesh.LEFT_EYE) + mesh.opening(geometry.points, mesh.RIGHT_EYE)
-    covered = np.array([_covered_fraction(geometry, index) for index in range(len(geometry))])
-    are_open = (eyes / max(float(np.median(eyes)), 1e-6)).clip(0.1, 1)
-    return (geometry.confidence + 1e-3) * are_open**2 * np.exp(-10 * covered) / (1 + (speed / FAST) ** 2)
+    occluded = np.array([_occluded_fraction(geometry, index) for index in range(len(geometry))])
+    openness = (eyes / max(float(np.median(eyes)), 1e-6)).clip(0.1, 1)
+    return (geometry.confidence + 1e-3) * openness**2 * np.exp(-10 * occluded) / (1 + (speed / BLUR_SPEED) ** 2)
 
 
-def _covered_fraction(geometry: HeadSequence, index: int) -> float:
+def _occluded_fraction(geometry: HeadSequence, index: int) -> float:
     occluder = geometry.masks(index).occluder
     face = silhouette(geometry.in_masks(index), occluder.shape)
     return float((face * occluder).sum() / max(face.sum(), 1))
 
 
 def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
-    """Indices of up to ``count`` frames of a scene: the best frontal and calm one, then good ones unlike those before.
+    """Choose the indices of up to ``count`` frames of a scene, by farthest-point sampling over pose and expression.
 
-    They are chosen by farthest-point sampling in the space of pose and expression.
+    The first is the best frontal frame with a closed mouth; each further one is a good frame unlike the earlier ones.
     """
-    views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL
+    views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL_SINE
     mouths, quality = mesh.expression(geometry.points), frame_quality(geometry)
     features = np.column_stack([2 * views, mouths])
     chosen = [int(np.argmax(quality / (1 + (views**2).sum(1) + mouths[:, 0] ** 2)))]
@@ -62,7 +63,7 @@ def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
 
 
 def select_keyframes(geometry: Geometry, per_scene: int = PER_SCENE) -> np.ndarray:
-    """Ascending indices of the frames to render, whose number doesn't grow with the length of a scene."""
+    """Return the ascending indices of the frames to render. Their number doesn't grow with the length of a scene."""
     scenes = geometry.aligned.scenes
-    count = min(per_scene, max(FEWEST, PER_CLIP // len(scenes)))
+    count = min(per_scene, max(MIN_PER_SCENE, PER_CLIP // len(scenes)))
     return np.sort([scene[index] for scene in scenes for index in rank_frames(geometry.select(scene), count)])

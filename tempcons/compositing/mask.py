@@ -1,4 +1,4 @@
-"""Where a replacement shows: the part of the head that it changes, without what covers it."""
+"""Masks of a replacement layer: the part of the head that it changes, minus occlusions."""
 
 from collections.abc import Callable, Sequence
 
@@ -6,12 +6,12 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.detail import removed_stubble_mask
-from tempcons.compositing.image_ops import GRID, load
+from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.regions import (
     Region,
     dilated,
     jaw_surround_mask,
-    occlusion,
+    occlusion_mask,
     region_mask,
     snap_to_edges,
     soften,
@@ -21,21 +21,23 @@ from tempcons.compositing.smoothing import channel_max
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, evenly_spaced
 
-OUTLINE_GRID = 128  # px: side at which the face's outline is fitted
-NEXT_TO_JAW = 0.03  # fraction of the side
-CALM, SHAVED = 11.0, 18.0  # intensity of a change beyond it; the same where a beard goes, which stood out
-LIKE_HAIR = 60.0  # intensity
-LOOKED_AT, LONG_HAIR = 5, 0.4  # frames of a clip; fraction of the hair's change that is next to the jaw too
+OUTLINE_GRID = 128  # px; the face's outline is fitted at this size
+JAW_MARGIN = 0.03  # fraction of the crop's side
+MAX_JAW_CHANGE = 11.0  # mean change of intensity outside the jaw below which the surroundings count as unchanged
+MAX_JAW_CHANGE_SHAVED = 18.0  # the same when the edit removes a beard, which stuck out beyond the jaw
+HAIR_TOLERANCE = 60.0  # largest difference in intensity from the hair's median colour
+SAMPLED_FRAMES = 5  # frames of a clip that the decisions about jaw and hair are based on
+LONG_HAIR_FRACTION = 0.4  # hair counts as long if this fraction of its colour change also appears next to the jaw
 
-Mask = Callable[[int, int], np.ndarray]
-"""From the index of a frame and a side in px to (side, side) in [0, 1]: how much of the edit shows."""
+MaskFunction = Callable[[int, int], np.ndarray]
+"""Maps a frame index and a side in px to the edit's opacity, (side, side) in [0, 1]."""
 
 
-def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec, config: StitchConfig) -> Mask:
-    """The :func:`blend_mask` of each frame, without hands and other occluders.
+def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec, config: StitchConfig) -> MaskFunction:
+    """Return a function that gives each frame's :func:`blend_mask`, minus hands and other occluders.
 
     Args:
-        before, after: the generator's frames without and with the edit, one for each of the geometry's.
+        before, after: the generator's frames before and after the edit, one per frame of ``geometry``.
     """
     region: Region = config.region
     if config.region == "face" and config.tuning is None:
@@ -47,68 +49,70 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
 
     def mask(index: int, size: int) -> np.ndarray:
         # The generator would turn a hat into hair.
-        spares_hat = (
-            spec.domain == "in" and (config.region, region) == ("face", "head") and geometry.wears(index, "hat")
-        )
-        shown = blend_mask(geometry, outlines, "below hat" if spares_hat else region, config, index, size)
-        return shown * (1 - occlusion(geometry, index, size))
+        keeps_hat = spec.domain == "in" and (config.region, region) == ("face", "head") and geometry.wears(index, "hat")
+        opacity = blend_mask(geometry, outlines, "below hat" if keeps_hat else region, config, index, size)
+        return opacity * (1 - occlusion_mask(geometry, index, size))
 
     return mask
 
 
 def blend_mask(
-    geometry: Geometry, outlines: Sequence[Frames], region: Region, config: StitchConfig, at: int, size: int
+    geometry: Geometry, outlines: Sequence[Frames], region: Region, config: StitchConfig, index: int, size: int
 ) -> np.ndarray:
-    """(S, S) in [0, 1]: how much of the edit shows, in a region that :func:`region_mask` knows.
+    """Compute the edit's opacity (S, S) in [0, 1] for a region of :func:`region_mask`.
 
     Args:
-        outlines: frames in each of which it ends at the nearest outline; without any it reaches beyond the jaw.
+        outlines: the mask's border snaps to the nearest edge in each of these frames. If empty, the mask extends
+            beyond the jaw.
     """
     if config.tuning is not None:
-        return soften(dilated(region_mask(geometry, at, size, region), config.tuning.reach), config.feather)
+        return soften(dilated(region_mask(geometry, index, size, region), config.tuning.reach), config.feather)
     grid = (OUTLINE_GRID, OUTLINE_GRID)
     mask = soften(np.ones(grid, bool), config.feather)
     if region == "eyes":  # glasses reach beyond the face's outline
-        mask *= soften(region_mask(geometry, at, OUTLINE_GRID, "eyes"), config.feather / 2)
+        mask *= soften(region_mask(geometry, index, OUTLINE_GRID, "eyes"), config.feather / 2)
     elif region != "crop":
-        inside, guides = region_mask(geometry, at, OUTLINE_GRID, region), outlines or [geometry.aligned.frames]
-        fitted = np.prod([snap_to_edges(inside, load(frames, at, OUTLINE_GRID)) for frames in guides], axis=0)
+        inside, guides = region_mask(geometry, index, OUTLINE_GRID, region), outlines or [geometry.aligned.frames]
+        fitted = np.prod([snap_to_edges(inside, load_crop(frames, index, OUTLINE_GRID)) for frames in guides], axis=0)
         mask *= (
-            fitted if outlines else np.maximum(fitted, soften(region_mask(geometry, at, grid[0], "jaw"), NEXT_TO_JAW))
+            fitted if outlines else np.maximum(fitted, soften(region_mask(geometry, index, grid[0], "jaw"), JAW_MARGIN))
         )
     return cv2.resize(mask, (size, size))
 
 
 def jaw_reference_frames(geometry: Geometry, before: Frames, after: Frames) -> list[Frames]:
-    """The frames at whose outline of the jaw an edit of the face ends.
+    """Return the frames whose jaw line bounds an edit of the face.
 
-    Beyond it may be another collar, or long hair: so that is the source's, and the edited one. But
-    where all around stays as it was, the jaw is free to move, or a narrower one would show both.
+    The generator may render a different collar or long hair outside the jaw, so the edit normally ends at the jaw line
+    of both the source and the edited frames. If the surroundings don't change, the list is empty and the jaw may move;
+    otherwise a narrower jaw would show two outlines.
     """
-    around, shaves = [], False
-    for at in evenly_spaced(len(before), LOOKED_AT):
-        old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
-        face, jaw = (region_mask(geometry, at, OUTLINE_GRID, region) for region in ("face", "jaw"))
-        around.append(channel_max(abs(new - old))[jaw & ~dilated(face, NEXT_TO_JAW)])
-        shaves |= bool(
-            removed_stubble_mask(*(load(frames, at, GRID) for frames in (geometry.aligned.frames, before, after))).any()
+    changes, shaved = [], False
+    for index in evenly_spaced(len(before), SAMPLED_FRAMES):
+        old, new = (load_crop(frames, index, OUTLINE_GRID) for frames in (before, after))
+        face, jaw = (region_mask(geometry, index, OUTLINE_GRID, region) for region in ("face", "jaw"))
+        changes.append(channel_max(abs(new - old))[jaw & ~dilated(face, JAW_MARGIN)])
+        shaved |= bool(
+            removed_stubble_mask(
+                *(load_crop(frames, index, GRID) for frames in (geometry.aligned.frames, before, after))
+            ).any()
         )
-    if np.concatenate(around).sum() < (SHAVED if shaves else CALM) * sum(map(len, around)):
+    if np.concatenate(changes).sum() < (MAX_JAW_CHANGE_SHAVED if shaved else MAX_JAW_CHANGE) * sum(map(len, changes)):
         return []
     return [geometry.aligned.frames, after]
 
 
 def recolours_long_hair(geometry: Geometry, before: Frames, after: Frames) -> bool:
-    """Whether the colours next to the jaw change as those above the forehead do.
+    """Return whether the colours next to the jaw change in the same way as those above the forehead.
 
-    Such hair is longer than the crop, and would end up half coloured.
+    Such hair extends beyond the crop and would end up only partly recoloured.
     """
     changes = []
-    for at in evenly_spaced(len(before), LOOKED_AT):
-        old, new = (load(frames, at, OUTLINE_GRID) for frames in (before, after))
-        face, head = (region_mask(geometry, at, OUTLINE_GRID, region) for region in ("face", "head"))
+    for index in evenly_spaced(len(before), SAMPLED_FRAMES):
+        old, new = (load_crop(frames, index, OUTLINE_GRID) for frames in (before, after))
+        face, head = (region_mask(geometry, index, OUTLINE_GRID, region) for region in ("face", "head"))
         crown = head & ~face & (abs(np.arange(OUTLINE_GRID) / OUTLINE_GRID - 0.5) < 0.15)
-        is_hair = abs(old - np.median(old[crown], axis=0)).max(2, keepdims=True) < LIKE_HAIR  # not the wall
+        is_hair = abs(old - np.median(old[crown], axis=0)).max(2, keepdims=True) < HAIR_TOLERANCE  # not background
         changes.append([((new - old) * is_hair)[part].mean(0) for part in (head & ~face, jaw_surround_mask(face))])
-    hair, lower = np.mean(changes, axis=0)
-    return bool(lower @ hair > LONG_HAIR * hair @ hair)
+    hair_change, jaw_change = np.mean(changes, axis=0)
+    return bool(jaw_change @ hair_change > LONG_HAIR_FRACTION * hair_change @ hair_change)

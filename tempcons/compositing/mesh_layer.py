@@ -1,4 +1,4 @@
-"""What all layers on the mesh can do: they need a head and its frame, and no generator."""
+"""The interface of layers on the face mesh. They need only a head and its frame, and no generator."""
 
 from typing import Protocol
 
@@ -10,10 +10,10 @@ class MeshLayer(Protocol):
     """A surface, an accessory, or make-up."""
 
     def scaled(self, strength: float) -> "MeshLayer":
-        """The same edit, ``strength`` times as strong; above 0."""
+        """Return the same edit, ``strength`` (above 0) times as strong."""
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> "MeshLayer":
-        """The layer for another person or video, from the first frame in which a face is followed."""
+        """Adapt the layer to another person or video, using the first frame in which the face is tracked."""
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
-        """Put the edit on a head in its frame; ``amount`` in [0, 1] fades it."""
+        """Paint the edit onto a head in its frame, with opacity ``amount`` in [0, 1]."""

@@ -1,6 +1,6 @@
-"""Put an edited crop back into its frame: un-alignment and blending.
+"""Paste an edited crop back into its frame: un-alignment and blending.
 
-Masks and images live on the crop's grid, (N, N). A pixel where nothing is pasted keeps its bytes.
+Masks and images are on the crop's grid, (N, N). Pixels where nothing is pasted keep their exact values.
 """
 
 from __future__ import annotations
@@ -13,45 +13,45 @@ import numpy as np
 
 from tempcons.faces.crop import crop_to_source, side_px, transform
 
-MARGIN_PX = 2  # of the frame
-REACH_PX = 2  # of the crop: of bicubic interpolation
+MARGIN_PX = 2  # in the frame
+BICUBIC_RADIUS_PX = 2  # in the crop; the support of bicubic interpolation
 STORED_SCALE = np.array([255, 1, 1, 1], np.float32)  # of ``keep`` and the three colours
-STORED_ZERO = 1152  # in 16 bits; halfway between multiples of 256, so that the high byte seldom changes
+STORED_ZERO = 1152  # offset in 16 bits; halfway between multiples of 256, so that the high byte rarely changes
 
 
 @dataclass(frozen=True)
 class Patch:
-    """What a crop shows, on its grid: ``keep * source + add``."""
+    """An edit on the crop's grid. The result is ``keep * source + add``."""
 
-    keep: np.ndarray  # (N, N) share of the source in [0, 1]
-    add: np.ndarray  # (N, N, 3) levels, 0 where all of the source is kept
+    keep: np.ndarray  # (N, N) weight of the source in [0, 1]
+    add: np.ndarray  # (N, N, 3) intensities (0 to 255 scale); 0 where the source is unchanged
 
     def faded(self, mask: np.ndarray) -> Patch:
-        """The same where a mask (N, N) in [0, 1] is 1; the source where it is 0."""
+        """Multiply the edit by a mask (N, N) in [0, 1]; where the mask is 0, the source is unchanged."""
         return Patch(1 - mask * (1 - self.keep), self.add * mask[..., None])
 
     def to_bytes(self) -> bytes:
-        """As a PNG, rounded to whole intensities."""
+        """Serialise the patch as a PNG, rounded to whole intensities."""
         image = np.rint(np.dstack([self.keep, self.add]) * STORED_SCALE + STORED_ZERO).astype(np.uint16)
         return cv2.imencode(".png", image, (cv2.IMWRITE_PNG_COMPRESSION, 3))[1].tobytes()
 
     @classmethod
     def from_bytes(cls, data: bytes) -> Patch:
-        """The inverse of :meth:`to_bytes`."""
+        """Read a patch that :meth:`to_bytes` wrote."""
         image = np.asarray(cv2.imdecode(np.frombuffer(data, np.uint8), cv2.IMREAD_UNCHANGED))
         values = (image.astype(np.float32) - STORED_ZERO) / STORED_SCALE
         return cls(np.ascontiguousarray(values[..., 0]), np.ascontiguousarray(values[..., 1:]))
 
     @cached_property
     def box(self) -> np.ndarray:
-        """(4,) left, top, right, bottom in px around all that it changes; the middle where that is nothing."""
+        """The bounding box (left, top, right, bottom) in px of all changed pixels; the centre if there are none."""
         changes = (self.keep != 1) | cv2.transform(np.abs(self.add), np.ones((1, 3))).astype(bool)
         left, top, width, height = cv2.boundingRect(changes.astype(np.uint8))
         return np.array([left, top, left + width, top + height]) if width else np.full(4, len(changes) // 2)
 
 
-def window_of(quad: np.ndarray, size: tuple[int, int]) -> tuple[slice, slice]:
-    """Rows and columns of a frame of ``size`` (H, W) that a quad can touch; empty where it is outside."""
+def quad_window(quad: np.ndarray, size: tuple[int, int]) -> tuple[slice, slice]:
+    """Return the rows and columns that a quad can touch in a frame of ``size`` (H, W); empty if it is outside."""
     low = np.floor(quad.min(0)).astype(int) - MARGIN_PX
     high = np.ceil(quad.max(0)).astype(int) + MARGIN_PX + 1
     (left, top), (right, bottom) = np.clip([low, high], 0, size[::-1]).tolist()
@@ -59,7 +59,7 @@ def window_of(quad: np.ndarray, size: tuple[int, int]) -> tuple[slice, slice]:
 
 
 def unalign(image: np.ndarray, quad: np.ndarray, window: tuple[slice, slice]) -> np.ndarray:
-    """A float32 image (N, N, ...) of the crop as it lies in a window of the frame, 0 beyond the quad."""
+    """Warp a float32 crop (N, N, ...) into a window of the frame. The result is 0 outside the quad."""
     rows, columns = window
     size = min(len(image), int(np.ceil(side_px(quad))))
     image = cv2.resize(image, (size, size), interpolation=cv2.INTER_AREA)
@@ -69,10 +69,10 @@ def unalign(image: np.ndarray, quad: np.ndarray, window: tuple[slice, slice]) ->
 
 
 def paste(frame: np.ndarray, quad: np.ndarray, patch: Patch) -> np.ndarray:
-    """The frame (H, W, 3) uint8 with a patch in its quad (4, 2)."""
-    around = patch.box + REACH_PX * np.array([-1, -1, 1, 1])
-    corners = transform(crop_to_source(quad, len(patch.keep)), around[[[0, 1], [0, 3], [2, 3], [2, 1]]])
-    window = window_of(corners, frame.shape[:2])
+    """Return a copy of the frame (H, W, 3) uint8 with a patch applied in its quad (4, 2)."""
+    box = patch.box + BICUBIC_RADIUS_PX * np.array([-1, -1, 1, 1])
+    corners = transform(crop_to_source(quad, len(patch.keep)), box[[[0, 1], [0, 3], [2, 3], [2, 1]]])
+    window = quad_window(corners, frame.shape[:2])
     result = frame.copy()
     if not frame[window].size:
         return result
@@ -82,22 +82,23 @@ def paste(frame: np.ndarray, quad: np.ndarray, patch: Patch) -> np.ndarray:
 
 
 def paste_feathered(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: np.ndarray) -> np.ndarray:
-    """The frame (H, W, 3) uint8 with an image (N, N, 3) in its quad (4, 2), which fades out with its mask (N, N)."""
+    """Blend an image (N, N, 3) into the quad (4, 2) of a frame (H, W, 3) uint8, with a mask (N, N) as its opacity."""
     return paste(frame, quad, Patch(np.zeros_like(mask), image.astype(np.float32)).faded(mask))
 
 
 def paste_poisson(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: np.ndarray) -> np.ndarray:
-    """The frame (H, W, 3) uint8 with an image (N, N, 3) in its quad (4, 2).
+    """Blend an image (N, N, 3) into the quad (4, 2) of a frame (H, W, 3) uint8 by Poisson blending.
 
-    It has the image's gradients where the mask (N, N) is above one half, and the source's colours at the border.
+    The result has the image's gradients where the mask (N, N) exceeds 0.5, and the source's colours at the border.
+
     Source: Perez et al. 2003 (OpenCV).
     """
-    window = window_of(quad, frame.shape[:2])
+    window = quad_window(quad, frame.shape[:2])
     result = frame.copy()
     if min(frame[window].shape[:2]) < 3:
         return result
     inside = unalign(mask, quad, window) > 0.5
-    inside[[0, -1]], inside[:, [0, -1]] = False, False  # OpenCV needs a rim to take the colours from
+    inside[[0, -1]], inside[:, [0, -1]] = False, False  # OpenCV needs a border to take the colours from
     left, top, width, height = cv2.boundingRect(inside.astype(np.uint8))
     if min(width, height) < 3:  # OpenCV fails on a region this thin
         return result

@@ -10,63 +10,63 @@ from functools import partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.blinks import find_blinks
+from tempcons.compositing.blinks import blink_masks
 from tempcons.compositing.detail import detail_patches, preserves_eyes
-from tempcons.compositing.keyframes import Picture
+from tempcons.compositing.keyframes import CropRenderer
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import Patch, paste, paste_feathered, paste_poisson
 from tempcons.compositing.propagation import propagate
 from tempcons.compositing.settings import LayerSpec, StitchConfig
-from tempcons.compositing.smoothing import GAPS, GAPS_BETWEEN_SOME
+from tempcons.compositing.smoothing import GAPS, KEYFRAME_GAPS
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, evenly_spaced
 from tempcons.results import Aligned
 from tempcons.runtime.threads import read_ahead
 
-COLOUR_FRAMES = 16  # of the clip, to fit the colours of a style
+COLOUR_FRAMES = 16  # frames that are sampled to fit a style's colour map
 
 Paste = Callable[[np.ndarray], np.ndarray]
-"""From a frame (H, W, 3) uint8 to the same with a replaced face."""
+"""Maps a frame (H, W, 3) uint8 to the frame with its face replaced."""
 
 
 def keeps_detail(spec: LayerSpec, config: StitchConfig) -> bool:
-    """Whether the source takes on the edit's difference; else the rendered face replaces it."""
+    """Return whether the edit's difference is added to the source, rather than the rendered face replacing it."""
     return config.detail and spec.domain == "in"
 
 
 def keyframe_patches(
     keyframes: Geometry,
     frames: Sequence[Frames],
-    pictures: Sequence[Picture],
+    renderers: Sequence[CropRenderer],
     size: int,
     spec: LayerSpec,
     config: StitchConfig,
-    are_all: bool,
+    is_every_frame: bool,
 ) -> Iterator[Patch]:
-    """A patch for each keyframe; where the rendered face replaces the source's, only the hole for it.
+    """Yield a patch for each keyframe. If the rendered face replaces the source's, the patch holds only its mask.
 
     Args:
-        frames: the generator's without and with the edit.
-        pictures: the same, up to ``size`` px.
-        are_all: no frames were left out between the keyframes.
+        frames: the generator's frames before and after the edit.
+        renderers: the same frames at up to ``size`` px.
+        is_every_frame: whether every frame is a keyframe.
     """
     before, after = frames
     mask = edit_mask(keyframes, before, after, spec, config)
     if not keeps_detail(spec, config):
-        nothing = np.zeros((*after.size, 3), np.float32)
-        yield from (Patch(1 - mask(index, len(nothing)), nothing) for index in range(len(after)))
+        zeros = np.zeros((*after.size, 3), np.float32)
+        yield from (Patch(1 - mask(index, len(zeros)), zeros) for index in range(len(after)))
         return
-    own_eyes = spec.removes_glasses or spec.spares_eyes or preserves_eyes(keyframes, before, after)
-    blink, gaps = find_blinks(keyframes), GAPS if are_all else GAPS_BETWEEN_SOME
-    for index, patch in enumerate(detail_patches(keyframes, pictures, size, gaps, own_eyes, spec.removes_glasses)):
-        shown = mask(index, size) * (not spec.makes_room or keyframes.wears(index, "glasses"))
-        yield patch.faded(shown if own_eyes else shown * (1 - cv2.resize(blink(index), (size, size))))
+    keep_eyes = spec.removes_glasses or spec.spares_eyes or preserves_eyes(keyframes, before, after)
+    blink_mask, gaps = blink_masks(keyframes), GAPS if is_every_frame else KEYFRAME_GAPS
+    for index, patch in enumerate(detail_patches(keyframes, renderers, size, gaps, keep_eyes, spec.removes_glasses)):
+        opacity = mask(index, size) * (not spec.makes_room or keyframes.wears(index, "glasses"))
+        yield patch.faded(opacity if keep_eyes else opacity * (1 - cv2.resize(blink_mask(index), (size, size))))
 
 
 def plan_pastes(
     patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned, after: Frames, spec: LayerSpec, config: StitchConfig
 ) -> Iterator[Paste]:
-    """How to paste each aligned frame, from the :func:`keyframe_patches` and their images ``after`` the edit."""
+    """Yield a paste function per aligned frame, from :func:`keyframe_patches` and the edited keyframes ``after``."""
     if keeps_detail(spec, config):
         for quad, patch in zip(
             aligned.quads, read_ahead(propagate(read_ahead(patches), keyframes, aligned)), strict=False
@@ -79,7 +79,7 @@ def plan_pastes(
 
 
 def style_colours(before: Frames, after: Frames) -> np.ndarray:
-    """(3, 4) affine map of colours: what a style does to those of the crops, by least squares over the clip."""
+    """Fit an affine colour map (3, 4) from the crops before a style to those after it, by least squares."""
     indices = evenly_spaced(len(before), COLOUR_FRAMES)
     old, new = (frames.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32) for frames in (before, after))
     return np.linalg.lstsq(np.column_stack([old, np.ones(len(old), np.float32)]), new, rcond=None)[0].T

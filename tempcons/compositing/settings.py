@@ -1,4 +1,4 @@
-"""Settings of full frames, which are checked before torch loads."""
+"""Compositing settings. They are validated before torch is imported."""
 
 from dataclasses import dataclass, field
 from typing import Literal
@@ -8,18 +8,18 @@ from tempcons.errors import ConfigError, check_number
 
 @dataclass(frozen=True)
 class TuningConfig:
-    """Settings of stitch tuning. Source of steps, rate and weights: Tzaban et al. 2022."""
+    """Settings of stitch tuning. Steps, learning rate and weights follow Tzaban et al. 2022."""
 
-    steps: int  # most optimiser steps on the first frames of a scene
-    steps_after: int  # on later frames, which start where the frames before ended
+    steps: int  # maximum number of optimiser steps on the first frames of a scene
+    steps_after: int  # the same on later frames, which start from the previous frames' generator
     batch: int  # frames tuned together by one generator
     lr: float  # learning rate (Adam)
     lambda_border: float  # weight of the squared error to the source over the border
     lambda_content: float  # weight of the squared error to the edit over the rest of the face
-    reach: float  # how far the border goes beyond the face, as a share of the crop's side
-    edge: float  # width of the border along the crop's edge, where the face reaches it; likewise
-    stop_levels: float  # stop early when the border is so near the source (RMS, levels of 255)
-    warm_start: bool  # start from the frames before; false starts from the same generator every time
+    reach: float  # how far the border extends beyond the face, as a fraction of the crop's side
+    edge: float  # width of the border along the crop's edge, where the face touches it; same unit
+    stop_levels: float  # stop early when the border's RMS error is this small (intensity, 0 to 255)
+    warm_start: bool  # start from the previous frames' generator; false always starts from the untuned one
 
     def __post_init__(self) -> None:
         for name in ("steps", "steps_after", "batch"):
@@ -28,32 +28,32 @@ class TuningConfig:
             check_number(f"stitch.tuning.{name}", getattr(self, name), 0)
         check_number("stitch.tuning.lr", self.lr, 0, above=True)
         if self.reach + self.edge == 0 or max(self.reach, self.edge) > 0.25:
-            found = f"stitch.tuning has reach {self.reach} and edge {self.edge}"
-            raise ConfigError("config", found, "shares up to 0.25, not both 0")
+            finding = f"stitch.tuning has reach {self.reach} and edge {self.edge}"
+            raise ConfigError("config", finding, "use fractions up to 0.25, not both 0")
 
 
 @dataclass(frozen=True)
 class StitchConfig:
-    """How the edited face comes back into the frame."""
+    """Settings for compositing the edited face back into the frame."""
 
     detail: bool  # in-domain edits keep the source's detail (:mod:`tempcons.compositing.detail`)
-    recolour: bool  # looks (out-of-domain edits) give their colours to the rest of the frame too
-    # for other edits, or without ``detail``: "feather" fades out over a soft border; "poisson" keeps the edit's
-    # gradients and takes the source's colours at the border
+    recolour: bool  # styles (out-of-domain edits) also apply their colours to the rest of the frame
+    # Blending for styles, and for any edit without ``detail``. "feather" fades out over a soft border; "poisson" keeps
+    # the edit's gradients and matches the source's colours at the border.
     mode: Literal["feather", "poisson"]
-    # the "face" up to its outline, or the part that the edit changes; for any edit what is around the "eyes", the
-    # "head" with its hair, or the whole "crop"
+    # Where the edit applies. "face" is the face up to its outline, or the part that the edit names. The others apply to
+    # any edit: the band around the "eyes", the "head" with its hair, or the whole "crop".
     region: Literal["crop", "head", "face", "eyes"]
-    feather: float  # width of the soft border as a share of the crop's side
-    # tune the generator first, until the border meets the source; in-domain, without ``detail``
+    feather: float  # width of the soft border as a fraction of the crop's side
+    # Tune the generator first, until the border matches the source. Only for in-domain edits without ``detail``.
     tuning: TuningConfig | None
 
     def __post_init__(self) -> None:
         if not 0 <= self.feather <= 0.5:
-            raise ConfigError("config", f"stitch.feather = {self.feather}", "a share of the side from 0 to 0.5")
+            raise ConfigError("config", f"stitch.feather = {self.feather}", "use a fraction from 0 to 0.5")
         if self.detail and self.tuning is not None:
             finding = "stitch.detail and stitch.tuning are both set"
-            raise ConfigError("config", finding, "with the source's detail nothing needs tuning: stitch.detail=false")
+            raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")
 
 
 @dataclass(frozen=True)
@@ -74,14 +74,14 @@ LayerKind = Literal["surface", "accessory", "replacement"]
 
 @dataclass(frozen=True)
 class LayerSpec:
-    """How one layer is made from the generator's images without and with an edit."""
+    """How one layer is built from the generator's images before and after an edit."""
 
     kind: LayerKind
     domain: Literal["in", "out"] = "in"
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     tinted: bool = False  # an accessory has dark lenses
-    # Of a replacement:
-    part: Literal["eyes", "face", "head"] = "face"  # that it changes
-    spares_eyes: bool = False  # it isn't about the eyes, whatever it does to those of this face
+    # Only for a replacement:
+    part: Literal["eyes", "face", "head"] = "face"  # the part of the head that it changes
+    spares_eyes: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
-    makes_room: bool = False  # for other glasses: it shows only in the scenes in which the person wears some
+    makes_room: bool = False  # clears the way for new glasses, so it applies only in scenes where some are worn

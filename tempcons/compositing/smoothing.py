@@ -1,8 +1,8 @@
-"""Motion-compensated smoothing: what is drawn on a face moves with it, and changes slowly.
+"""Motion-compensated temporal smoothing. An edit moves with the face and changes slowly.
 
-Each pass takes the mean of a frame and those some frames before and after it, moved along the flow of the source. Where
-they then look different, what is drawn moves otherwise than the source, as a new smile does over lips that speak: they
-count less there, or its teeth would blur.
+Each pass averages a frame with one earlier and one later frame, warped along the source's optical flow. Where the
+warped frames still differ, the edit moves differently from the source, as an added smile does over speaking lips. The
+neighbours get less weight there, because the teeth would blur otherwise.
 """
 
 from collections import deque
@@ -18,86 +18,92 @@ from tempcons.compositing.image_ops import gray_crop
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
-GAPS = (2, 1)  # frames; together a triangle over the 3 frames before and after
-GAPS_BETWEEN_SOME = (1,)  # likewise where about every third frame is drawn
-DIFFERENT = 25.0  # levels: beyond them, frames hardly count
-KEPT = 128  # flows; a second smoothing asks for the same ones a few frames later
+GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side
+KEYFRAME_GAPS = (1,)  # the same when only about every third frame is a keyframe
+MAX_DIFFERENCE = 25.0  # intensity; a neighbour that differs by more gets almost no weight
+FLOW_CACHE_SIZE = 128  # a second smoothing pass needs the same flows a few frames later
 
 DIS = DISFlow(upscale=1)
 
 Motion = Callable[[int, int], np.ndarray]
 Window = tuple[slice, slice]
-WHOLE = slice(None), slice(None)
+FULL_WINDOW = slice(None), slice(None)
 
 
 class CropValues(NamedTuple):
-    """What is drawn on one frame: (N, N, C) float32 values on its crop, and the position of the frame."""
+    """Values (N, N, C) float32 on one frame's crop, and the position of that frame."""
 
     values: np.ndarray
-    at: int
+    position: int
 
 
-def estimate_motion(gray: Callable[[int], np.ndarray], kept: int = KEPT) -> Motion:
-    """The (H, W, 2) flow in px from one frame to another, by their positions, from (H, W) uint8 gray images.
+def estimate_motion(gray: Callable[[int], np.ndarray], cache_size: int = FLOW_CACHE_SIZE) -> Motion:
+    """Return a function from two frame positions to the flow (H, W, 2) in px between those frames.
 
     Args:
-        kept: flows that are remembered.
+        gray: maps a frame position to its grey image (H, W) uint8.
+        cache_size: number of flows to cache.
     """
 
-    @lru_cache(kept)
-    def motion(here: int, there: int) -> np.ndarray:
-        return DIS.estimate(gray(here), gray(there))
+    @lru_cache(cache_size)
+    def motion(source: int, target: int) -> np.ndarray:
+        return DIS.estimate(gray(source), gray(target))
 
     return motion
 
 
 def crop_motion(crops: Frames) -> Motion:
-    """The flow between aligned crops."""
+    """Return the flow function of aligned crops."""
     return estimate_motion(partial(gray_crop, crops))
 
 
 def smooth_along_motion(
     frames: Iterable[CropValues], motion: Motion, gaps: Sequence[int] = GAPS
 ) -> Iterator[CropValues]:
-    """The values of successive frames as means over time; about twice sum(gaps) frames are held."""
+    """Smooth the values of successive frames over time. About ``2 * sum(gaps)`` frames are held in memory."""
     for gap in gaps:
-        frames = _mean_of_three(frames, motion, gap)
+        frames = _smoothing_pass(frames, motion, gap)
     return iter(frames)
 
 
-def _mean_of_three(frames: Iterable[CropValues], motion: Motion, gap: int) -> Iterator[CropValues]:
-    """Half of each frame and a quarter of those ``gap`` before and after it; less of them at the ends."""
+def _smoothing_pass(frames: Iterable[CropValues], motion: Motion, gap: int) -> Iterator[CropValues]:
+    """Average each frame with those ``gap`` before and after it, weighted 2:1:1; a missing neighbour is left out."""
     window: deque[CropValues | None] = deque(repeat(None, gap), maxlen=2 * gap + 1)
     for frame in chain(frames, repeat(None, gap)):
         window.append(frame)
         middle = window[gap] if len(window) == window.maxlen else None
         if middle is not None:
-            others = [warp_to_frame(other, middle.at, motion) for other in (window[0], window[-1]) if other is not None]
-            shares = [_agreement(middle.values, other) for other in others]
-            total = sum((share * other for share, other in zip(shares, others, strict=True)), 2 * middle.values)
-            yield middle._replace(values=total / sum(shares, np.float32(2)))
+            neighbours = [
+                warp_to_frame(other, middle.position, motion) for other in (window[0], window[-1]) if other is not None
+            ]
+            weights = [_agreement(middle.values, other) for other in neighbours]
+            total = sum((weight * other for weight, other in zip(weights, neighbours, strict=True)), 2 * middle.values)
+            yield middle._replace(values=total / sum(weights, np.float32(2)))
 
 
-def _agreement(here: np.ndarray, there: np.ndarray) -> np.ndarray:
-    """(N, N, 1) in [0, 1]: how alike two arrays (N, N, C) of levels are."""
-    difference = cv2.GaussianBlur(channel_max(cv2.absdiff(here, there).reshape(here.shape)) ** 2, (0, 0), 2)
-    return np.exp(-((difference / DIFFERENT**2) ** 2))[..., None]
+def _agreement(first: np.ndarray, second: np.ndarray) -> np.ndarray:
+    """Return the similarity (N, N, 1) in [0, 1] of two arrays (N, N, C) of intensities."""
+    difference = cv2.GaussianBlur(channel_max(cv2.absdiff(first, second).reshape(first.shape)) ** 2, (0, 0), 2)
+    return np.exp(-((difference / MAX_DIFFERENCE**2) ** 2))[..., None]
 
 
 def channel_max(values: np.ndarray) -> np.ndarray:
-    """(H, W) the largest of the channels of (H, W, C), several times as fast as ``max``."""
+    """Take the maximum over the channels of (H, W, C). This is several times faster than ``max``."""
     return reduce(np.maximum, np.moveaxis(values, 2, 0))
 
 
-def warp_to_frame(frame: CropValues, to: int, motion: Motion, window: Window = WHOLE) -> np.ndarray:
-    """(h, w, C) values of a frame, warped onto a window of the frame at position ``to``."""
-    flow, size = motion(to, frame.at), len(frame.values)
+def warp_to_frame(frame: CropValues, to: int, motion: Motion, window: Window = FULL_WINDOW) -> np.ndarray:
+    """Warp a frame's values onto a window of the frame at position ``to``, giving (h, w, C)."""
+    flow, size = motion(to, frame.position), len(frame.values)
     return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)), window)
 
 
-def warp_image(image: np.ndarray, flow: np.ndarray, window: Window = WHOLE) -> np.ndarray:
-    """image(p + flow(p)) in a window, of a float32 image (H, W, C) and flow (H, W, 2) in px; the border is repeated."""
+def warp_image(image: np.ndarray, flow: np.ndarray, window: Window = FULL_WINDOW) -> np.ndarray:
+    """Sample image(p + flow(p)) in a window, for a float32 image (H, W, C) and a flow (H, W, 2) in px.
+
+    The image's border is replicated.
+    """
     rows, columns = (np.arange(side, dtype=np.float32)[part] for side, part in zip(flow.shape, window, strict=False))
     x, y = flow[window][..., 0] + columns, flow[window][..., 1] + rows[:, None]
-    parts = np.split(image, range(4, image.shape[2], 4), axis=2)  # OpenCV moves four channels at most
+    parts = np.split(image, range(4, image.shape[2], 4), axis=2)  # OpenCV remaps at most four channels
     return np.dstack([cv2.remap(part, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE) for part in parts])

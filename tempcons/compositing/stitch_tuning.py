@@ -1,7 +1,7 @@
-"""Stitch tuning: the generator is tuned, a few frames at a time, until the face's border meets the source.
+"""Stitch tuning: tune the generator, a few frames at a time, until the face's border matches the source.
 
-Source: paper, Section 3.4, after Tzaban et al. 2022, "Stitch it in Time"; unlike theirs, several frames share
-a generator, and each group of frames starts from the one before it instead of from scratch.
+Source: paper, Section 3.4, after Tzaban et al. 2022, "Stitch it in Time". Unlike theirs, several frames share a
+generator, and each group of frames starts from the previous group's generator.
 """
 
 import copy
@@ -30,25 +30,20 @@ from tempcons.weights.assets import load_state, save_state
 
 
 class Batch(NamedTuple):
-    """What some frames are tuned on."""
+    """The tuning data of one group of frames."""
 
-    codes: Tensor  # (B, L, D), which stay
-    source: Tensor  # (B, 3, S, S) in [-1, 1], the aligned input, which the border meets
-    edited: Tensor  # (B, 3, S, S) in [-1, 1], which the content keeps
-    # (B, 1, S, S), 0 or 1
+    codes: Tensor  # (B, L, D), fixed
+    source: Tensor  # (B, 3, S, S) in [-1, 1], the aligned input; the target for the border
+    edited: Tensor  # (B, 3, S, S) in [-1, 1], the target for the content
+    # Masks (B, 1, S, S), 0 or 1.
     border: Tensor
     content: Tensor
 
 
 def tune_borders(
-    clip: Clip,
-    geometry: Geometry,
-    domain: Domain,
-    last: Rendering,
-    config: StitchConfig,
-    context: Context,
+    clip: Clip, geometry: Geometry, domain: Domain, last: Rendering, config: StitchConfig, context: Context
 ) -> tuple[Frames, str]:
-    """Frames of the last phase's generator, tuned on the border of the face, and their key in the cache.
+    """Tune the last phase's generator on the face's border; return its frames and their cache key.
 
     Raises:
         ConfigError: an out-of-domain edit.
@@ -57,7 +52,7 @@ def tune_borders(
     tuning, trainer, aligned = config.tuning, context.trainer, geometry.aligned
     assert tuning is not None
     if domain == "out":
-        finding = "an out-of-domain edit changes the whole image, so no border can meet the source"
+        finding = "an out-of-domain edit changes the whole image, so no border can match the source"
         raise ConfigError("stitch", f"{finding} (paper, Section 3.4)", "set stitch=feather or stitch=poisson")
     codes, generator, frames = last.codes, last.generator, last.frames
     depends = {
@@ -68,17 +63,20 @@ def tune_borders(
         "precision": trainer.used_precision,
     }
 
-    def load(positions: range) -> Batch:
-        size, at = frames.size[0], list(positions)
-        regions = [region_mask(geometry, t, size, config.region) for t in at]
-        masks = [border_masks(r, aligned.quads[t], clip.frames.size, tuning) for r, t in zip(regions, at, strict=True)]
+    def load_batch(positions: range) -> Batch:
+        size, indices = frames.size[0], list(positions)
+        regions = [region_mask(geometry, i, size, config.region) for i in indices]
+        masks = [
+            border_masks(region, aligned.quads[i], clip.frames.size, tuning)
+            for region, i in zip(regions, indices, strict=True)
+        ]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
-        return Batch(codes[at], aligned.frames.images(at), frames.images(at), border, content)
+        return Batch(codes[indices], aligned.frames.images(indices), frames.images(indices), border, content)
 
     def make(folder: Path) -> None:
         checkpoint = folder / CHECKPOINT
         checkpoint.mkdir(exist_ok=True)
-        parts = tune_scenes(generator, aligned.scenes, load, tuning, trainer, context.family.device, checkpoint)
+        parts = tune_scenes(generator, aligned.scenes, load_batch, tuning, trainer, context.family.device, checkpoint)
         write_frames(folder / "frames.npy", (len(frames), *frames.size), (np.load(part) for part in parts))
 
     folder = context.cache.get("stitch_tuning", depends, make, resumable=True)
@@ -94,14 +92,14 @@ def tune_scenes(
     device: torch.device,
     folder: Path,
 ) -> list[Path]:
-    """Tune a copy of the generator on groups of successive frames, none across a cut.
+    """Tune a copy of the generator on groups of successive frames; no group spans a cut.
 
-    Returns files with the frames of each group, (B, S, S, 3) uint8.
+    Returns one file per group with its frames, (B, S, S, 3) uint8.
 
     Args:
         scenes: positions of each scene's frames.
-        load: reads what a group is tuned on.
-        folder: for the frames and, after each group, the generator, from which a stopped run resumes.
+        load: reads the data of a group.
+        folder: receives the frames, and after each group a checkpoint from which a stopped run resumes.
     """
     tuned, checkpoint, done = copy.deepcopy(generator).to(device), folder / "generator.safetensors", 0
     tuned.checkpointing = trainer.checkpointing
@@ -109,7 +107,7 @@ def tune_scenes(
         state, info = load_state(checkpoint)
         tuned.load_state_dict(state)
         done = info["done"]
-    groups = [scene[at : at + config.batch] for scene in scenes for at in range(0, len(scene), config.batch)]
+    groups = [scene[start : start + config.batch] for scene in scenes for start in range(0, len(scene), config.batch)]
     parts = [folder / f"part_{group.start:08d}.npy" for group in groups]
     for index, group in enumerate(track(groups[done:], "stitch tuning"), start=done):
         is_first = not config.warm_start or any(group.start == scene.start for scene in scenes)
@@ -145,10 +143,13 @@ def tune(generator: FaceGenerator, batch: Batch, config: TuningConfig, steps: in
 def border_masks(
     region: np.ndarray, quad: np.ndarray, frame_size: tuple[int, int], tuning: TuningConfig
 ) -> tuple[np.ndarray, np.ndarray]:
-    """Border, which meets the source, and content, which stays as edited, each (S, S) bool, of a face's region (S, S).
+    """Return the border mask, which must match the source, and the content mask, which must match the edit.
 
-    The border is the ring that growing the region adds, and the region itself near the crop's edge, as there
-    it ends too; what lies outside the frame (H, W) has no source to meet. Source: the masks of Tzaban et al. 2022.
+    The region and both masks are (S, S) bool. The border is the ring that dilating the region adds, plus the part of
+    the region near the crop's edge, where the region also ends. Pixels outside the frame (H, W) are left out, because
+    they have no source.
+
+    Source: the masks of Tzaban et al. 2022.
     """
     size = len(region)
     rim, width = np.ones_like(region), round(tuning.edge * size)
@@ -161,7 +162,7 @@ def border_masks(
 
 
 def masked_squared_error(x: Tensor, y: Tensor, mask: Tensor) -> Tensor:
-    """Mean of (x - y)^2, images (B, 3, H, W), over a mask (B, 1, H, W); 0 for an empty mask.
+    """Return the mean of (x - y)^2 for images (B, 3, H, W) over a mask (B, 1, H, W); 0 for an empty mask.
 
     Source: the border and content losses of Tzaban et al. 2022 (a third of theirs, which divides the
     sum over three channels by the mask of one).

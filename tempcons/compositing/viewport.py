@@ -1,4 +1,4 @@
-"""The part of a frame that a layer on the mesh is painted in, and what the camera does to a sharp image there."""
+"""The part of a frame that a mesh layer is painted in, and a model of the camera's blur."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ import numpy as np
 from tempcons.faces.crop import crop_to_source
 from tempcons.video.buffer import FrameBuffer
 
-COARSE_PX = 80  # points of a coarse grid across an eye distance, at most
+COARSE_PX = 80  # maximum samples per eye distance on a coarse grid
 EXPOSURE_S = 1 / 60  # a common shutter time; videos don't record theirs
-LONGEST_KERNEL_PX = 10  # OpenCV takes twenty times as long for larger ones; there, half the resolution does
-LEAST_MOTION_PX = 0.5  # during an exposure; less blurs by under 0.15 px
-PROBE_PX, STRONGEST = 1.0, 97  # blur that edges are compared under; percentile of the gradients that are edges
-SHARPEST_PX, SOFTEST_PX = 0.4, 2.5
+MAX_KERNEL_PX = 10  # OpenCV is 20 times slower with larger kernels, so longer blurs run at half resolution
+MIN_MOTION_PX = 0.5  # per exposure; less motion blurs by under 0.15 px
+PROBE_PX, EDGE_PERCENTILE = 1.0, 97  # sigma of the test blur; percentile above which a gradient is an edge
+MIN_SOFTNESS_PX, MAX_SOFTNESS_PX = 0.4, 2.5
 
 
 @dataclass(frozen=True)
 class Viewport:
-    """A rectangle of whole pixels in a frame, with a grid of one point for each ``step`` x ``step`` of them."""
+    """A pixel-aligned rectangle in a frame, with a grid that has one sample per ``step`` x ``step`` pixels."""
 
     left: int
     top: int
@@ -29,60 +29,60 @@ class Viewport:
 
     @classmethod
     def around(cls, points: np.ndarray, frame_size: tuple[int, ...], margin: float = 1.0) -> Viewport:
-        """The bounding box of points (N, 2+) and a margin in px, within a frame of size (H, W)."""
+        """Create the bounding box of points (N, 2+) plus a margin in px, clipped to a frame of size (H, W)."""
         box = [np.floor(points[:, :2].min(0) - margin), np.ceil(points[:, :2].max(0) + margin) + 1]
         (left, top), (right, bottom) = np.clip(box, 0, frame_size[1::-1]).astype(int).tolist()
         return cls(left, top, (bottom - top, right - left))
 
     @property
     def slices(self) -> tuple[slice, slice]:
-        """Its rows and columns."""
+        """The rows and columns of the rectangle in the frame."""
         return slice(self.top, self.top + self.size[0]), slice(self.left, self.left + self.size[1])
 
     @property
     def grid(self) -> tuple[int, int]:
-        """(h, w) of the grid."""
+        """The size (h, w) of the grid."""
         return -(-self.size[0] // self.step), -(-self.size[1] // self.step)
 
     def coarse(self, scale: float) -> Viewport:
-        """The same with a grid for what is smooth on a face of ``scale`` px per eye distance."""
+        """Return a copy with a coarse grid, for smooth quantities on a face of ``scale`` px per eye distance."""
         return replace(self, step=int(np.ceil(scale / COARSE_PX)))
 
     def local(self, points: np.ndarray) -> np.ndarray:
-        """Points (N, 3) of the frame in px of the grid."""
+        """Convert points (N, 3) from frame pixels to grid coordinates."""
         centre = (self.step - 1) / 2
         return (points - [self.left + centre, self.top + centre, 0]) / self.step
 
     def from_crop(self, image: np.ndarray, quad: np.ndarray) -> np.ndarray:
-        """(h, w, ...) on the grid: its part of an image (S, S, ...) on the crop at a quad (4, 2)."""
+        """Resample an image (S, S, ...) of the crop at a quad (4, 2) onto the grid, giving (h, w, ...)."""
         matrix = crop_to_source(self.local(np.pad(quad, [(0, 0), (0, 1)]))[:, :2], len(image))
         return cv2.warpAffine(image, matrix, self.grid[::-1], borderMode=cv2.BORDER_REPLICATE)
 
     def upsample(self, image: np.ndarray) -> np.ndarray:
-        """(H, W, ...) of an image (h, w, ...) on the grid."""
+        """Upsample an image (h, w, ...) from the grid to the full resolution (H, W, ...)."""
         if self.step == 1:
             return image
         return cv2.resize(image, None, fx=self.step, fy=self.step)[: self.size[0], : self.size[1]]
 
     def upsample_maps(self, images: np.ndarray) -> list[np.ndarray]:
-        """(H, W) for each channel of (h, w, C) on the grid."""
+        """Upsample each channel of (h, w, C) on the grid to a separate image (H, W)."""
         return [self.upsample(channel) for channel in cv2.split(images)]
 
     def displace(self, image: np.ndarray, offsets: np.ndarray) -> np.ndarray:
-        """An image (H, W, C) whose pixels are taken from ``offsets`` (h, w, 2) float32 px away, given on the grid."""
+        """Warp an image (H, W, C) backwards by ``offsets`` (h, w, 2) float32, given in px on the grid."""
         x, y = self.upsample_maps(offsets)
         x, y = x + np.arange(self.size[1], dtype=np.float32), y + np.arange(self.size[0], dtype=np.float32)[:, None]
         return cv2.remap(image, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:
-    """An image (H, W, C) float32 with Gaussian blur, and the motion blur of a velocity (2,) in px per second."""
+    """Apply a Gaussian blur and the motion blur of a velocity (2,) in px per second to an image (H, W, C) float32."""
     if softness_px > 0:
         image = cv2.GaussianBlur(image, (0, 0), softness_px)
     path = EXPOSURE_S * velocity
-    if (length := float(np.linalg.norm(path))) < LEAST_MOTION_PX:
+    if (length := float(np.linalg.norm(path))) < MIN_MOTION_PX:
         return image
-    if length > LONGEST_KERNEL_PX:
+    if length > MAX_KERNEL_PX:
         half = (
             camera_blur(cv2.resize(image, None, fx=0.5, fy=0.5), 0, velocity / 2) if min(image.shape[:2]) > 2 else image
         )
@@ -94,17 +94,18 @@ def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> 
 
 
 def estimate_softness(frame: FrameBuffer, points: np.ndarray) -> float:
-    """The standard deviation in px of the blur of the strongest edges within a mesh (468, 3).
+    """Estimate the blur of the strongest edges inside a mesh (468, 3), as a standard deviation in px.
 
-    A step edge of blur s loses the factor sqrt(1 + (p / s)^2) of its gradient under a further blur p.
+    A further blur p divides the gradient of a step edge with blur s by sqrt(1 + (p / s)^2).
+
     Source: Zhuo and Sim, "Defocus map estimation from a single image", 2011.
     """
     view = Viewport.around(points, frame.size)
     if min(view.size) < 3:
-        return SHARPEST_PX
+        return MIN_SOFTNESS_PX
     grey = cv2.cvtColor(frame.read(view.slices), cv2.COLOR_RGB2GRAY).astype(np.float32)
-    sharp, soft = (np.hypot(*np.gradient(one)) for one in (grey, cv2.GaussianBlur(grey, (0, 0), PROBE_PX)))
-    edges = sharp >= np.percentile(sharp, STRONGEST)
+    sharp, soft = (np.hypot(*np.gradient(image)) for image in (grey, cv2.GaussianBlur(grey, (0, 0), PROBE_PX)))
+    edges = sharp >= np.percentile(sharp, EDGE_PERCENTILE)
     ratio = (sharp[edges].mean() + 1e-6) / (soft[edges].mean() + 1e-6)
     variance = PROBE_PX**2 / max(ratio**2 - 1, 1e-3) - 1 / 2  # central differences and the pixels' area blur too
-    return float(np.sqrt(np.clip(variance, SHARPEST_PX**2, SOFTEST_PX**2)))
+    return float(np.sqrt(np.clip(variance, MIN_SOFTNESS_PX**2, MAX_SOFTNESS_PX**2)))

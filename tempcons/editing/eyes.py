@@ -5,7 +5,7 @@ from math import copysign
 
 import torch
 
-from tempcons.compositing.image_ops import GRID, fine_part, resized
+from tempcons.compositing.image_ops import GRID, high_pass, resized
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
 from tempcons.faces.region import rectangle
@@ -25,5 +25,5 @@ def spares_eyes(part: EditConfig, family: Family) -> bool:
     before = family.mean_code[None].cpu(), family.generator.to("cpu")
     after = load_edit(replace(part, strength=copysign(1, part.strength)), family).apply(*before)
     faces = (to_frames(generator.synthesis(code))[0].astype("float32") for code, generator in (before, after))
-    old, new = (fine_part(resized(face, GRID))[rectangle(BOTH_EYES, GRID)] for face in faces)
+    old, new = (high_pass(resized(face, GRID))[rectangle(BOTH_EYES, GRID)] for face in faces)
     return bool(((new - old) ** 2).sum() < MOST_CHANGE * (old**2).sum())

@@ -1,4 +1,4 @@
-"""Large faces, drawn finer than they were learned."""
+"""Large faces are rendered at a higher resolution than they were inverted at."""
 
 from pathlib import Path
 
@@ -15,39 +15,41 @@ from tempcons.results import Aligned, Rendering
 
 
 def aligned_of(frames: Frames, side: int):
-    """Faces in the middle of crops of this side in the source."""
+    """Return the geometry of centred faces whose crops have this side in the source."""
     points = side * np.array([[0.38, 0.45], [0.62, 0.45], [0.5, 0.6], [0.4, 0.72], [0.6, 0.72]])
     quad = np.array([[0, 0], [0, side], [side, side], [side, 0]], float) - 0.5
-    ids, every = np.arange(len(frames)), np.ones(len(frames), bool)
+    ids, detected = np.arange(len(frames)), np.ones(len(frames), bool)
     return geometry_of(
-        Aligned(frames, ids, np.repeat(points[None], len(ids), 0), np.repeat(quad[None], len(ids), 0), every, (), "a")
+        Aligned(
+            frames, ids, np.repeat(points[None], len(ids), 0), np.repeat(quad[None], len(ids), 0), detected, (), "a"
+        )
     )
 
 
 @torch.no_grad()
-def test_a_large_face_is_drawn_finer_in_the_light_of_its_learned_frames() -> None:
+def test_a_large_face_gets_more_detail_and_keeps_its_lighting() -> None:
     torch.manual_seed(0)
     generator = MobileStyleGAN(256, dict.fromkeys(CHANNELS, 4), style_dim=8, n_mlp=1).eval()
     codes = torch.randn(1, 18, 8)
-    learned = Frames(np.full((1, 256, 256, 3), 100, np.uint8))
-    rendering = Rendering(codes=codes, generator=generator, frames=learned, folder=Path())
+    inverted = Frames(np.full((1, 256, 256, 3), 100, np.uint8))
+    rendering = Rendering(codes=codes, generator=generator, frames=inverted, folder=Path())
     fine, eyes, coarse = (
-        render_close_up(rendering, aligned_of(learned, side), region, torch.device("cpu"))(0, SIZE)
+        render_close_up(rendering, aligned_of(inverted, side), region, torch.device("cpu"))(0, SIZE)
         for side, region in ((600, "crop"), (600, "eyes"), (300, "crop"))
     )
     assert fine.shape == (SIZE, SIZE, 3) and fine.std() > 0 and coarse.std() == 0
     np.testing.assert_allclose(fine.reshape(256, 2, 256, 2, 3).mean((1, 3)), 100, atol=1)
     assert abs(fine.mean() - 100) < 1 and generator.size == 256
-    shown = region_mask(aligned_of(learned, 600), 0, SIZE, "eyes")
-    np.testing.assert_allclose(eyes[shown], fine[shown], atol=1e-3)  # what is around them isn't drawn anew
+    eye_band = region_mask(aligned_of(inverted, 600), 0, SIZE, "eyes")
+    np.testing.assert_allclose(eyes[eye_band], fine[eye_band], atol=1e-3)  # the rest isn't rendered again
     assert (eyes[440:] == 100).all()
 
 
 @torch.no_grad()
-def test_other_generators_frames_are_taken_as_they_are() -> None:
+def test_other_generators_use_their_existing_frames() -> None:
     generator = tiny_generator()
     frames = Frames(to_frames(generator.synthesis(tiny_codes(generator))))
-    drawing = Rendering(codes=tiny_codes(generator), generator=generator, frames=frames, folder=Path())
+    rendering = Rendering(codes=tiny_codes(generator), generator=generator, frames=frames, folder=Path())
     np.testing.assert_array_equal(
-        render_close_up(drawing, aligned_of(frames, 900), "crop", torch.device("cpu"))(1, 32), frames.take([1])[0]
+        render_close_up(rendering, aligned_of(frames, 900), "crop", torch.device("cpu"))(1, 32), frames.take([1])[0]
     )

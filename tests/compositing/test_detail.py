@@ -8,7 +8,7 @@ import pytest
 from template_face import geometry_of
 
 from tempcons.compositing.detail import detail_patches, preserves_eyes, removed_stubble_mask
-from tempcons.compositing.image_ops import GRID, load
+from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.paste import paste
 from tempcons.compositing.regions import soften
 from tempcons.faces.crop import corners
@@ -41,21 +41,26 @@ def aligned_of(frames: np.ndarray):
 def transfer(
     source: np.ndarray, before: np.ndarray, after: np.ndarray, removes_glasses: bool = False
 ) -> list[np.ndarray]:
-    """Results (SIDE, SIDE, 3) of TOTAL equal frames."""
-    shown, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
-    mask, drawn = soften(np.ones((GRID, GRID), bool), 0.1), [partial(load, Frames(frames)) for frames in (old, new)]
-    own_eyes = not removes_glasses and preserves_eyes(aligned_of(shown), Frames(old), Frames(new))
-    layers = list(detail_patches(aligned_of(shown), drawn, GRID, own_eyes=own_eyes, removes_glasses=removes_glasses))
-    assert len(layers) == TOTAL
-    return [paste(source, QUAD, layer.faded(mask)) for layer in layers]
+    """Run detail transfer on TOTAL equal frames and return the results (SIDE, SIDE, 3)."""
+    crops, old, new = (np.repeat(image[None], TOTAL, 0) for image in (small(source), before, after))
+    mask, renderers = (
+        soften(np.ones((GRID, GRID), bool), 0.1),
+        [partial(load_crop, Frames(frames)) for frames in (old, new)],
+    )
+    keep_eyes = not removes_glasses and preserves_eyes(aligned_of(crops), Frames(old), Frames(new))
+    patches = list(
+        detail_patches(aligned_of(crops), renderers, GRID, keep_eyes=keep_eyes, removes_glasses=removes_glasses)
+    )
+    assert len(patches) == TOTAL
+    return [paste(source, QUAD, patch.faded(mask)) for patch in patches]
 
 
 def fine(image: np.ndarray) -> np.ndarray:
-    """What no generator draws."""
+    """Return the high frequencies, which the generator doesn't render."""
     return image.astype(np.float32) - cv2.GaussianBlur(image.astype(np.float32), (0, 0), 2)
 
 
-def test_without_an_edit_the_source_stays(source) -> None:
+def test_the_source_is_unchanged_without_an_edit(source) -> None:
     for result in transfer(source, small(source), small(source)):
         np.testing.assert_allclose(result.astype(int), source, atol=1)
 
@@ -68,7 +73,7 @@ def test_a_change_of_light_keeps_the_detail(source) -> None:
     assert np.corrcoef(fine(result)[middle].ravel(), fine(source)[middle].ravel())[0, 1] > 0.95
 
 
-def test_nothing_of_the_source_shines_through_what_is_new(source) -> None:
+def test_the_source_does_not_show_through_new_content(source) -> None:
     after = small(source)
     after[24:40, 24:40] = 15
     result = transfer(source, small(source), after)[1]
@@ -77,8 +82,8 @@ def test_nothing_of_the_source_shines_through_what_is_new(source) -> None:
     np.testing.assert_allclose(result[40:100, 40:100].astype(int), source[40:100, 40:100], atol=3)
 
 
-def test_an_eye_that_opens_is_as_the_generator_draws_it(source) -> None:
-    """None of it comes from the narrow eye, whose pupil is at the same place."""
+def test_an_eye_that_the_edit_opens_comes_from_the_generator(source) -> None:
+    """Nothing is kept of the narrow eye, although its pupil is in the same place."""
     y, x = np.mgrid[:SMALL, :SMALL] - SMALL // 2
 
     def eye(height: int) -> np.ndarray:
@@ -88,51 +93,53 @@ def test_an_eye_that_opens_is_as_the_generator_draws_it(source) -> None:
         return image
 
     before, after = eye(4), eye(7)
-    shown, drawn = (cv2.resize(image, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC) for image in (before, after))
+    filmed, rendered = (cv2.resize(image, (SIDE, SIDE), interpolation=cv2.INTER_CUBIC) for image in (before, after))
     middle = slice(150, 250), slice(140, 260)
-    result = transfer(shown, before, after)[1][middle].astype(float)
-    assert np.abs(result - drawn[middle]).mean() < 0.1 * np.abs(shown[middle].astype(float) - drawn[middle]).mean()
+    result = transfer(filmed, before, after)[1][middle].astype(float)
+    assert (
+        np.abs(result - rendered[middle]).mean() < 0.1 * np.abs(filmed[middle].astype(float) - rendered[middle]).mean()
+    )
 
 
-def test_what_an_edit_removes_does_not_return(source) -> None:
-    """The generator's rims are a little off the source's: neither these nor their shadow stay."""
+def test_removed_rims_leave_no_trace(source) -> None:
+    """The generator's rims are slightly offset from the source's; neither pair may leave a trace."""
     flat = np.full_like(source, 150)
-    rims, drawn = flat.copy(), flat.copy()
+    rims, rendered = flat.copy(), flat.copy()
     cv2.rectangle(rims, (160, 160), (360, 250), (40, 40, 40), 5)
-    cv2.rectangle(drawn, (164, 163), (364, 253), (60, 60, 60), 5)
-    result = transfer(rims, small(drawn), small(flat), removes_glasses=True)[1].astype(int)
+    cv2.rectangle(rendered, (164, 163), (364, 253), (60, 60, 60), 5)
+    result = transfer(rims, small(rendered), small(flat), removes_glasses=True)[1].astype(int)
     assert np.abs(result - 150).max() < 0.15 * np.abs(rims.astype(int) - 150).max()
 
 
-def test_eyes_behind_glasses_that_go_stay_the_persons_own(source) -> None:
+def test_removing_glasses_keeps_the_source_eyes(source) -> None:
     flat = np.full_like(source, 150)
     cv2.circle(flat, (200, 200), 14, (30, 30, 30), -1)
-    drawn = flat.copy()
-    cv2.rectangle(drawn, (120, 150), (280, 250), (40, 40, 40), 5)
-    shown = drawn.copy()
-    shown[195:201, 195:201] = 220  # a light in the eye, which no generator knows
-    result = transfer(shown, small(drawn), small(flat), removes_glasses=True)[1]
+    rendered = flat.copy()
+    cv2.rectangle(rendered, (120, 150), (280, 250), (40, 40, 40), 5)
+    filmed = rendered.copy()
+    filmed[195:201, 195:201] = 220  # a catchlight, which the generator doesn't render
+    result = transfer(filmed, small(rendered), small(flat), removes_glasses=True)[1]
     assert result[196:200, 196:200].mean() > 180
 
 
-def test_eyes_look_where_the_source_looks_unless_an_edit_closes_them(source) -> None:
+def test_the_source_gaze_is_kept_unless_an_edit_closes_the_eyes(source) -> None:
     skin = np.full_like(source, 150)
-    shown, looks_ahead, looks_ahead_too = skin.copy(), skin.copy(), skin.copy()
-    cv2.circle(shown, (196, 200), 12, (30, 30, 30), -1)
-    cv2.circle(looks_ahead, (204, 200), 12, (30, 30, 30), -1)
-    cv2.circle(looks_ahead_too, (206, 200), 12, (30, 30, 30), -1)
-    result = transfer(shown, small(looks_ahead), small(looks_ahead_too))[1]
-    np.testing.assert_allclose(result[190:210, 180:230].astype(int), shown[190:210, 180:230], atol=12)
-    closed = transfer(shown, small(looks_ahead), small(skin))[1]
+    filmed, gaze_before, gaze_after = skin.copy(), skin.copy(), skin.copy()
+    cv2.circle(filmed, (196, 200), 12, (30, 30, 30), -1)
+    cv2.circle(gaze_before, (204, 200), 12, (30, 30, 30), -1)
+    cv2.circle(gaze_after, (206, 200), 12, (30, 30, 30), -1)
+    result = transfer(filmed, small(gaze_before), small(gaze_after))[1]
+    np.testing.assert_allclose(result[190:210, 180:230].astype(int), filmed[190:210, 180:230], atol=12)
+    closed = transfer(filmed, small(gaze_before), small(skin))[1]
     assert closed[190:210, 190:210].mean() > 120
 
 
-def test_all_of_a_beard_goes_though_the_generator_draws_less_of_it() -> None:
+def test_the_whole_beard_is_removed_although_the_generator_renders_only_part() -> None:
     skin = np.full((GRID, GRID, 3), 150, np.float32)
     source, before = skin + 20 * np.random.default_rng(0).standard_normal((GRID, GRID, 1), np.float32), skin.copy()
     before[180:230, 100:160] = source[180:230, 100:160]
-    gone = removed_stubble_mask(source, before, skin)
-    assert gone[160:240, 70:190].min() > 0.95 and not gone[:120].any()
+    removed = removed_stubble_mask(source, before, skin)
+    assert removed[160:240, 70:190].min() > 0.95 and not removed[:120].any()
     assert not removed_stubble_mask(source, before, before).any()
 
 
@@ -141,8 +148,8 @@ def test_a_large_generator_in_a_4k_frame() -> None:
     frame = random.integers(100, 156, (2160, 3840, 3), dtype=np.uint8)
     quad = corners(np.array([1900.0, 1100.0]), np.array([700.0, 60.0]))
     before = np.full((size, size, 3), 128, np.uint8)
-    drawn = [partial(load, Frames(image[None])) for image in (before, before + 30)]
-    [layer] = detail_patches(aligned_of(before[None]), drawn, size)
-    result = paste(frame, quad, layer).astype(int) - frame
+    renderers = [partial(load_crop, Frames(image[None])) for image in (before, before + 30)]
+    [patch] = detail_patches(aligned_of(before[None]), renderers, size)
+    result = paste(frame, quad, patch).astype(int) - frame
     assert np.abs(result[1000:1200, 1800:2000] - 30).max() <= 1  # brighter, with all of its detail
     assert not result[:, :1000].any()

@@ -23,15 +23,15 @@ from tempcons.video.buffer import RgbBuffer
 GREY, SHAPE = np.full((320, 320, 3), 150, np.uint8), load_template().shape.astype(float)
 
 
-def turned(*degrees, **how):
+def geometry_at_yaws(*degrees, **options):
     poses = [
-        Pose(Rotation.from_euler("y", one, degrees=True).as_matrix(), 70, np.array([160, 130, 0])) for one in degrees
+        Pose(Rotation.from_euler("y", yaw, degrees=True).as_matrix(), 70, np.array([160, 130, 0])) for yaw in degrees
     ]
     count = len(poses)
     aligned = Aligned(
         Frames(np.stack([GREY] * count)), np.arange(count), *np.zeros((2, count, 4, 2)), np.ones(count, bool), (), "a"
     )
-    return geometry_of(aligned, np.stack([pose.to_image(SHAPE) for pose in poses]), **how)
+    return geometry_of(aligned, np.stack([pose.to_image(SHAPE) for pose in poses]), **options)
 
 
 def painted(layer, geometry, pixels):
@@ -40,7 +40,7 @@ def painted(layer, geometry, pixels):
     return frame.pixels
 
 
-def at(image, point):
+def intensity_at(image, point):
     return image[round(point[1]), round(point[0])].mean()
 
 
@@ -58,20 +58,25 @@ def glasses():
 
 
 def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):
-    geometry = turned(20)
+    geometry = geometry_at_yaws(20)
     points, bright, dim = geometry.points[0], painted(dark, geometry, GREY), painted(dark, geometry, GREY // 5)
-    assert (at(bright, points[205]), at(dim, points[205])) == pytest.approx((75, 15), abs=1)
-    assert at(bright, points[mesh.LEFT_EYE].mean(0)) == 150 and (bright[:20] == 150).all()
+    assert (intensity_at(bright, points[205]), intensity_at(dim, points[205])) == pytest.approx((75, 15), abs=1)
+    assert intensity_at(bright, points[mesh.LEFT_EYE].mean(0)) == 150 and (bright[:20] == 150).all()
 
 
 @pytest.mark.parametrize("masks", [(0, 0, 1, 0), (1, 1, 0, 0)], ids=["occluder", "hair"])
-def test_what_covers_the_face_covers_its_layers(dark, glasses, masks):
-    geometry = turned(0, masks=masks)
+def test_hair_and_objects_occlude_the_layers(dark, glasses, masks):
+    geometry = geometry_at_yaws(0, masks=masks)
     np.testing.assert_array_equal(painted(dark, geometry, GREY), GREY)
-    assert painted(glasses, geometry, GREY)[:, 110:210].min() > 140 > 60 > painted(glasses, turned(0), GREY).min()
+    assert (
+        painted(glasses, geometry, GREY)[:, 110:210].min()
+        > 140
+        > 60
+        > painted(glasses, geometry_at_yaws(0), GREY).min()
+    )
 
 
-def test_lips_that_an_edit_parts_still_close():
+def test_lips_close_even_if_the_edit_parts_them():
     (upper, lower), closed = mesh.opposite_points(mesh.INNER_LIPS), SHAPE.copy()
     closed[lower] = closed[upper]
     smiling = SHAPE.copy()
@@ -84,21 +89,22 @@ def test_lips_that_an_edit_parts_still_close():
 
 @pytest.mark.parametrize("degrees", [-45, 45])
 def test_the_near_arm_reaches_the_ear_and_the_head_hides_the_far_one(glasses, degrees):
-    geometry = turned(degrees)
+    geometry = geometry_at_yaws(degrees)
     image, pose = painted(glasses, geometry, GREY), geometry.pose(0)
     x, _, z = (points := glasses.model.frame.points).T
-    near_side = x * pose.view[0] < 0  # the far place is seen through the middle of a lens
+    near_side = x * pose.view[0] < 0  # the far point is seen through the middle of a lens
     near, far = (
         pose.to_image(points[arm].mean(0))
         for arm in (near_side & (abs(z - 0.9) < 0.07), ~near_side & (abs(z - 0.3) < 0.07))
     )
-    assert at(image, near) < 70 and at(image, far) > 130
+    assert intensity_at(image, near) < 70 and intensity_at(image, far) > 130
 
 
 def test_glasses_blur_with_the_motion(glasses):
-    still = turned(0)
+    still = geometry_at_yaws(0)
     sharp, blurred = (
-        painted(glasses, one, GREY).astype(int) for one in (still, replace(still, velocity=np.array([[900.0, 0]])))
+        painted(glasses, variant, GREY).astype(int)
+        for variant in (still, replace(still, velocity=np.array([[900.0, 0]])))
     )
     assert abs(np.diff(blurred, axis=1)).max() < 0.4 * abs(np.diff(sharp, axis=1)).max()
 
@@ -110,5 +116,5 @@ def test_the_shape_of_a_rim_is_recovered():
 
 
 def test_keyframes_are_few_and_cover_the_poses():
-    chosen = select_keyframes(turned(*np.linspace(-40, 40, 81))).tolist()
+    chosen = select_keyframes(geometry_at_yaws(*np.linspace(-40, 40, 81))).tolist()
     assert len(chosen) == PER_SCENE and {0, 40, 80} <= set(chosen)

@@ -12,23 +12,23 @@ from tempcons.faces.crop import corners, crop_face
 
 
 def natural(height: int, width: int) -> np.ndarray:
-    """Noise as smooth as an image."""
+    """Return noise that is about as smooth as a natural image."""
     noise = gaussian_filter(np.random.default_rng(0).standard_normal((height, width, 3)), [2, 2, 0])
     return np.clip(127 + 250 * noise, 0, 255).astype(np.uint8)
 
 
-def square(x: float, y: float, half: float, turn: float = 0.0) -> np.ndarray:
-    return corners(np.array([x, y]), half * np.array([np.cos(turn), np.sin(turn)]))
+def square(x: float, y: float, half: float, angle: float = 0.0) -> np.ndarray:
+    return corners(np.array([x, y]), half * np.array([np.cos(angle), np.sin(angle)]))
 
 
 def within(quad: np.ndarray, size: tuple[int, int], margin: float) -> np.ndarray:
-    """(H, W) bool: pixels in the quad grown by a margin in px."""
+    """Return a mask (H, W) bool of the quad, grown by a margin in px."""
     centre, axis = quad.mean(0), (quad[3] - quad[0]) / 2
     half = float(np.linalg.norm(axis))
     y, x = np.mgrid[: size[0], : size[1]]
     offset = np.stack([x, y], axis=-1) - centre
-    turned = np.stack([offset @ axis, offset @ np.array([-axis[1], axis[0]])]) / half
-    return np.all(np.abs(turned) <= half + margin, axis=0)
+    rotated = np.stack([offset @ axis, offset @ np.array([-axis[1], axis[0]])]) / half
+    return np.all(np.abs(rotated) <= half + margin, axis=0)
 
 
 @settings(deadline=None, max_examples=25)
@@ -39,8 +39,8 @@ def within(quad: np.ndarray, size: tuple[int, int], margin: float) -> np.ndarray
     st.floats(-3.1, 3.1),
     st.sampled_from([16, 33, 64]),
 )
-def test_outside_the_quad_every_byte_stays(x: float, y: float, half: float, turn: float, size: int) -> None:
-    frame, quad = natural(70, 90), square(x, y, half, turn)
+def test_pixels_outside_the_quad_are_unchanged(x: float, y: float, half: float, angle: float, size: int) -> None:
+    frame, quad = natural(70, 90), square(x, y, half, angle)
     image, mask = np.full((size, size, 3), 250, np.float32), soften(np.ones((size, size), bool), 0.2)
     outside = ~within(quad, (70, 90), 3 + 4 * half / size)
     for result in (
@@ -53,15 +53,15 @@ def test_outside_the_quad_every_byte_stays(x: float, y: float, half: float, turn
 
 @settings(deadline=None, max_examples=20)
 @given(st.floats(0, 95), st.floats(0, 80), st.floats(8, 40), st.floats(-3.1, 3.1), st.sampled_from([96, 512]))
-def test_an_unedited_face_comes_back(x: float, y: float, half: float, turn: float, size: int) -> None:
-    frame, quad = natural(80, 96), square(x, y, half, turn)
+def test_pasting_an_unedited_crop_restores_the_frame(x: float, y: float, half: float, angle: float, size: int) -> None:
+    frame, quad = natural(80, 96), square(x, y, half, angle)
     image = crop_face(frame, quad, size).astype(np.float32)
     result = paste_feathered(frame, quad, image, np.ones((size, size), np.float32))
     inside = within(quad, (80, 96), -2)
     assert np.abs(result[inside].astype(float) - frame[inside]).mean() < 4 if inside.any() else True
 
 
-def test_the_image_lies_where_the_quad_says() -> None:
+def test_the_image_is_placed_at_its_quad() -> None:
     image = np.zeros((32, 32, 3), np.float32)
     image[:16, :, 0] = 255  # red above
     frame, hard = np.full((60, 80, 3), 9, np.uint8), np.ones((32, 32), np.float32)
@@ -90,17 +90,17 @@ def test_blending_hides_the_border(mode: str) -> None:
 
 
 @pytest.mark.parametrize("half", [12.0, 100.0])
-def test_a_small_change_is_pasted_as_with_the_whole_crop(half: float) -> None:
+def test_pasting_only_the_changed_window_equals_pasting_the_whole_crop(half: float) -> None:
     frame, quad, mask = natural(240, 260), square(130, 120, half, 0.4), np.zeros((64, 64), np.float32)
-    layer = Patch(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
-    np.testing.assert_array_equal(paste(frame, quad, layer.faded(mask)), frame)
+    patch = Patch(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
+    np.testing.assert_array_equal(paste(frame, quad, patch.faded(mask)), frame)
     mask[20:30, 8:40] = 1
-    shown = unalign(mask, quad, np.s_[0:240, 0:260])[..., None]
-    wanted = ((1 - shown.clip(0, 1)) * frame + 250 * shown).clip(0, 255)
-    np.testing.assert_allclose(paste(frame, quad, layer.faded(mask)), wanted, atol=1)
+    opacity = unalign(mask, quad, np.s_[0:240, 0:260])[..., None]
+    expected = ((1 - opacity.clip(0, 1)) * frame + 250 * opacity).clip(0, 255)
+    np.testing.assert_allclose(paste(frame, quad, patch.faded(mask)), expected, atol=1)
 
 
-def test_a_stored_patch_comes_back_within_half_an_intensity() -> None:
+def test_a_patch_round_trips_within_half_an_intensity_step() -> None:
     random = np.random.default_rng(0)
     patch = Patch(random.random((16, 16), np.float32), random.uniform(-300, 300, (16, 16, 3)).astype(np.float32))
     stored = Patch.from_bytes(patch.to_bytes())

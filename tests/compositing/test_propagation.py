@@ -15,10 +15,8 @@ SIDE, TOTAL = 256, 13
 
 def aligned_of(frames: np.ndarray, cuts: tuple[int, ...] = ()) -> Aligned:
     count = len(frames)
-    nowhere = np.zeros((count, 5, 2))
-    return Aligned(
-        Frames(frames), np.arange(count) + 40, nowhere, nowhere[:, :4], np.ones(count, bool), cuts, "aligned"
-    )
+    zeros = np.zeros((count, 5, 2))
+    return Aligned(Frames(frames), np.arange(count) + 40, zeros, zeros[:, :4], np.ones(count, bool), cuts, "aligned")
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +25,7 @@ def texture() -> np.ndarray:
     return cv2.resize(coarse, (SIDE + 32, SIDE + 32), interpolation=cv2.INTER_CUBIC)
 
 
-def test_every_third_frame_is_drawn_and_more_where_the_mouth_moves(texture):
+def test_every_third_frame_is_a_keyframe_and_more_where_the_mouth_moves(texture):
     still = np.repeat(texture[None, :SIDE, :SIDE], TOTAL, 0)
     assert dense_keyframes(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
     assert dense_keyframes(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
@@ -37,7 +35,7 @@ def test_every_third_frame_is_drawn_and_more_where_the_mouth_moves(texture):
     assert set(dense_keyframes(aligned_of(speaking), 25).tolist()) >= {4, 5, 6, 7, 8}
 
 
-def test_a_change_moves_with_the_face_between_two_drawn_frames(texture):
+def test_a_change_moves_with_the_face_between_two_keyframes(texture):
     """A face that moves by two px a frame, with a mark on it."""
     moving = np.stack([texture[:SIDE, 2 * t : 2 * t + SIDE] for t in range(4)])
 
@@ -47,15 +45,15 @@ def test_a_change_moves_with_the_face_between_two_drawn_frames(texture):
         return Patch(keep, 80 * (1 - keep[..., None]).repeat(3, 2))
 
     aligned = aligned_of(moving)
-    layers = list(propagate([mark(0), mark(3)], aligned.select([0, 3]), aligned))
-    assert len(layers) == 4
+    patches = list(propagate([mark(0), mark(3)], aligned.select([0, 3]), aligned))
+    assert len(patches) == 4
     for t in (1, 2):
-        wanted = mark(t)
-        assert np.abs(layers[t].keep - wanted.keep).mean() < 0.1 * (1 - wanted.keep).mean()
-        assert np.abs(layers[t].add - wanted.add).mean() < 0.1 * wanted.add.mean()
+        expected = mark(t)
+        assert np.abs(patches[t].keep - expected.keep).mean() < 0.1 * (1 - expected.keep).mean()
+        assert np.abs(patches[t].add - expected.add).mean() < 0.1 * expected.add.mean()
 
 
-def test_where_all_frames_are_drawn_nothing_changes(texture):
+def test_patches_pass_through_when_every_frame_is_a_keyframe(texture):
     aligned = aligned_of(np.repeat(texture[None, :SIDE, :SIDE], 3, 0))
-    layers = [Patch(np.full((SIDE, SIDE), t / 4), np.full((SIDE, SIDE, 3), t)) for t in range(3)]
-    assert all(a is b for a, b in zip(propagate(layers, aligned, aligned), layers, strict=True))
+    patches = [Patch(np.full((SIDE, SIDE), t / 4), np.full((SIDE, SIDE, 3), t)) for t in range(3)]
+    assert all(a is b for a, b in zip(propagate(patches, aligned, aligned), patches, strict=True))

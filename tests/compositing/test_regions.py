@@ -31,7 +31,7 @@ def test_the_edge_of_the_crop_is_a_border_too() -> None:
     assert mask[0].max() < 0.05 and mask[16, 16] == 1
 
 
-def test_a_rough_mask_moves_to_the_outline() -> None:
+def test_a_rough_mask_snaps_to_the_edge() -> None:
     y, x = np.mgrid[:128, :128]
     disc = np.hypot(x - 64, y - 64) < 40
     image = np.where(disc[..., None], [200, 150, 130], [90, 100, 120]) + np.random.default_rng(0).normal(
@@ -44,7 +44,7 @@ def test_a_rough_mask_moves_to_the_outline() -> None:
     assert ((plain > 0.5) != rough).mean() < 0.02
 
 
-def test_regions_lie_within_each_other_and_hold_their_landmarks() -> None:
+def test_regions_are_nested_and_contain_their_landmarks() -> None:
     crop = Frames(np.zeros((1, 64, 64, 3), np.uint8))
     geometry = geometry_of(Aligned(crop, np.arange(1), FIVE[None], QUAD[None], np.ones(1, bool), (), "aligned"))
     names = "both eyes", "below hat", "face", "head", "crop"

@@ -1,4 +1,4 @@
-"""Replacement layers: faces join by frame id, whatever the way they are blended in."""
+"""Replacement layers: faces are matched to frames by frame id, in every blending mode."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -38,40 +38,40 @@ def clip() -> Clip:
 def aligned() -> Aligned:
     points = np.repeat(FACE[None], len(WITH_FACE), axis=0)
     gray = np.full((len(WITH_FACE), SIZE, SIZE, 3), 90, np.uint8)
-    quads, found = quad_from_landmarks(points), np.ones(len(WITH_FACE), bool)
-    return Aligned(Frames(gray), WITH_FACE + 40, points, quads, found, (43,), "aligned")
+    quads, detected = quad_from_landmarks(points), np.ones(len(WITH_FACE), bool)
+    return Aligned(Frames(gray), WITH_FACE + 40, points, quads, detected, (43,), "aligned")
 
 
 def edit_of(aligned: Aligned, shades: list[int], domain: str = "in") -> Edited:
-    """The generator draws gray before the edit, and a shade for each frame after it."""
+    """Return an edit whose frames are gray before it, and have one given shade each after it."""
     edited = tiny_edited(domain)  # type: ignore[arg-type]
     after = Frames(np.stack([np.full((SIZE, SIZE, 3), shade, np.uint8) for shade in shades]))
     unedited = replace(edited.unedited, frames=aligned.frames)
     return replace(edited, frames=after, frame_ids=aligned.frame_ids, unedited=unedited)
 
 
-WHOLE = Span()
+FULL_SPAN = Span()
 
 
-def replaced(clip, aligned, edited, config, span=WHOLE, cache=None, **spec) -> Clip:
+def replaced(clip, aligned, edited, config, span=FULL_SPAN, cache=None, **spec) -> Clip:
     source = LayerSource(clip, geometry_of(aligned), edited, edited, LayerSpec("replacement", edited.domain, **spec))
     layer = make_layer(source, config, small_context(cache or Path()), memory=None if cache else {})
     return composite(clip, aligned.frame_ids, [layer], span)
 
 
-def full_frames(*arguments, **options):
+def composited_frames(*arguments, **options):
     return replaced(*arguments, **options).frames.stream()
 
 
-def test_glasses_make_room_only_where_some_are_worn(clip, aligned) -> None:
-    frames = full_frames(clip, aligned, edit_of(aligned, [200] * 4), DETAIL, makes_room=True)
+def test_glasses_are_removed_for_new_ones_only_where_some_are_worn(clip, aligned) -> None:
+    frames = composited_frames(clip, aligned, edit_of(aligned, [200] * 4), DETAIL, makes_room=True)
     np.testing.assert_array_equal(list(frames), clip.frames.array)
 
 
 @pytest.mark.parametrize("config", CONFIGS, ids=["detail", "feather", "poisson", "crop"])
 def test_only_faces_change(clip, aligned, config) -> None:
     edited = edit_of(aligned, [200, 210, 220, 230])
-    result = np.stack(list(full_frames(clip, aligned, edited, config)))
+    result = np.stack(list(composited_frames(clip, aligned, edited, config)))
     changed = (result != clip.frames.array).any(-1)
     assert np.flatnonzero(changed.any((1, 2))).tolist() == WITH_FACE.tolist()
     low, high = aligned.quads[0].min(0).astype(int) - 3, aligned.quads[0].max(0).astype(int) + 4
@@ -79,39 +79,39 @@ def test_only_faces_change(clip, aligned, config) -> None:
     assert not changed.any()
 
 
-def test_faces_join_by_frame_id(clip, aligned) -> None:
+def test_faces_are_matched_by_frame_id(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150])
-    frames = list(full_frames(clip, aligned, edited, FEATHER))
+    frames = list(composited_frames(clip, aligned, edited, FEATHER))
     x, y = aligned.quads[0].mean(0).round().astype(int)
-    assert [int(frames[at][y, x, 0]) for at in WITH_FACE] == [0, 50, 100, 150]
+    assert [int(frames[index][y, x, 0]) for index in WITH_FACE] == [0, 50, 100, 150]
 
 
 @pytest.mark.parametrize("config", CONFIGS, ids=["detail", "feather", "poisson", "crop"])
 @pytest.mark.parametrize("domain", ["in", "out"])
-def test_the_change_fades_and_the_rest_of_the_clip_keeps_its_bytes(clip, aligned, config, domain) -> None:
+def test_the_change_fades_and_frames_outside_its_span_are_unchanged(clip, aligned, config, domain) -> None:
     edited = edit_of(aligned, [200, 200, 200, 200], domain)
     spans = Span(), Span(1.62, None, 0.08), Span(1.75, None, 0)  # frames are 0.04 s apart, the first is at 1.6 s
-    whole, faded, late = (np.stack(list(full_frames(clip, aligned, edited, config, span))) for span in spans)
+    full, faded, late = (np.stack(list(composited_frames(clip, aligned, edited, config, span))) for span in spans)
     np.testing.assert_array_equal(faded[0], clip.frames.array[0])
     np.testing.assert_array_equal(late[:4], clip.frames.array[:4])
-    np.testing.assert_array_equal(late[4], whole[4])
-    change, part = (np.abs(frames[1].astype(int) - clip.frames.array[1]).sum() for frames in (whole, faded))
+    np.testing.assert_array_equal(late[4], full[4])
+    change, part = (np.abs(frames[1].astype(int) - clip.frames.array[1]).sum() for frames in (full, faded))
     assert 0.1 * change < part < 0.5 * change  # a quarter
 
 
-def test_looks_are_pasted_without_the_source(clip, aligned) -> None:
+def test_styles_ignore_the_detail_setting(clip, aligned) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150], "out")
-    plain, detail = (np.stack(list(full_frames(clip, aligned, edited, config))) for config in (FEATHER, DETAIL))
+    plain, detail = (np.stack(list(composited_frames(clip, aligned, edited, config))) for config in (FEATHER, DETAIL))
     np.testing.assert_array_equal(plain, detail)
 
 
-def test_a_look_gives_its_colours_to_the_whole_clip(clip, aligned) -> None:
+def test_a_style_recolours_the_whole_frame(clip, aligned) -> None:
     colours = np.random.default_rng(0).integers(0, 255, aligned.frames.array.shape, dtype=np.uint8)
     aligned = replace(aligned, frames=Frames(colours))
     edited = edit_of(aligned, [0, 0, 0, 0], "out")
     negative = Frames(255 - colours)
     recoloured, plain = (
-        np.stack(list(full_frames(clip, aligned, replace(edited, frames=negative), replace(DETAIL, recolour=on))))
+        np.stack(list(composited_frames(clip, aligned, replace(edited, frames=negative), replace(DETAIL, recolour=on))))
         for on in (True, False)
     )
     corner = np.s_[:, :2, :2]
@@ -126,16 +126,18 @@ def test_hair_that_is_longer_than_the_crop_keeps_its_colour(aligned, lowest) -> 
     assert recolours_long_hair(geometry_of(aligned), aligned.frames, after) == (lowest == SIZE)
 
 
-def test_an_edit_leaves_out_what_is_drawn_next_to_the_face(aligned) -> None:
+def test_the_mask_excludes_hair_that_the_edit_adds_over_the_face(aligned) -> None:
     face = region_mask(geometry_of(aligned), 0, 128, "face")
-    left = face & np.roll(face, 6, axis=1)  # long hair has come over the rest
-    before, after = (Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, left))
+    remaining = face & np.roll(face, 6, axis=1)  # long hair now covers the rest
+    before, after = (
+        Frames(np.where(np.dstack([part] * 3), 180, 20)[None].astype(np.uint8)) for part in (face, remaining)
+    )
     aligned = replace(aligned, frames=before)
     alone, both = (
-        blend_mask(geometry_of(aligned), [before, drawn], "face", DETAIL, 0, 128) for drawn in (before, after)
+        blend_mask(geometry_of(aligned), [before, edited], "face", DETAIL, 0, 128) for edited in (before, after)
     )
-    assert both[face & ~left].mean() < 0.75 * alone[face & ~left].mean()
-    np.testing.assert_allclose(both[left].mean(), alone[left].mean(), rtol=0.02)
+    assert both[face & ~remaining].mean() < 0.75 * alone[face & ~remaining].mean()
+    np.testing.assert_allclose(both[remaining].mean(), alone[remaining].mean(), rtol=0.02)
 
 
 def test_a_jaw_is_free_to_move_unless_hair_or_a_beard_grows_around_it(aligned) -> None:
@@ -157,23 +159,25 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
     edited = edit_of(aligned, [0, 50, 100, 150])
     first, second = (replaced(clip, aligned, edited, FEATHER, cache=tmp_path) for _ in range(2))
     assert first.key == second.key and first.frame_ids.tolist() == clip.frame_ids.tolist()
-    expected = full_frames(clip, aligned, edited, FEATHER)
-    # Layers are stored in whole levels.
+    expected = composited_frames(clip, aligned, edited, FEATHER)
+    # Stored layers are rounded to whole intensities.
     np.testing.assert_allclose(first.frames.take(slice(None)).astype(int), np.stack(list(expected)), atol=1)
 
 
-@pytest.mark.parametrize(("config", "drawn"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["carried", "drawn"])
-def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, drawn) -> None:
+@pytest.mark.parametrize(
+    ("config", "keyframes"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["propagated", "rendered"]
+)
+def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, keyframes) -> None:
     aligned = replace(aligned, cuts=())
-    edited = edit_of(aligned.select(drawn), [50 * at for at in drawn])
+    edited = edit_of(aligned.select(keyframes), [50 * index for index in keyframes])
     frames = replaced(clip, aligned, edited, config, cache=tmp_path).frames
     in_order = np.stack(list(frames.stream()))
     assert (in_order != clip.frames.array).any(axis=(1, 2, 3)).nonzero()[0].tolist() == WITH_FACE.tolist()
-    for at in reversed(range(TOTAL)):
-        np.testing.assert_array_equal(frames.take(at), in_order[at])
+    for index in reversed(range(TOTAL)):
+        np.testing.assert_array_equal(frames.take(index), in_order[index])
 
 
 @pytest.mark.parametrize("wrong", [{"feather": 0.7}, {"tuning": TUNED.tuning}])
-def test_wrong_settings(wrong) -> None:
+def test_invalid_settings_are_refused(wrong) -> None:
     with pytest.raises(ConfigError, match="stitch"):
         replace(DETAIL, **wrong)

@@ -25,7 +25,7 @@ LAYERS = [BLUE, SmoothSkin()]
 
 
 def face(skin=LIGHT_SKIN, lips_off_by=0):
-    """A head with parted lips, and its image (H, W, 3) float."""
+    """Return a head with parted lips and its image (H, W, 3) float."""
     points = SCALE * load_template().shape.astype(np.float64) + [160, 150, 0]
     points[points[:, 1] > points[13, 1] + 3, 1] += 10
     ones = np.ones((MASK_PX, MASK_PX), np.float32)
@@ -61,21 +61,21 @@ def test_lipstick_is_on_the_lips_and_not_on_teeth_or_skin(skin, off_by):
     red, _, blue = result[near(head, LOWER_LIP)].mean((0, 1))
     assert blue > 2 * red
     is_lip = np.abs(image - skin * [0.9, 0.7, 0.8]).max(2) < 1
-    away = blur(is_lip.astype(np.float32), 1) < 0.01
-    assert np.abs(result - image)[away].max() < 12
+    off_lips = blur(is_lip.astype(np.float32), 1) < 0.01
+    assert np.abs(result - image)[off_lips].max() < 12
 
 
 def test_lipstick_is_in_the_scenes_light_and_keeps_highlights():
     head, image = face()
-    place, warm = near(head, LOWER_LIP), np.array([0.6, 0.5, 0.35])
-    plain = painted(BLUE, head, image)[place].mean((0, 1))
-    dim = painted(BLUE, replace(head, light=head.light * warm), image * warm)[place].mean((0, 1))
+    window, warm = near(head, LOWER_LIP), np.array([0.6, 0.5, 0.35])
+    plain = painted(BLUE, head, image)[window].mean((0, 1))
+    dim = painted(BLUE, replace(head, light=head.light * warm), image * warm)[window].mean((0, 1))
     assert dim / plain == pytest.approx(warm, abs=0.08)
-    image[place] += 40
-    assert (painted(BLUE, head, image)[place].mean((0, 1)) > plain + 20).all()
+    image[window] += 40
+    assert (painted(BLUE, head, image)[window].mean((0, 1)) > plain + 20).all()
 
 
-def test_lipstick_in_grey_video_stays_grey_and_says_so_once(caplog):
+def test_lipstick_in_grey_video_stays_grey_and_warns_once(caplog):
     head, image = face()
     head, grey = replace(head, light=np.full(3, head.light.mean())), image.mean(2, keepdims=True).repeat(3, 2)
     layer = BLUE.scaled(1)
@@ -110,7 +110,7 @@ class TestBoth:
         assert 0 < weak < 0.8 * usual < 0.75 * strong
         assert np.array_equal(painted(layer, head, image, amount=0), image)
 
-    def test_a_hand_hides_it(self, layer):
+    def test_an_occluder_hides_the_layer(self, layer):
         head, image = face()
         head, image = replace(head, masks=head.masks._replace(occluder=head.masks.face)), noisy(image).round()
         assert np.array_equal(painted(layer, head, image), image)
@@ -129,10 +129,10 @@ class TestBoth:
         head = replace(head, points=points, quad=head_quad(points), light=np.ones(3), velocity=np.array([900.0, 0]))
         assert painted(layer, head, 0 * image).max() <= 2
 
-    def test_it_is_stored_and_checked(self, layer):
+    def test_the_layer_round_trips_and_nan_is_refused(self, layer):
         head, image = face()
         kind, arrays = encode_layer(layer.scaled(0.5))
-        results = [painted(one, head, noisy(image)) for one in (decode_layer(kind, arrays), layer.scaled(0.5))]
+        results = [painted(variant, head, noisy(image)) for variant in (decode_layer(kind, arrays), layer.scaled(0.5))]
         assert np.array_equal(*results)
         for name in arrays:
             with pytest.raises(ValueError, match=name):

@@ -1,4 +1,4 @@
-"""Stitch tuning: the border meets the source, the content stays, a stopped fit ends like an unbroken one."""
+"""Stitch tuning: the border approaches the source, the content is kept, and a stopped run resumes exactly."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -28,9 +28,9 @@ BRIEF = replace(QUICK, steps=3, steps_after=2)
 
 
 def load(positions: range) -> Batch:
-    """The source is what another code gives; the edit is the generator's own image."""
-    generator, at = tiny_generator(), slice(positions.start, positions.stop)
-    codes = tiny_codes(generator, TOTAL)[at]
+    """Return a batch whose source is rendered from other codes, and whose edit is the generator's own image."""
+    generator, window = tiny_generator(), slice(positions.start, positions.stop)
+    codes = tiny_codes(generator, TOTAL)[window]
     inner = torch.zeros(len(codes), 1, SIZE, SIZE)
     inner[..., 6:-6, 6:-6] = 1
     with torch.no_grad():
@@ -41,7 +41,7 @@ def load(positions: range) -> Batch:
 def tuned(
     folder: Path, config: TuningConfig, cuts: tuple[int, ...] = (), load: Callable[[range], Batch] = load
 ) -> torch.Tensor:
-    """The tuned generator's frames as images."""
+    """Tune the tiny generator and return its frames as images."""
     folder.mkdir(exist_ok=True)
     scenes = [range(a, b) for a, b in pairwise([0, *cuts, TOTAL])]
     parts = tune_scenes(tiny_generator(), scenes, load, config, CPU, torch.device("cpu"), folder)
@@ -85,22 +85,22 @@ def test_masks_by_hand() -> None:
     assert not border[:, :10].any() and border[:, 10:].any()
 
 
-def test_the_border_comes_nearer_and_the_content_stays(result) -> None:
+def test_the_border_approaches_the_source_and_the_content_is_kept(result) -> None:
     frames = load(range(TOTAL))
     before = masked_squared_error(frames.edited, frames.source, frames.border)
     assert masked_squared_error(result, frames.source, frames.border) < 0.25 * before
-    away = masked_squared_error(frames.source, frames.edited, frames.content)
-    assert masked_squared_error(result, frames.edited, frames.content) < 0.64 * away
+    source_error = masked_squared_error(frames.source, frames.edited, frames.content)
+    assert masked_squared_error(result, frames.edited, frames.content) < 0.64 * source_error
 
 
-def test_a_scene_starts_afresh(tmp_path) -> None:
-    """Frames 4 and 5 end alike as a second scene and as the first group of all."""
+def test_each_scene_starts_from_the_untuned_generator(tmp_path) -> None:
+    """Frames 4 and 5 give the same result as a second scene and as the very first group."""
     whole = tuned(tmp_path / "whole", BRIEF, cuts=(4,))
     alone = tuned(tmp_path / "alone", BRIEF, load=lambda positions: load(range(4, 6)))
     torch.testing.assert_close(whole[4:], alone[:2])
 
 
-def test_near_enough_stops_early(tmp_path) -> None:
+def test_tuning_stops_early_below_the_threshold(tmp_path) -> None:
     frames = tuned(tmp_path, replace(QUICK, stop_levels=250.0))
     assert (frames - load(range(TOTAL)).edited).abs().max() < 1 / 127
 
@@ -121,13 +121,13 @@ def test_a_stopped_fit_resumes_after_the_last_group(tmp_path) -> None:
     assert torch.equal(resumed, tuned(tmp_path / "unbroken", BRIEF))
 
 
-def test_the_step_gives_frames_for_every_face_and_refuses_looks(tmp_path) -> None:
+def test_the_stage_returns_every_frame_and_refuses_styles(tmp_path) -> None:
     edited = tiny_edited()
     total = len(edited.frames)
     quads = np.repeat(corners(np.array([20.0, 20]), np.array([10.0, 0]))[None], total, 0)
     points = np.repeat(np.array([[16.0, 16], [24, 16], [20, 20], [17, 25], [23, 25]])[None], total, 0)
-    found = np.ones(total, bool)
-    aligned = Aligned(edited.aligned, edited.frame_ids, points, quads, found, (), "aligned")
+    detected = np.ones(total, bool)
+    aligned = Aligned(edited.aligned, edited.frame_ids, points, quads, detected, (), "aligned")
     clip = Clip(edited.aligned, edited.frame_ids, edited.frame_ids / 25, 25.0, Path("a"), "pyav", "clip")
     config = replace(TUNED, tuning=BRIEF)
     rest = (config, small_context(tmp_path))
