@@ -51,7 +51,7 @@ def test_an_edit_that_replaces_pixels_says_that_it_is_no_filter(tmp_path, frames
     clip = encode(tmp_path / "talk.mp4", frames[:2])
     with caplog.at_level(logging.INFO, "tempcons"):
         run = tempcons.edit(clip, *QUICK, f"output.cache={tmp_path / 'cache'}", edit="surprised", folder=tmp_path / "a")
-    assert "surprised can't be one" in caplog.text and not (run.folder / "filter.safetensors").exists()
+    assert "surprised can't be saved as a filter" in caplog.text and not (run.folder / "filter.safetensors").exists()
 
 
 @pytest.mark.parametrize(

@@ -24,7 +24,7 @@ from tempcons.runtime.threads import in_threads
 
 log = logging.getLogger(__name__)
 
-MAX_OUTSIDE_FRACTION = 0.35  # of the crop's area may lie outside the frame without a warning
+MAX_OUTSIDE_FRACTION = 0.35  # a larger fraction of the crop outside the frame causes a warning
 MIN_FRAMES = 2
 SMALL_CROP_PX = 64  # in source pixels; a smaller crop is edited with a warning
 
@@ -139,6 +139,7 @@ def _check_missing(frame_ids: np.ndarray, detected: np.ndarray, policy: str) -> 
 
 
 def _check_size(tracked: dict[str, np.ndarray], frame_size: tuple[int, int], size: int) -> None:
+    """Raise InputError if a crop is degenerate or outside the frame; warn if it is small or partly outside."""
     sides, outside = side_px(tracked["quads"]), outside_fraction(tracked["quads"], frame_size)
     invalid = tracked["frame_ids"][~((sides > 1) & (outside < 1))].tolist()
     if invalid:
@@ -148,6 +149,6 @@ def _check_size(tracked: dict[str, np.ndarray], frame_size: tuple[int, int], siz
     if smallest < SMALL_CROP_PX:
         message = "align: the face is small: its crop is %.0f px wide, enlarged %.1f times to %d px"
         log.warning(message, smallest, size / smallest, size)
-    leaving = tracked["frame_ids"][outside > MAX_OUTSIDE_FRACTION].tolist()
-    if leaving:
-        log.warning("align: the face leaves the image in frames %s", id_ranges(leaving))
+    out_of_frame = tracked["frame_ids"][outside > MAX_OUTSIDE_FRACTION].tolist()
+    if out_of_frame:
+        log.warning("align: the face leaves the image in frames %s", id_ranges(out_of_frame))

@@ -1,6 +1,7 @@
-"""A head's appearance, by which a person is told from the few others of a clip. This is no face recognition.
+"""An appearance descriptor that tells apart the few people of one clip. It is not meant for face recognition.
 
-It has two halves: the face's shading on the chart, which hardly depends on the pose, and the colours around it.
+It has two halves: the face's shading on the UV chart, which hardly depends on the pose, and colour histograms of the
+head crop.
 """
 
 from functools import cache
@@ -14,38 +15,42 @@ from tempcons.faces.mesh_tracking import CROP_PX, head_quad, map_mesh
 from tempcons.faces.raster import Raster, rasterise
 from tempcons.faces.template import load_template
 
-# Cosine similarity. In 19 clips, the frames of one clip were above 0.91, and 99 % of the pairs of two clips below 0.8.
+# Threshold on the cosine similarity. In 19 clips, pairs of frames from one clip scored above 0.91, and 99 % of the
+# pairs from different clips below 0.8.
 SAME_PERSON = 0.87
-CHART_PX, BLUR_PX, BLACK = 64, 1.2, 20.0  # intensity that is added before a logarithm
-BANDS, SIDES = 4, 48  # of the head crop from top to bottom, each with a histogram; px that are left out at its sides
-BINS, RANGES = [8, 12, 12], [0, 256, 104, 200, 80, 176]  # of Y, Cr and Cb
+CHART_PX = 64
+BLUR_PX = 1.2
+LOG_OFFSET = 20.0  # intensity that is added before taking the logarithm
+BANDS = 4  # horizontal bands of the head crop, each with its own histogram
+SIDE_MARGIN_PX = 48  # ignored at the left and right of the crop
+BINS, RANGES = [8, 12, 12], [0, 256, 104, 200, 80, 176]  # histogram bins and ranges of Y, Cr and Cb
 
 
-def appearance_descriptor(sighting: MeshDetection) -> np.ndarray:
-    """A unit vector; those of one person in one light have a product above ``SAME_PERSON``."""
-    halves = _shading(sighting), _colours(sighting)
+def appearance_descriptor(detection: MeshDetection) -> np.ndarray:
+    """Return a unit vector; for one person in the same lighting, dot products exceed ``SAME_PERSON``."""
+    halves = _shading_features(detection), _colour_histograms(detection)
     return np.concatenate([half / (np.linalg.norm(half) + 1e-9) for half in halves]) / np.sqrt(2)
 
 
-def _shading(sighting: MeshDetection) -> np.ndarray:
-    points, chart = map_mesh(sighting.image.from_frame, sighting.measurement.points), _chart()
-    image, on_face = cv2.GaussianBlur(sighting.image.pixels, (0, 0), BLUR_PX), chart.index >= 0
-    unwrapped = np.log(cv2.remap(image, chart.interpolate(points[:, :2]), None, cv2.INTER_LINEAR) + BLACK)  # type: ignore[call-overload]
+def _shading_features(detection: MeshDetection) -> np.ndarray:
+    points, chart = map_mesh(detection.image.from_frame, detection.measurement.points), _chart_raster()
+    image, on_face = cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX), chart.index >= 0
+    unwrapped = np.log(cv2.remap(image, chart.interpolate(points[:, :2]), None, cv2.INTER_LINEAR) + LOG_OFFSET)  # type: ignore[call-overload]
     symmetric = (unwrapped + unwrapped[:, ::-1])[on_face & on_face[:, ::-1]].ravel()
     return symmetric - symmetric.mean()
 
 
-def _colours(sighting: MeshDetection) -> np.ndarray:
-    crop = sighting.image.crop(head_quad(sighting.measurement.points))[:, SIDES : CROP_PX - SIDES]
+def _colour_histograms(detection: MeshDetection) -> np.ndarray:
+    crop = detection.image.crop(head_quad(detection.measurement.points))[:, SIDE_MARGIN_PX : CROP_PX - SIDE_MARGIN_PX]
     bands = np.split(cv2.cvtColor(crop, cv2.COLOR_RGB2YCrCb), BANDS)
     counts = np.stack([cv2.calcHist([band], [0, 1, 2], None, BINS, RANGES) for band in bands])
-    for axis in (1, 2, 3):  # a colour at the edge of a bin counts in the next one too
+    for axis in (1, 2, 3):  # soft binning: a colour also counts in the neighbouring bins
         counts = counts + 0.15 * (np.roll(counts, 1, axis) + np.roll(counts, -1, axis))
     return np.sqrt(counts).ravel()
 
 
 @cache
-def _chart() -> Raster:
+def _chart_raster() -> Raster:
     template = load_template()
     uv = template.uv[: mesh.POINTS].astype(np.float64)
     points = (uv - uv.min(0)) / np.ptp(uv, axis=0) * (CHART_PX - 1)

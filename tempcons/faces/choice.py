@@ -23,7 +23,7 @@ from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)
 
-LEAST = 0.1  # relative to the most prominent person; anyone less prominent is a passer-by
+LEAST = 0.1  # minimum prominence relative to the most prominent person; anyone below it is a passer-by
 
 Faces = list[list[Detection]]
 """The detections of each frame."""

@@ -67,19 +67,19 @@ def corners(centre: np.ndarray, axis: np.ndarray) -> np.ndarray:
 
 
 def side_px(quads: np.ndarray) -> np.ndarray:
-    """Side lengths (...) of quads (..., 4, 2)."""
+    """Return the side lengths (...) of quads (..., 4, 2)."""
     return np.linalg.norm(quads[..., 3, :] - quads[..., 0, :], axis=-1)
 
 
 def crop_to_source(quads: np.ndarray, size: int) -> np.ndarray:
-    """(..., 2, 3) matrices from crop pixels (u, v) to source pixels."""
+    """Return affine matrices (..., 2, 3) from crop pixels (u, v) to source pixels."""
     origin = quads[..., 0, :]
     right, down = (quads[..., 3, :] - origin) / size, (quads[..., 1, :] - origin) / size
     return np.stack([right, down, origin + (right + down) / 2], axis=-1)
 
 
 def source_to_crop(quads: np.ndarray, size: int) -> np.ndarray:
-    """(..., 2, 3) matrices from source pixels to crop pixels: the exact inverse of :func:`crop_to_source`."""
+    """Return affine matrices (..., 2, 3) from source pixels to crop pixels: the inverse of :func:`crop_to_source`."""
     forward = crop_to_source(quads, size)
     linear = np.linalg.inv(forward[..., :2])
     return np.concatenate([linear, -linear @ forward[..., 2:]], axis=-1)

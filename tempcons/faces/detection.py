@@ -15,36 +15,40 @@ from tempcons.video.buffer import FrameBuffer, Window, full_window
 from tempcons.weights.lite import load_lite
 
 WEIGHTS = "face-detector"
-INPUT_PX, STRIDE_PX = 192, 4  # of the network, and between its anchors
-SAME_FACE = 0.3  # intersection over union from which two boxes are merged
-MOUTH_CORNER = 0.4  # eye distances from the mouth's middle, which is all that the network gives of it
-ZOOMED_OUT = 2  # times the side of a second input: a face that fills the first is often missed, most of all in profile
-TILES = 3  # along each side of a frame, overlapping by half, in which small faces are looked for
+INPUT_PX = 192  # side of the network's input
+STRIDE_PX = 4  # distance between its anchors
+MERGE_IOU = 0.3  # boxes with a larger intersection over union are merged
+# eye distances from the mouth's centre to its corners; the network predicts only the centre
+MOUTH_CORNER = 0.4
+# A second pass zooms out by this factor, because a face that fills the input is often missed, especially in
+# profile.
+ZOOM_OUT = 2
+TILES = 3  # tiles per side of the frame in the search for small faces; they overlap by half
 
 
 def detect(frame: FrameBuffer, window: Window | None = None, quarters: int = 0) -> list[Detection]:
-    """Faces in a window of a frame, in px of the frame; those below a twentieth of its longer side are missed.
+    """Detect faces in a window of a frame, in frame pixels. Faces below 1/20 of its longer side are missed.
 
     Args:
-        quarters: counter-clockwise quarter turns that set the faces upright.
+        quarters: counter-clockwise quarter turns that make the faces upright.
     """
-    return _merged(
-        [face for zoom in (1, ZOOMED_OUT) for face in _candidates(frame, window or full_window(frame), quarters, zoom)]
+    return _merge_overlapping(
+        [face for zoom in (1, ZOOM_OUT) for face in _run_detector(frame, window or full_window(frame), quarters, zoom)]
     )
 
 
 def detect_small(frame: FrameBuffer) -> list[Detection]:
-    """Upright faces down to half the size that :func:`detect` finds, at five times its cost."""
+    """Detect upright faces down to half the size that :func:`detect` finds, at five times its cost."""
     rows, columns = (
         [slice(tile * side // (TILES + 1), (tile + 2) * side // (TILES + 1)) for tile in range(TILES)]
         for side in frame.size
     )
     windows = [window for window in product(rows, columns) if all(part.stop > part.start for part in window)]
-    return _merged([*detect(frame), *(face for window in windows for face in _candidates(frame, window))])
+    return _merge_overlapping([*detect(frame), *(face for window in windows for face in _run_detector(frame, window))])
 
 
-def _candidates(frame: FrameBuffer, window: Window, quarters: int = 0, zoom: int = 1) -> list[Detection]:
-    """The network's boxes for a window in the middle of a square of ``zoom`` times its longer side."""
+def _run_detector(frame: FrameBuffer, window: Window, quarters: int = 0, zoom: int = 1) -> list[Detection]:
+    """Return the raw detections for a window, which is centred in a square of ``zoom`` times its longer side."""
     rows, columns = window
     size = np.array([columns.stop - columns.start, rows.stop - rows.start])
     step = int(np.clip(zoom * size.max() // (2 * INPUT_PX), 1, size.min()))
@@ -77,13 +81,13 @@ def _decode(anchor: int, logit: float, offsets: np.ndarray) -> Detection:
     )
 
 
-def _merged(faces: list[Detection]) -> list[Detection]:
-    """Weighted non-maximum suppression: the mean of each group of overlapping faces, the surest first."""
-    rest, merged = sorted(faces, key=lambda face: -face.score), []
-    while rest:
-        best, overlaps = rest[0], [rest[0].overlap(face.box) for face in rest[1:]]
-        group = [best, *(face for face, overlap in zip(rest[1:], overlaps, strict=True) if overlap > SAME_FACE)]
-        rest = [face for face, overlap in zip(rest[1:], overlaps, strict=True) if overlap <= SAME_FACE]
+def _merge_overlapping(faces: list[Detection]) -> list[Detection]:
+    """Apply weighted non-maximum suppression: average each group of overlapping faces, highest score first."""
+    remaining, merged = sorted(faces, key=lambda face: -face.score), []
+    while remaining:
+        best, overlaps = remaining[0], [remaining[0].overlap(face.box) for face in remaining[1:]]
+        group = [best, *(face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap > MERGE_IOU)]
+        remaining = [face for face, overlap in zip(remaining[1:], overlaps, strict=True) if overlap <= MERGE_IOU]
         scores = [face.score for face in group]
         box, points = (np.average([getattr(face, name) for face in group], 0, scores) for name in ("box", "points"))
         merged.append(Detection(box, best.score, points))

@@ -31,41 +31,41 @@ from tempcons.weights.assets import load_asset
 
 log = logging.getLogger(__name__)
 
-LAG = 48  # later frames that a mesh is smoothed with; enough to bridge a turn into profile
+LAG = 48  # look-ahead of the mesh smoother in frames; enough to bridge a turn into profile
 
 
 @dataclass(frozen=True)
 class Geometry(HeadSequence):
-    """T aligned frames, with what is known of the head in each. Methods take the index of a frame."""
+    """T aligned frames with the head geometry of each. Methods take the index of a frame."""
 
     aligned: Aligned
     worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.PLACES``
     key: str
 
     def select(self, indices: Positions) -> Geometry:
-        """Some of the frames."""
-        some = super().select(indices)
+        """Return the geometry of a subset of the frames."""
+        subset = super().select(indices)
         return replace(
-            some, aligned=self.aligned.select(indices), worn=self.worn[indices], key=subset_key(self.key, indices)
+            subset, aligned=self.aligned.select(indices), worn=self.worn[indices], key=subset_key(self.key, indices)
         )
 
     def in_crop(self, index: int, size: int) -> np.ndarray:
-        """(468, 3) the mesh in px of the aligned crop of side ``size``."""
+        """Return the mesh (468, 3) in pixels of the aligned crop of side ``size``."""
         return map_mesh(source_to_crop(self.aligned.quads[index], size), self.points[index])
 
     def to_crop(self, index: int, mask: np.ndarray, size: int) -> np.ndarray:
-        """A mask (MASK_PX, MASK_PX) of the head crop on the aligned crop of side ``size``."""
+        """Warp a mask (MASK_PX, MASK_PX) from the head crop to the aligned crop of side ``size``."""
         to_source = np.vstack([crop_to_source(self.quads[index], MASK_PX), [0, 0, 1]])
         matrix = source_to_crop(self.aligned.quads[index], size) @ to_source
         return cv2.warpAffine(mask, matrix, (size, size), borderMode=cv2.BORDER_REPLICATE)
 
     def wears(self, index: int, attribute: str) -> bool:
-        """Whether the person has "glasses", a "beard" or a "hat" in the scene of a frame."""
+        """Return whether the person has "glasses", a "beard" or a "hat" in the frame's scene."""
         return bool(self.worn[index, list(attributes.PLACES).index(attribute)])
 
 
 def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
-    """The geometry of a clip's aligned frames; cached.
+    """Estimate the geometry of a clip's aligned frames. The result is cached.
 
     Raises:
         WeightsError: the mesh network is missing or damaged.
@@ -89,21 +89,21 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
 
 
 def _scene_arrays(clip: Clip, aligned: Aligned) -> dict[str, np.ndarray]:
-    """What is stored of one scene, from one pass over its frames."""
+    """Compute the arrays that are cached for one scene, in one pass over its frames."""
 
-    def sightings() -> Iterator[MeshDetection]:
+    def detections() -> Iterator[MeshDetection]:
         last = None
         for index, frame in enumerate(map(RgbBuffer, prefetch(clip.frames.stream()))):
             shift = aligned.landmarks[index].mean(0) - aligned.landmarks[max(index - 1, 0)].mean(0)
             tracked = detect_mesh(frame, last.points + np.append(shift, 0)) if last and last.confidence else None
-            sighting = find_mesh(frame, aligned.landmarks[index], tracked)
-            last = sighting.measurement
-            yield sighting
+            detection = find_mesh(frame, aligned.landmarks[index], tracked)
+            last = detection.measurement
+            yield detection
 
     def heads() -> Iterator[Head]:
         tracker = HeadTracker(trained_parser(), clip.fps, LAG)
-        for sighting in prefetch(sightings()):
-            yield from tracker.add(sighting)
+        for detection in prefetch(detections()):
+            yield from tracker.add(detection)
         yield from tracker.finish()
 
     arrays, worn = (

@@ -1,4 +1,4 @@
-"""What is known of one head in one frame: all that a layer on the mesh needs to be painted."""
+"""The geometry of one head in one frame: everything that is needed to render a layer on its mesh."""
 
 from dataclasses import dataclass
 from functools import cached_property
@@ -14,12 +14,12 @@ from tempcons.faces.template import load_template
 
 @dataclass(frozen=True)
 class Head:
-    """Lengths are px of the frame."""
+    """Mesh, motion, lighting and masks of a head. Lengths are in frame pixels."""
 
-    points: np.ndarray  # (468, 3) the mesh; lips and lids are among its points (:mod:`.mesh`)
-    velocity: np.ndarray  # (2,) of the middle of the face, px per second
-    confidence: float  # of the network, in [0, 1]; near 0 the mesh comes from the flow and the landmarks
-    quad: np.ndarray  # (4, 2) corners of the head crop, on which the masks lie
+    points: np.ndarray  # (468, 3) the mesh; :mod:`.mesh` has the indices of lips and eyelids
+    velocity: np.ndarray  # (2,) of the face's centre, in px per second
+    confidence: float  # the mesh network's, in [0, 1]; near 0 the mesh comes from optical flow and landmarks
+    quad: np.ndarray  # (4, 2) corners of the head crop, which the masks cover
     light: np.ndarray  # (3,) mean colour of the visible face, above 0
     masks: Masks
 
@@ -30,5 +30,5 @@ class Head:
 
     @property
     def in_masks(self) -> np.ndarray:
-        """(468, 3) the mesh in px of the masks."""
+        """The mesh (468, 3) in pixels of the masks."""
         return map_mesh(source_to_crop(self.quad, MASK_PX), self.points)

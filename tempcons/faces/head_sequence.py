@@ -1,4 +1,4 @@
-"""The heads of many frames, in a form that is small enough to keep and to store."""
+"""The heads of many frames, in a compact form for memory and disk."""
 
 from collections import defaultdict
 from collections.abc import Iterable
@@ -26,36 +26,36 @@ class HeadSequence:
     confidence: np.ndarray  # (T,)
     quads: np.ndarray  # (T, 4, 2)
     light: np.ndarray  # (T, 3)
-    encoded_masks: np.ndarray  # (T,) objects: the bytes of a PNG, as arrays of all masks would fill the memory
+    encoded_masks: np.ndarray  # (T,) object array of PNG bytes; decoded masks would take too much memory
 
     def __len__(self) -> int:
         return len(self.points)
 
     def select(self, indices: Positions) -> Self:
-        """Some of the frames."""
+        """Return a subset of the frames."""
         return replace(self, **{field.name: getattr(self, field.name)[indices] for field in fields(HeadSequence)})
 
     def head(self, index: int) -> Head:
-        """All of one frame."""
+        """Return the head of one frame."""
         points, confidence = self.points[index].astype(np.float64), float(self.confidence[index])
         return Head(points, self.velocity[index], confidence, self.quads[index], self.light[index], self.masks(index))
 
     def pose(self, index: int) -> Pose:
-        """The head pose, in px of the source."""
+        """Return the head pose, in source pixels."""
         return load_template().pose_of(self.points[index])
 
     def in_masks(self, index: int) -> np.ndarray:
-        """(468, 3) the mesh in px of the masks."""
+        """Return the mesh (468, 3) in pixels of the masks."""
         return map_mesh(source_to_crop(self.quads[index], MASK_PX), self.points[index])
 
     def masks(self, index: int) -> Masks:
-        """The parser's masks, (MASK_PX, MASK_PX) on the head crop."""
+        """Decode the parser's masks (MASK_PX, MASK_PX) on the head crop."""
         stored = np.asarray(cv2.imdecode(self.encoded_masks[index], cv2.IMREAD_UNCHANGED))
         return Masks(*cv2.split(stored / np.float32(255)))
 
 
 def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
-    """Arrays of one or more heads that safetensors can store; those of several calls may be concatenated."""
+    """Pack one or more heads into arrays for safetensors. The results of several calls can be concatenated."""
     columns: dict[str, list] = defaultdict(list)
     for head in heads:
         png = cv2.imencode(".png", cv2.convertScaleAbs(cv2.merge(head.masks), alpha=255))[1]
@@ -66,6 +66,6 @@ def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
 
 
 def unpack_heads(arrays: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
-    """The fields of :class:`HeadSequence` from :func:`pack_heads`; other arrays are passed on."""
+    """Convert the result of :func:`pack_heads` to the fields of :class:`HeadSequence`; other arrays pass through."""
     encoded = np.fromiter(np.split(arrays["png"], np.cumsum(arrays["png_bytes"])[:-1]), object)
-    return {name: one for name, one in arrays.items() if not name.startswith("png")} | {"encoded_masks": encoded}
+    return {name: array for name, array in arrays.items() if not name.startswith("png")} | {"encoded_masks": encoded}

@@ -1,6 +1,6 @@
 """MediaPipe's face mesh: 468 points in 3D from one image, run by LiteRT.
 
-Points are (x, y, z) in pixels of the image; z grows away from the camera. "Left" and "right" are the image's.
+Points are (x, y, z) in image pixels; z grows away from the camera. "Left" and "right" are as seen in the image.
 
 Source: Kartynnik et al., "Real-time Facial Surface Geometry from Monocular Video on Mobile GPUs", 2019. The network is
 Google's, Apache-2.0.
@@ -16,7 +16,7 @@ WEIGHTS = "face-mesh"
 POINTS = 468
 INPUT_PX = 192
 MAX_SAMPLES = 16  # per input pixel and axis, against aliasing
-MARGIN = 1.5  # side of the network's input over the extent of the face, as in its training
+MARGIN = 1.5  # side of the network's input relative to the extent of the face, as in its training
 
 # Closed contours, as indices of points. Those of lips and eyes run along the upper edge first, from corner to corner.
 # fmt: off
@@ -27,19 +27,19 @@ INNER_LIPS = np.array([78, 191, 80, 81, 82, 13, 312, 311, 310, 415, 308, 324, 31
 LEFT_EYE = np.array([33, 246, 161, 160, 159, 158, 157, 173, 133, 155, 154, 153, 145, 144, 163, 7])
 RIGHT_EYE = np.array([263, 466, 388, 387, 386, 385, 384, 398, 362, 382, 381, 380, 374, 373, 390, 249])
 # fmt: on
-OPENINGS = INNER_LIPS, LEFT_EYE, RIGHT_EYE  # contours around what is no skin
+OPENINGS = INNER_LIPS, LEFT_EYE, RIGHT_EYE  # contours of the regions that aren't skin
 EYE_CORNERS, TEMPLES = [33, 263], [127, 356]  # left and right
 FOREHEAD, NOSE_BRIDGE, NOSE_TIP, CHIN = 10, 168, 1, 152
 
 
 class FaceMesh:
-    """The network; several threads may call it."""
+    """The face mesh network. It is thread-safe."""
 
     def __init__(self, network: LiteNetwork) -> None:
         self.network = network
 
     def __call__(self, image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
-        """Points (468, 3) of the face in a window, and the probability that there is one.
+        """Predict the points (468, 3) of the face in a window, and the probability that there is a face.
 
         Args:
             image: (H, W, 3) uint8 RGB.
@@ -48,7 +48,7 @@ class FaceMesh:
         return self._infer(_window_pixels(image, window), window)
 
     def with_mirror(self, image: np.ndarray, window: np.ndarray) -> list[tuple[np.ndarray, float]]:
-        """The same for the window and its mirror image, in which each point lands where its counterpart is."""
+        """Predict for the window and for its mirror image, where each point lands on its symmetric counterpart."""
         pixels = _window_pixels(image, window)
         mirrored = np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
         return [self._infer(pixels, window), self._infer(cv2.flip(pixels, 1), mirrored)]
@@ -61,7 +61,7 @@ class FaceMesh:
 
 
 def _window_pixels(image: np.ndarray, window: np.ndarray) -> np.ndarray:
-    """(INPUT_PX, INPUT_PX, 3) float32 in [0, 1]."""
+    """Resample a window to the network's input: (INPUT_PX, INPUT_PX, 3) float32 in [0, 1]."""
     samples = int(np.clip(np.rint(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
     matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
     flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
@@ -70,7 +70,7 @@ def _window_pixels(image: np.ndarray, window: np.ndarray) -> np.ndarray:
 
 
 def load_face_mesh() -> FaceMesh:
-    """The network, loaded once.
+    """Load the network; it is cached.
 
     Raises:
         WeightsError: its file is missing or damaged.
@@ -79,8 +79,11 @@ def load_face_mesh() -> FaceMesh:
 
 
 def face_window(points: np.ndarray) -> np.ndarray:
-    """(2, 3) map from the network's input, with (0, 0) at its corner, to an upright square around a mesh (468, 2+)."""
-    down = points[CHIN, :2] - points[FOREHEAD, :2]  # unlike the line between the eyes, it holds in profile
+    """Return the map (2, 3) from the network's input to a square around a mesh (468, 2+), aligned with the face.
+
+    The input's corner is at (0, 0).
+    """
+    down = points[CHIN, :2] - points[FOREHEAD, :2]  # unlike the eye line, this is stable in profile
     down = down / max(float(np.linalg.norm(down)), 1e-9)
     axes = np.array([[down[1], -down[0]], down])
     upright = points[:, :2] @ axes.T
@@ -90,20 +93,20 @@ def face_window(points: np.ndarray) -> np.ndarray:
 
 
 def opposite_points(contour: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Indices along the upper edge of lips or an eye, and of those below them on the lower edge; without corners."""
+    """Return matching indices along the upper and the lower edge of the lips or an eye, without the corners."""
     half = len(contour) // 2
     return contour[1:half], contour[:half:-1]
 
 
 def opening(points: np.ndarray, contour: np.ndarray) -> np.ndarray:
-    """(...) how far lips or lids are apart in their middle, over the height of the face, of meshes (..., 468, 3)."""
+    """Return the central gap (...) of lips or eyelids, relative to the face's height, for meshes (..., 468, 3)."""
     upper, lower = contour[len(contour) // 4], contour[3 * len(contour) // 4]
     gap, height = (points[..., a, :] - points[..., b, :] for a, b in ((upper, lower), (FOREHEAD, CHIN)))
     return np.linalg.norm(gap, axis=-1) / np.linalg.norm(height, axis=-1)
 
 
 def expression(points: np.ndarray) -> np.ndarray:
-    """(..., 2) opening and width of the mouth of meshes (..., 468, 3), scaled so that 1 is a clear difference."""
+    """Return the mouth's opening and width (..., 2) for meshes (..., 468, 3); a difference of 1 is clearly visible."""
     corners, eyes = (points[..., a, :] - points[..., b, :] for a, b in (OUTER_LIPS[[0, 10]], EYE_CORNERS))
     width = np.linalg.norm(corners, axis=-1) / np.linalg.norm(eyes, axis=-1)
     return np.stack([opening(points, INNER_LIPS) / 0.1, width / 0.1], axis=-1)

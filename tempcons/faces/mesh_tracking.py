@@ -1,9 +1,9 @@
-"""A steady mesh over time: the network says where the face is, optical flow how it moves from frame to frame.
+"""Temporal smoothing of the mesh: the network measures its position, and optical flow its frame-to-frame motion.
 
-Both are combined by least squares over earlier and later frames, without the network's jitter and without lag.
-Where the network is unsure, as in full profile, the head's rigid motion in the flow bridges the gap.
+Least squares over earlier and later frames combines the two, which removes the network's jitter without adding lag.
+Where the network has low confidence, as in full profile, the head's rigid motion from the flow bridges the gap.
 
-Points are in px of the frame. Flow is measured on head crops, so that its constants hold for faces of any size.
+Points are in frame pixels. Flow is measured on head crops, so that its constants hold for faces of any size.
 """
 
 from collections import deque
@@ -19,21 +19,23 @@ from tempcons.faces.template import load_template
 
 CROP_PX = 256
 CROP_HALF_SIDE, CROP_CENTRE = 2.0, np.array([0, 0.2, 0.3])  # in head coordinates; about FFHQ's crop of a frontal face
-LOST, ABSENT = 0.9, 0.1  # presence below which the face is looked for again; below which there is no mesh
-MIRROR_ERROR = 0.055  # eye distances between the meshes of an image and of its mirror image that halve the confidence
-FLOW_WINDOW, FLOW_ERROR_PX = (16, 16), 0.5  # of Lucas-Kanade; forward-backward error that halves a point's weight
+LOST = 0.9  # presence score below which the face is detected again
+ABSENT = 0.1  # presence score below which there is no mesh
+# This distance between the meshes of an image and of its mirror image, in eye distances, halves the confidence.
+MIRROR_ERROR = 0.055
+FLOW_WINDOW = (16, 16)  # Lucas-Kanade's window in px
+FLOW_ERROR_PX = 0.5  # forward-backward error that halves a point's weight
 FLOW_LEVELS, FLOW_CRITERIA = 2, (cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 8, 0.02)
-NETWORK_JITTER_PX = 0.6  # where flow and a confident network differ by more, the flow has missed something
-SKIN_FRAMES, LIP_FRAMES = 6.0, 0.7  # how long a point follows the flow before the network takes over
-LIP_REACH = 0.12  # eye distances around lips and lids, whose motion is finer than the flow's window
-BRIDGE = 0.02  # weight of the flow where the network has no confidence
-LEAST_WEIGHT = 1e-3  # of the network, so that a scene without one good frame has a solution
-ROBUST_FITS = 5
-TURNED, MOST_TURN = (0.4, 0.6), 0.6  # sines of the yaw over which a mesh comes to be suspect; radians that it may lack
-TURN_COST, TURN_SOFTNESS = (
-    0.2,
-    0.01,
-)  # fractions of its far side on the background: for a radian, and that make no difference
+NETWORK_JITTER_PX = 0.6  # if the flow differs from a confident network by more, the flow is wrong
+SKIN_FRAMES, LIP_FRAMES = 6.0, 0.7  # frames for which a point follows the flow before the network takes over
+LIP_RADIUS = 0.12  # eye distances around lips and eyelids, whose motion is finer than the flow's window
+BRIDGE_WEIGHT = 0.02  # weight of the flow where the network has no confidence
+LEAST_WEIGHT = 1e-3  # minimum weight of the network, so that a scene without a confident frame has a solution
+IRLS_ITERATIONS = 5
+TURNED = (0.4, 0.6)  # sines of the yaw over which the yaw correction fades in
+MAX_YAW_CORRECTION = 0.6  # largest yaw correction in radians
+YAW_COST = 0.2  # cost per radian, as a fraction of the far side's points on the background
+YAW_TEMPERATURE = 0.01  # temperature of the soft minimum, in the same unit
 
 
 class Measurement(NamedTuple):
@@ -47,31 +49,31 @@ class Step(NamedTuple):
     """The motion of a mesh from one frame to the next."""
 
     motion: np.ndarray  # (468, 3) px
-    weights: np.ndarray  # (468,) how much it counts, where a confident measurement counts 1
+    weights: np.ndarray  # (468,) weight in the least squares, where a confident measurement has 1
 
 
 def head_quad(points: np.ndarray) -> np.ndarray:
-    """(4, 2) the square around a mesh (468, 3); unlike a crop by landmarks, it keeps its size in profile."""
+    """Return the square (4, 2) around a mesh (468, 3). Unlike a crop from landmarks, it keeps its size in profile."""
     pose = load_template().pose_of(points)
     down = pose.rotation[:2, 1] / max(float(np.linalg.norm(pose.rotation[:2, 1])), 1e-9)
     return corners(pose.to_image(CROP_CENTRE)[:2], CROP_HALF_SIDE * pose.scale * np.array([down[1], -down[0]]))
 
 
 def head_crop(frame: np.ndarray, quad: np.ndarray) -> np.ndarray:
-    """(CROP_PX, CROP_PX, 3) uint8: a frame (H, W, 3) at a quad (4, 2)."""
-    size = CROP_PX * int(np.clip(np.rint(side_px(quad) / CROP_PX), 1, 4))  # against aliasing
+    """Crop a quad (4, 2) from a frame (H, W, 3), as a uint8 image (CROP_PX, CROP_PX, 3)."""
+    size = CROP_PX * int(np.clip(np.rint(side_px(quad) / CROP_PX), 1, 4))  # supersample to avoid aliasing
     flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
     crop = cv2.warpAffine(frame, crop_to_source(quad, size), (size, size), flags=flags, borderMode=cv2.BORDER_REFLECT)
     return cv2.resize(crop, (CROP_PX, CROP_PX), interpolation=cv2.INTER_AREA)
 
 
 def map_mesh(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
-    """Points (N, 3) through a similarity (2, 3) of the image plane, which scales their depth too."""
+    """Apply a 2D similarity transform (2, 3) to points (N, 3), and scale their depth by the same factor."""
     return np.column_stack([transform(matrix, points[:, :2]), np.linalg.norm(matrix[:, 0]) * points[:, 2]])
 
 
 def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, float]:
-    """The mean mesh of an image (H, W, 3) uint8 and its mirror image near a ``seed`` mesh, and the face's presence."""
+    """Predict the mesh near ``seed``, averaged over a uint8 image (H, W, 3) and its mirror image, and its presence."""
     template = load_template()
     (plain, first), (mirrored, second) = network.with_mirror(image, mesh.face_window(seed))
     mirrored, presence = mirrored[template.mirror], (first + second) / 2
@@ -80,47 +82,49 @@ def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) ->
     return Measurement(points, float(presence**4 / (1 + (error / MIRROR_ERROR) ** 4))), presence
 
 
-def turn_into_silhouette(measurement: Measurement, head: np.ndarray) -> Measurement:
-    """A turned face's mesh, turned further about the nose until its far side no longer lies on the background.
+def correct_yaw(measurement: Measurement, head_mask: np.ndarray) -> Measurement:
+    """Increase the yaw of a turned face's mesh, about the nose, until its far side is off the background.
 
-    The network sees no more than about 45 degrees of yaw, and gives a face in profile a second half.
+    The network predicts at most about 45 degrees of yaw, so it gives a face in profile a far half that isn't there.
 
     Args:
-        head: (S, S) in [0, 1]: face and hair, on the measurement's :func:`head_quad`.
+        head_mask: (S, S) mask of face and hair in [0, 1], on the measurement's :func:`head_quad`.
     """
     template, points = load_template(), measurement.points
     pose = template.pose_of(points)
     side, pivot = np.sign(pose.view[0]), points[mesh.NOSE_BRIDGE]
-    far = points[(side * template.shape[:, 0] > 0) & (template.shape[:, 1] < template.shape[mesh.NOSE_TIP, 1])] - pivot
-    most = np.clip((abs(pose.view[0]) - TURNED[0]) / (TURNED[1] - TURNED[0]), 0, 1) * MOST_TURN
-    if not most or not measurement.confidence:
+    far_side = (
+        points[(side * template.shape[:, 0] > 0) & (template.shape[:, 1] < template.shape[mesh.NOSE_TIP, 1])] - pivot
+    )
+    max_angle = np.clip((abs(pose.view[0]) - TURNED[0]) / (TURNED[1] - TURNED[0]), 0, 1) * MAX_YAW_CORRECTION
+    if not max_angle or not measurement.confidence:
         return measurement
-    angles, axis = np.linspace(0, most, 12), -side * pose.rotation[:, 1]
-    turned = np.stack([far @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
-    places = transform(source_to_crop(head_quad(points), len(head)), turned[..., :2]).astype(np.float32)
-    outside = (1 - 2 * cv2.remap(head, *cv2.split(places), cv2.INTER_LINEAR)).clip(0).mean(1)  # type: ignore[call-overload]
-    costs = outside + TURN_COST * angles
-    angle = np.average(angles, weights=np.exp((costs.min() - costs) / TURN_SOFTNESS))
+    angles, axis = np.linspace(0, max_angle, 12), -side * pose.rotation[:, 1]
+    rotated = np.stack([far_side @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
+    positions = transform(source_to_crop(head_quad(points), len(head_mask)), rotated[..., :2]).astype(np.float32)
+    outside = (1 - 2 * cv2.remap(head_mask, *cv2.split(positions), cv2.INTER_LINEAR)).clip(0).mean(1)  # type: ignore[call-overload]
+    costs = outside + YAW_COST * angles
+    angle = np.average(angles, weights=np.exp((costs.min() - costs) / YAW_TEMPERATURE))
     return measurement._replace(points=(points - pivot) @ cv2.Rodrigues(angle * axis)[0].T + pivot)
 
 
 def track_step(
     images: tuple[np.ndarray, np.ndarray],
     quads: tuple[np.ndarray, np.ndarray],
-    here: Measurement,
-    there: Measurement,
-    face: np.ndarray,
+    previous: Measurement,
+    current: Measurement,
+    face_mask: np.ndarray,
 ) -> Step:
-    """How the mesh moves between two frames: with the flow where that is reliable, else rigidly with the head.
+    """Estimate the mesh's motion between two frames: from the flow where it is reliable, else as rigid motion.
 
     Args:
-        images: (CROP_PX, CROP_PX) uint8 head crops of both.
-        quads: (4, 2) of these; they differ by a shift alone.
-        face: (S, S) in [0, 1]: where the face is uncovered, on the first.
+        images: (CROP_PX, CROP_PX) uint8 head crops of both frames.
+        quads: (4, 2) corners of these crops, which differ only by a translation.
+        face_mask: (S, S) mask in [0, 1] of the unoccluded face in the first crop.
     """
-    confidence, (first, second) = min(here.confidence, there.confidence), images
+    confidence, (first, second) = min(previous.confidence, current.confidence), images
     points, measured = (
-        map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (here, there), strict=True)
+        map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (previous, current), strict=True)
     )
     start = points[:, :2].astype(np.float32)
     end, is_tracked = _lucas_kanade(
@@ -128,15 +132,17 @@ def track_step(
     )
     back, is_tracked_back = _lucas_kanade(second, first, end, start, 0)
     error = np.linalg.norm(back - start, axis=1)
-    x, y = (start * len(face) / CROP_PX).astype(int).clip(0, len(face) - 1).T
-    reliable = face[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
-    moved = points + rigid_motion(points, end - start, reliable)
-    moved[:, :2] += reliable[:, None] * (end - moved[:, :2])
-    # A gap is bridged, but its errors must not drag the frames around it.
-    trust = (BRIDGE + confidence) * min(1.0, 4 * float(reliable.mean()) + LEAST_WEIGHT)
-    missed = confidence * np.linalg.norm((moved - measured)[:, :2], axis=1) / NETWORK_JITTER_PX
-    motion = map_mesh(crop_to_source(quads[1], CROP_PX), moved) - here.points
-    return Step(motion.astype(np.float32), (trust * _flow_frames() ** 2 / (1 + missed**2) ** 1.5).astype(np.float32))
+    x, y = (start * len(face_mask) / CROP_PX).astype(int).clip(0, len(face_mask) - 1).T
+    reliable = face_mask[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
+    propagated = points + rigid_motion(points, end - start, reliable)
+    propagated[:, :2] += reliable[:, None] * (end - propagated[:, :2])
+    # A gap is bridged, but its errors must not affect the frames around it.
+    trust = (BRIDGE_WEIGHT + confidence) * min(1.0, 4 * float(reliable.mean()) + LEAST_WEIGHT)
+    residual = confidence * np.linalg.norm((propagated - measured)[:, :2], axis=1) / NETWORK_JITTER_PX
+    motion = map_mesh(crop_to_source(quads[1], CROP_PX), propagated) - previous.points
+    return Step(
+        motion.astype(np.float32), (trust * _flow_time_constants() ** 2 / (1 + residual**2) ** 1.5).astype(np.float32)
+    )
 
 
 def _lucas_kanade(
@@ -153,26 +159,27 @@ def _lucas_kanade(
 
 
 @cache
-def _flow_frames() -> np.ndarray:
-    """(468,) between ``LIP_FRAMES`` and ``SKIN_FRAMES``."""
+def _flow_time_constants() -> np.ndarray:
+    """Return each point's time constant (468,) in frames: ``LIP_FRAMES`` at lips and eyelids, else ``SKIN_FRAMES``."""
     shape = load_template().shape
     distances = np.linalg.norm(shape[:, None] - shape[np.concatenate(mesh.OPENINGS)], axis=2).min(1)
-    return SKIN_FRAMES + (LIP_FRAMES - SKIN_FRAMES) * np.exp(-((distances / LIP_REACH) ** 2))
+    return SKIN_FRAMES + (LIP_FRAMES - SKIN_FRAMES) * np.exp(-((distances / LIP_RADIUS) ** 2))
 
 
 def rigid_motion(points: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> np.ndarray:
-    """(N, 3) the small rotation, scaling and shift of points (N, 3) that best explains their flow (N, 2).
+    """Return the motion (N, 3) of the small similarity transform that best explains the flow (N, 2) of points (N, 3).
 
-    Fitted by iteratively reweighted least squares from the ``weights`` (N,); without evidence nothing moves.
+    The fit is by iteratively reweighted least squares, starting from ``weights`` (N,). Without evidence the motion is
+    zero.
     """
     x, y, z = (points - points.mean(0)).T
-    one, zero = np.ones_like(x), np.zeros_like(x)
+    ones, zeros = np.ones_like(x), np.zeros_like(x)
     # Shift along x and y, scale, and rotation about x, y and z.
     basis = np.array(
-        [[one, zero, x, zero, z, -y], [zero, one, y, -z, zero, x], [zero, zero, z, y, -x, zero]]
+        [[ones, zeros, x, zeros, z, -y], [zeros, ones, y, -z, zeros, x], [zeros, zeros, z, y, -x, zeros]]
     ).transpose(2, 0, 1)
     prior, robust = 1e-3 * np.diag((basis**2).sum(1).mean(0)) + 1e-9 * np.eye(6), weights
-    for _ in range(ROBUST_FITS):
+    for _ in range(IRLS_ITERATIONS):
         weighted = (basis[:, :2] * robust[:, None, None]).reshape(-1, 6).T
         motion = basis @ np.linalg.solve(weighted @ basis[:, :2].reshape(-1, 6) + prior, weighted @ flow.ravel())
         robust = weights / np.hypot(1, np.linalg.norm(motion[:, :2] - flow, axis=1) / FLOW_ERROR_PX)
@@ -180,36 +187,41 @@ def rigid_motion(points: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> n
 
 
 class MeshSmoother:
-    """Meshes p that minimise sum c_t^2 |p_t - m_t|^2 + sum w_t |p_t+1 - p_t - d_t|^2 over all frames so far.
+    """A fixed-lag smoother of meshes.
 
-    The system is tridiagonal for each point. The Thomas algorithm eliminates forwards as frames come, and substitutes
-    backwards through those that haven't been released: a fixed-lag smoother.
+    The meshes p minimise sum c_t^2 |p_t - m_t|^2 + sum w_t |p_t+1 - p_t - d_t|^2 over all frames so far, for
+    measurements m with confidence c, and steps d with weights w.
+
+    The system is tridiagonal for each point. The Thomas algorithm eliminates forwards as frames arrive, and substitutes
+    backwards through the frames that haven't been released.
     """
 
     def __init__(self) -> None:
-        self._eliminated = deque[tuple[np.ndarray, np.ndarray]]()  # p_t = first + second * p_t+1
-        self._diagonal, self._right = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))  # of the latest frame
+        self._eliminated = deque[tuple[np.ndarray, np.ndarray]]()  # p_t = offset + gain * p_t+1
+        self._diagonal, self._rhs = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))  # of the latest frame
         self._unreleased = 0
 
     @property
     def latest(self) -> np.ndarray:
-        """(468, 3) the mesh of the latest frame."""
-        return self._right / self._diagonal
+        """The mesh (468, 3) of the latest frame."""
+        return self._rhs / self._diagonal
 
     def add(self, measurement: Measurement, step: Step | None) -> None:
-        """Take a frame, and the step that leads to it; the first has none."""
+        """Add a frame and the step that leads to it, which is None for the first frame."""
         weight = LEAST_WEIGHT + measurement.confidence**2
-        diagonal, right = np.full((mesh.POINTS, 1), weight), weight * measurement.points
+        diagonal, rhs = np.full((mesh.POINTS, 1), weight), weight * measurement.points
         if step is not None:
-            link = step.weights[:, None]
-            offset, gain = (one / (self._diagonal + link) for one in (self._right - link * step.motion, link))
-            diagonal, right = diagonal + link * (1 - gain), right + link * (step.motion + offset)
+            coupling = step.weights[:, None]
+            offset, gain = (
+                term / (self._diagonal + coupling) for term in (self._rhs - coupling * step.motion, coupling)
+            )
+            diagonal, rhs = diagonal + coupling * (1 - gain), rhs + coupling * (step.motion + offset)
             if self._unreleased:
                 self._eliminated.append((offset, gain))
-        self._diagonal, self._right, self._unreleased = diagonal, right, self._unreleased + 1
+        self._diagonal, self._rhs, self._unreleased = diagonal, rhs, self._unreleased + 1
 
     def release(self, count: int) -> list[np.ndarray]:
-        """The meshes (468, 3) of all unreleased frames, in order; the first ``count`` are released."""
+        """Return the meshes (468, 3) of all unreleased frames in order, and release the first ``count`` of them."""
         meshes = [self.latest]
         for offset, gain in reversed(self._eliminated):
             meshes.append(offset + gain * meshes[-1])

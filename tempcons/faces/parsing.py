@@ -12,26 +12,28 @@ from tempcons.networks.lite import LiteNetwork
 from tempcons.weights.arrays import asset_path, load_arrays
 
 WEIGHTS, MASK_PX = "parser", SIZE
-GLASSES = 0.004  # of the crop that rims cover; in 21 clips thin ones had 0.006, and faces without any 0.0035 at most
-MEAN, DEVIATION = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # of ImageNet's colours
+# Minimum fraction of the crop that is covered by rims. In 21 clips, thin rims covered 0.006, and faces without
+# glasses scored at most 0.0035.
+MIN_GLASSES_FRACTION = 0.004
+MEAN, STD = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # ImageNet's statistics
 
 
 class Masks(NamedTuple):
     """Probabilities (MASK_PX, MASK_PX) float32 of the parser's classes."""
 
-    face: np.ndarray  # where it is visible
+    face: np.ndarray  # its visible part
     hair: np.ndarray
     occluder: np.ndarray  # a hand or an object; known only on the face and next to it
-    glasses: np.ndarray  # rims and arms of the person's own
+    glasses: np.ndarray  # rims and arms of the person's own glasses
 
     @property
     def shows_glasses(self) -> bool:
-        """Whether the person wears some."""
-        return bool(self.glasses.mean() > GLASSES)
+        """Whether the person wears glasses."""
+        return bool(self.glasses.mean() > MIN_GLASSES_FRACTION)
 
 
 def load_parser() -> LiteNetwork:
-    """The parser that comes with the package, loaded once."""
+    """Load the packaged parser; it is cached."""
     return _load(asset_path(WEIGHTS))
 
 
@@ -41,6 +43,6 @@ def _load(path: Path) -> LiteNetwork:
 
 
 def parse(parser: LiteNetwork, crop: np.ndarray) -> np.ndarray:
-    """(S, S, 4) probabilities, in the order of :class:`Masks`, of a head crop (S, S, 3) uint8 of side ``MASK_PX``."""
-    normalise = np.column_stack([np.diag(1 / (255 * DEVIATION)), -MEAN / DEVIATION])
+    """Predict probabilities (S, S, 4), ordered as in :class:`Masks`, for a uint8 head crop (S, S, 3); S is MASK_PX."""
+    normalise = np.column_stack([np.diag(1 / (255 * STD)), -MEAN / STD])
     return parser(cv2.transform(crop.astype(np.float32), normalise))[0]

@@ -13,28 +13,28 @@ import numpy as np
 
 @dataclass(frozen=True)
 class Pose:
-    """``image = scale * rotation @ head + translation``."""
+    """A similarity transform: ``image = scale * rotation @ head + translation``."""
 
     rotation: np.ndarray  # (3, 3)
     scale: float  # px per eye distance
     translation: np.ndarray  # (3,) px
 
     def to_image(self, points: np.ndarray) -> np.ndarray:
-        """Points (..., 3) from head coordinates to px."""
+        """Transform points (..., 3) from head coordinates to pixels."""
         return self.scale * points @ self.rotation.T + self.translation
 
     def to_head(self, points: np.ndarray) -> np.ndarray:
-        """Points (..., 3) from px to head coordinates."""
+        """Transform points (..., 3) from pixels to head coordinates."""
         return (points - self.translation) @ self.rotation / self.scale
 
     @property
     def view(self) -> np.ndarray:
-        """(3,) the camera's viewing direction in head coordinates: (0, 0, 1) for a frontal face."""
+        """The camera's viewing direction (3,) in head coordinates: (0, 0, 1) for a frontal face."""
         return self.rotation[2]
 
 
 def fit_pose(shape: np.ndarray, points: np.ndarray, weights: np.ndarray) -> Pose:
-    """The pose that takes a shape (N, 3) closest to points (N, 3), by least squares with weights (N,).
+    """Fit the pose that maps a shape (N, 3) onto points (N, 3), by least squares with weights (N,).
 
     Source: Umeyama, "Least-squares estimation of transformation parameters between two point patterns", 1991.
     """

@@ -1,4 +1,4 @@
-"""Rasterisation of a triangle mesh, and interpolation of values on its points."""
+"""Rasterisation of a triangle mesh, and interpolation of values at its vertices."""
 
 from dataclasses import dataclass
 
@@ -9,7 +9,7 @@ SUBPIXEL_BITS = 4
 
 
 def signed_areas(points: np.ndarray, triangles: np.ndarray) -> np.ndarray:
-    """(F,) areas of triangles (F, 3) of points (N, 2+) in the image plane; negative where they face away."""
+    """Return the image-plane areas (F,) of triangles (F, 3) over points (N, 2+); negative if they are back-facing."""
     corners = points[triangles]
     a, b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
     return (a[:, 0] * b[:, 1] - a[:, 1] * b[:, 0]) / 2
@@ -17,26 +17,26 @@ def signed_areas(points: np.ndarray, triangles: np.ndarray) -> np.ndarray:
 
 @dataclass(frozen=True)
 class Raster:
-    """A mesh on a grid of pixels."""
+    """A rasterised mesh."""
 
     points: np.ndarray  # (N, 2) px
     triangles: np.ndarray  # (F, 3)
     index: np.ndarray  # (H, W) int32: the triangle that each pixel shows, -1 for none
 
     def per_triangle(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
-        """(H, W) float32 image of values (F,)."""
+        """Render per-triangle values (F,) as a float32 image (H, W)."""
         return np.append(values, outside).astype(np.float32).take(self.index)
 
     def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
-        """(H, W, C) float32 image of values (N, C), linear within each triangle."""
-        corners, at_corners = self.points[self.triangles], values[self.triangles]
+        """Render per-vertex values (N, C) as a float32 image (H, W, C), linearly within each triangle."""
+        corners, corner_values = self.points[self.triangles], values[self.triangles]
         (ax, ay), (bx, by) = (corners[:, 1:, :, None] - corners[:, :1, :, None]).transpose(1, 2, 0, 3)
-        along_a, along_b = (at_corners[:, 1:] - at_corners[:, :1]).transpose(1, 0, 2)
+        along_a, along_b = (corner_values[:, 1:] - corner_values[:, :1]).transpose(1, 0, 2)
         determinant = ax * by - ay * bx
-        determinant[np.abs(determinant) < 1e-6] = np.inf  # a flat triangle has its first corner's value
+        determinant[np.abs(determinant) < 1e-6] = np.inf  # a degenerate triangle gets its first corner's value
         planes = np.zeros((3, len(corners) + 1, values.shape[1]), np.float32)  # slopes along x and y, and offset
         planes[0, :-1], planes[1, :-1] = (along_a * by - along_b * ay, along_b * ax - along_a * bx) / determinant
-        planes[2, :-1] = at_corners[:, 0] - planes[0, :-1] * corners[:, 0, :1] - planes[1, :-1] * corners[:, 0, 1:]
+        planes[2, :-1] = corner_values[:, 0] - planes[0, :-1] * corners[:, 0, :1] - planes[1, :-1] * corners[:, 0, 1:]
         planes[2, -1] = outside
         index, (height, width) = self.index.astype(np.intp), self.index.shape
         image, down, offset = (table.take(index, axis=0).reshape(height, -1) for table in planes)
@@ -48,24 +48,24 @@ class Raster:
 
 
 def rasterise(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) -> Raster:
-    """The triangles that face the camera, nearer ones over farther ones (the painter's algorithm).
+    """Rasterise the front-facing triangles, nearer ones over farther ones (the painter's algorithm).
 
     Args:
         points: (N, 3) px with depth, or (N, 2) of a mesh that doesn't overlap itself.
         triangles: (F, 3) indices.
         size: (H, W).
     """
-    pixels, shown = fragments(points, triangles, size)
+    pixels, triangle_ids = fragments(points, triangles, size)
     index = np.full(size, -1, np.int32)
-    index.ravel()[pixels] = shown  # of several values for a pixel, the last one stays
+    index.ravel()[pixels] = triangle_ids  # the last value written to a pixel wins
     return Raster(points[:, :2], triangles, index)
 
 
 def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) -> tuple[np.ndarray, np.ndarray]:
-    """(P,) flat indices of the pixels whose centres lie in a triangle that faces the camera, and of that triangle.
+    """Return the flat pixel index (P,) and triangle index (P,) of each pixel centre in a front-facing triangle.
 
-    Farther triangles come first. Arguments as for :func:`rasterise`. All scan lines are computed at once, which is
-    several times as fast as a call to OpenCV for each triangle.
+    Farther triangles come first. The arguments are those of :func:`rasterise`. All scan lines are computed at once,
+    which is several times as fast as one OpenCV call per triangle.
     """
     order = np.flatnonzero(signed_areas(points, triangles) > 0)
     if points.shape[1] == 3:
@@ -73,32 +73,32 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
     corners = triangles[order]
     corners = np.take_along_axis(corners, np.argsort(points[corners, 1], axis=1), axis=1)  # from the top down
     x, y = points[corners.T, 0].astype(np.float64), points[corners.T, 1].astype(np.float64)
-    line, rows = _ranges(y[0], y[2], size[0])
+    line, rows = _enumerate_intervals(y[0], y[2], size[0])
     x, y = x[:, line], y[:, line]
 
     def edge(upper: int, lower: int) -> np.ndarray:
-        """Computed alike for both triangles at an edge, so that no pixel falls between them."""
+        """Return the edge's x on each scan line. It is identical for both adjacent triangles, which avoids gaps."""
         return x[upper] + (rows - y[upper]) * (x[lower] - x[upper]) / np.maximum(y[lower] - y[upper], 1e-12)
 
     long, short = edge(0, 2), np.where(rows < y[1], edge(0, 1), edge(1, 2))
-    span, columns = _ranges(np.minimum(long, short), np.maximum(long, short), size[1])
+    span, columns = _enumerate_intervals(np.minimum(long, short), np.maximum(long, short), size[1])
     return (rows * size[1])[span] + columns, order[line][span]
 
 
-def _ranges(starts: np.ndarray, stops: np.ndarray, limit: int) -> tuple[np.ndarray, np.ndarray]:
-    """The index of the interval and the value, for all whole numbers of [0, limit) in intervals [start, stop)."""
+def _enumerate_intervals(starts: np.ndarray, stops: np.ndarray, limit: int) -> tuple[np.ndarray, np.ndarray]:
+    """Enumerate the integers of [0, limit) in intervals [start, stop); return their interval indices and values."""
     first, last = (np.ceil(ends).clip(0, limit).astype(np.intp) for ends in (starts, stops))
     counts = last - first
-    owner = np.repeat(np.arange(len(counts)), counts)
-    return owner, np.arange(len(owner)) - (np.cumsum(counts) - last)[owner]
+    interval = np.repeat(np.arange(len(counts)), counts)
+    return interval, np.arange(len(interval)) - (np.cumsum(counts) - last)[interval]
 
 
 def fill_polygon(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
-    """(H, W) float32 in [0, 1]: the inside of a closed contour (K, 2+) in px, anti-aliased."""
+    """Rasterise a closed contour (K, 2+), in px, as an anti-aliased float32 mask (H, W) in [0, 1]."""
     corners = np.rint(points[:, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
     return cv2.fillPoly(np.zeros(size, np.uint8), [corners], 255, cv2.LINE_AA, SUBPIXEL_BITS) / np.float32(255)
 
 
 def silhouette(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
-    """(H, W) float32 in [0, 1]: the convex hull of points (K, 2+) in px."""
+    """Rasterise the convex hull of points (K, 2+), in px, as a float32 mask (H, W) in [0, 1]."""
     return fill_polygon(cv2.convexHull(points[:, :2].astype(np.float32))[:, 0], size)

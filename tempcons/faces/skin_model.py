@@ -1,10 +1,11 @@
-"""What one face has looked like, and what covers it: background subtraction on the chart, with the face as background.
+"""Occluder detection by background subtraction on the UV chart, with the face's own appearance as the background.
 
-A region that reaches in from the face's outline is suspect if it is very unlike the skin, or if it has changed. It is
-an occluder if an edge bounds most of it; changes of light and expression have no such edge. Colours are logarithms
-relative to this face's own skin in the frame, so neither skin colour nor exposure matters.
+A region that extends inwards from the face's outline is a candidate if it differs strongly from skin, or if it has
+changed. It is an occluder if most of its boundary is an image edge; changes of lighting and expression have no such
+edge. Colours are logarithmic and relative to the face's own skin in the frame, so neither skin colour nor exposure
+matters.
 
-Lengths are px of the masks, in which the eyes are 32 apart. Masks are uint8, 0 or 1.
+Lengths are in mask pixels, where the eyes are 32 apart. Masks are uint8, 0 or 1.
 """
 
 from functools import cache
@@ -19,90 +20,106 @@ from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 
 CHART_PX = 112
-BLACK = 0.15  # of the skin's intensity; added before a logarithm, as dark places are noisy
+LOG_OFFSET = 0.15  # fraction of the skin's intensity that is added before the logarithm, as dark pixels are noisy
 OPPONENT = np.array([[1 / 3, 1 / 3, 1 / 3], [1, -1, 0], [0.5, 0.5, -1]])  # brightness, red, yellow
-DARKER, BRIGHTER, HUE = 0.35, 0.09, 0.05  # tolerances of a place against its past; shadows are common
-DARK_HAIR, FOREIGN_HUE, BEARD_HUE = 0.9, 0.27, 0.5  # the same against the skin
-RATE = 0.15  # of the running mean
-LIGHT_PX = 8.0  # blur of changes of the light
-EDGE, STILL_EDGE = 0.025, 0.7  # gradient of the colours; fraction of that which keeps an earlier occluder
-BOUNDED, STILL_BOUNDED = 0.75, 0.55  # fraction of a boundary that is an edge: of a new occluder, and of an earlier one
-CHANGE_FACTOR, EDGE_FACTOR = 3.0, 1.8  # times what is typical of the frame
-DETAIL_PX, SHOWS_THROUGH = 1.5, 0.3  # blur; fraction of the face's finer detail from which a region is no occluder
-FAINT = 0.012  # detail too weak to tell by
-SUSPECT = 0.2  # factor of the rate where the face has changed: an occluder may be recognised only in later frames
-CHANGED = 0.22  # fraction of an occluder that must differ from the face behind it
-LEAST_AREA = 12
-BROW_DEPTH = 0.13  # eye distances around the points of brows and lids
+# Tolerances of a pixel against the running mean. That for darkening is larger, because shadows are common.
+DARK_TOLERANCE, BRIGHT_TOLERANCE, HUE_TOLERANCE = 0.35, 0.09, 0.05
+NON_SKIN_DARKNESS = 0.9  # a pixel that is this much darker than skin isn't skin
+NON_SKIN_HUE = 0.27  # nor is one whose hue differs by this much
+BEARD_HUE = 0.5  # the same for regions that may have facial hair
+RATE = 0.15  # update rate of the running mean
+LIGHT_PX = 8.0  # blur of the estimated change of lighting
+MIN_EDGE = 0.025  # colour gradient that counts as an edge
+KEPT_EDGE = 0.7  # fraction of that which suffices for an occluder of the previous frame
+MIN_EDGE_FRACTION = 0.75  # fraction of a new occluder's boundary that must be an edge
+KEPT_EDGE_FRACTION = 0.55  # the same for an occluder of the previous frame
+CHANGE_FACTOR, EDGE_FACTOR = 3.0, 1.8  # thresholds as multiples of the frame's typical change and edge
+DETAIL_PX = 1.5  # blur that separates fine detail
+MAX_TRANSMISSION = 0.3  # a region that keeps this fraction of the face's detail isn't an occluder
+MIN_DETAIL = 0.012  # weaker detail is no evidence
+CHANGED_RATE_FACTOR = 0.2  # scales the update rate in changed pixels, which may turn out to be occluded later
+MIN_CHANGED_FRACTION = 0.22  # fraction of an occluder that must differ from the face behind it
+MIN_AREA = 12
+BROW_RADIUS = 0.13  # eye distances around the points of brows and eyelids
 BROWS = [70, 63, 105, 66, 107, 46, 53, 52, 65, 55, 300, 293, 334, 296, 336, 276, 283, 282, 295, 285]
-SQUARE, RIM, REACH = (np.ones((side, side), np.uint8) for side in (3, 9, 21))  # nothing is learned next to the outline
+# Structuring elements. The border is wide, because the model learns nothing next to the outline.
+SQUARE, BORDER_KERNEL, GROWTH_KERNEL = (np.ones((side, side), np.uint8) for side in (3, 9, 21))
 DISC = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (5, 5))
 
 
 class Chart(NamedTuple):
-    """What is known of any face."""
+    """The UV chart and its face regions, which are the same for all faces."""
 
     points: np.ndarray  # (N, 2) texels
     raster: Raster
     regions: np.ndarray  # (CHART_PX, CHART_PX, 4) in [0, 1], in the order of :class:`Regions`
-    plain: np.ndarray  # the first of them as a mask
+    plain: np.ndarray  # ``Regions.plain`` as a uint8 mask
 
 
 class Regions(NamedTuple):
     """Masks (MASK_PX, MASK_PX) bool of the parts of a face."""
 
-    plain: np.ndarray  # skin for sure, unless it is covered
+    plain: np.ndarray  # certainly skin, unless it is occluded
     hairless: np.ndarray  # no brows, lashes or beard
     skin_coloured: np.ndarray  # no eyes or lips
-    closed: np.ndarray  # not within the eyes or the mouth
+    closed: np.ndarray  # outside the eyes and the mouth
 
 
 class Comparison(NamedTuple):
-    """One frame against the model; images are (MASK_PX, MASK_PX, ...)."""
+    """The comparison of one frame with the model; images are (MASK_PX, MASK_PX, ...)."""
 
     colours: np.ndarray  # log opponent colours, relative to the skin
-    change: np.ndarray  # against the model, in tolerances
-    foreign: np.ndarray  # mask of occluders that are unlike skin: hair, cloth, a flower
-    arrived: np.ndarray  # mask of those that have come in front of what was seen before, of any colour
+    change: np.ndarray  # distance from the model, in tolerances
+    non_skin: np.ndarray  # mask of occluders that are unlike skin: hair, cloth, a flower
+    entered: np.ndarray  # mask of occluders of any colour that have moved over previously seen skin
 
 
 class SkinModel:
     """The running mean of one face on the chart."""
 
     def __init__(self) -> None:
-        self._state = np.zeros((CHART_PX, CHART_PX, 4), np.float32)  # colours, and in [0, 1] how well they are known
-        self._foreign, self._arrived = np.zeros((2, MASK_PX, MASK_PX), np.uint8)  # of the frame before
+        self._state = np.zeros((CHART_PX, CHART_PX, 4), np.float32)  # colours, and their confidence in [0, 1]
+        self._non_skin, self._entered = np.zeros((2, MASK_PX, MASK_PX), np.uint8)  # previous frame's
 
     def compare(self, crop: np.ndarray, raster: Raster, face: np.ndarray) -> Comparison:
         """Find the occluders in a head crop (MASK_PX, MASK_PX, 3) uint8.
 
         Args:
             raster: the mesh with its rings on the crop.
-            face: mask of where the face is, unless something covers it that isn't known yet.
+            face: mask of the face, without the occluders that are already known.
         """
         uv = raster.interpolate(_chart().points)
-        state, parts = (cv2.remap(one, uv, None, cv2.INTER_LINEAR) for one in (self._state, _chart().regions))  # type: ignore[call-overload]
+        state, parts = (cv2.remap(image, uv, None, cv2.INTER_LINEAR) for image in (self._state, _chart().regions))  # type: ignore[call-overload]
         regions = Regions(*(part > 0.5 for part in cv2.split(parts)))
-        known, was_visible = cv2.extractChannel(state, 3), (face > self._foreign | self._arrived)
-        expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(known, 1e-3)] * 3)
-        colours, grey = _relative_colours(crop, was_visible & (regions.plain | (known > 0.5)), expected)
+        confidence, was_visible = cv2.extractChannel(state, 3), (face > self._non_skin | self._entered)
+        expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(confidence, 1e-3)] * 3)
+        colours, grey = _relative_colours(crop, was_visible & (regions.plain | (confidence > 0.5)), expected)
         gradient = _gradient(colours)
-        is_blackened = regions.closed & (known > 0.5) & (colours[..., 0] < np.minimum(expected[..., 0], 0) - DARK_HAIR)
-        unlike = (
-            _opened((_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8) | (1 - face), SQUARE) & face
+        is_blackened = (
+            regions.closed
+            & (confidence > 0.5)
+            & (colours[..., 0] < np.minimum(expected[..., 0], 0) - NON_SKIN_DARKNESS)
         )
-        foreign = _bounded(unlike, cv2.dilate(gradient, SQUARE) / EDGE, face, _rim(face), self._foreign)
+        unlike_skin = (
+            _close_and_open(
+                (_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8) | (1 - face), SQUARE
+            )
+            & face
+        )
+        non_skin = _keep_edge_bounded(
+            unlike_skin, cv2.dilate(gradient, SQUARE) / MIN_EDGE, face, _border_mask(face), self._non_skin
+        )
 
-        expected += _light(colours - expected, was_visible * known)
-        change = _distance(colours, expected) * (regions.closed & (known > 0.5))
-        rest = face & (1 - foreign)
-        # In profile, lips and lids lie on the outline, and change like something that comes in.
-        entry = _rim(rest) & cv2.erode(regions.skin_coloured.view(np.uint8), RIM)
-        arrived = self._arrivals(colours, gradient, expected, change, rest, entry)
-        self._foreign, self._arrived = foreign, arrived
-        return Comparison(colours, change, foreign, arrived)
+        expected += _lighting_change(colours - expected, was_visible * confidence)
+        change = _colour_distance(colours, expected) * (regions.closed & (confidence > 0.5))
+        remaining = face & (1 - non_skin)
+        # In profile, lips and eyelids lie on the outline, where their motion resembles an entering occluder.
+        entry = _border_mask(remaining) & cv2.erode(regions.skin_coloured.view(np.uint8), BORDER_KERNEL)
+        entered = self._find_entered(colours, gradient, expected, change, remaining, entry)
+        self._non_skin, self._entered = non_skin, entered
+        return Comparison(colours, change, non_skin, entered)
 
-    def _arrivals(
+    def _find_entered(
         self,
         colours: np.ndarray,
         gradient: np.ndarray,
@@ -111,29 +128,44 @@ class SkinModel:
         face: np.ndarray,
         entry: np.ndarray,
     ) -> np.ndarray:
-        """Thresholds rise with what differs all over the face, as in a grimace, a fast turn or a noisy frame."""
-        was_visible = face > self._arrived
-        least = max(1, CHANGE_FACTOR * _typical(change[was_visible]))
-        seeds = _opened((change > least).view(np.uint8) & face, DISC)
+        """Return a mask of the occluders that have entered the face.
+
+        The thresholds rise when the whole face changes, as in a grimace, a fast turn or a noisy frame.
+        """
+        was_visible = face > self._entered
+        threshold = max(1, CHANGE_FACTOR * _typical_value(change[was_visible]))
+        seeds = _close_and_open((change > threshold).view(np.uint8) & face, DISC)
         if not seeds.any():
             return seeds
-        # Neither the face's own edges count, nor those of a ghost in the model.
+        # Ignore the face's own edges, and those of ghosts in the model.
         edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
-        edges[:] = edges / max(EDGE, EDGE_FACTOR * _typical(edges[was_visible]))
-        details = [cv2.extractChannel(one, 0) for one in (colours, expected)]
-        seen, own = (one - cv2.GaussianBlur(one, (0, 0), DETAIL_PX) for one in details)
-        # Where one outline of an occluder leaks into the face, another may hold.
-        outlines = _grown(seeds, colours, face), seeds, _opened((change > 2 * least).view(np.uint8) & face, DISC)
+        edges[:] = edges / max(MIN_EDGE, EDGE_FACTOR * _typical_value(edges[was_visible]))
+        details = [cv2.extractChannel(image, 0) for image in (colours, expected)]
+        observed_detail, expected_detail = (image - cv2.GaussianBlur(image, (0, 0), DETAIL_PX) for image in details)
+        # Try several outlines: if one leaks into the face, another may be bounded by edges.
+        outlines = (
+            _grow_to_edges(seeds, colours, face),
+            seeds,
+            _close_and_open((change > 2 * threshold).view(np.uint8) & face, DISC),
+        )
         return np.max(
-            [_opaque(_bounded(one, edges, face, entry, self._arrived), seen, own) for one in outlines], axis=0
+            [
+                _keep_opaque(
+                    _keep_edge_bounded(outline, edges, face, entry, self._entered), observed_detail, expected_detail
+                )
+                for outline in outlines
+            ],
+            axis=0,
         )
 
-    def update(self, compared: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
-        """Learn a frame within a mask; ``points`` (468, 3) are the mesh on it."""
+    def update(self, comparison: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
+        """Update the running mean within the mask ``visible``; ``points`` (468, 3) is the mesh in mask pixels."""
         chart, points = _chart().raster, append_rings(points)
-        weight = cv2.erode(visible * np.where(compared.change > 1, SUSPECT, 1).astype(np.float32), SQUARE)
-        places = chart.interpolate(points[:, :2], -1)
-        colours, weight = (cv2.remap(one, places, None, cv2.INTER_LINEAR) for one in (compared.colours, weight))  # type: ignore[call-overload]
+        weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
+        positions = chart.interpolate(points[:, :2], -1)
+        colours, weight = (
+            cv2.remap(image, positions, None, cv2.INTER_LINEAR) for image in (comparison.colours, weight)
+        )  # type: ignore[call-overload]
         weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
         rate = weight * (1 - (1 - RATE) * self._state[..., 3])
         self._state += cv2.merge([rate] * 4) * (cv2.cvtColor(colours, cv2.COLOR_RGB2RGBA) - self._state)
@@ -145,42 +177,45 @@ class SkinModel:
 
 
 def _relative_colours(crop: np.ndarray, is_face: np.ndarray, expected: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Log opponent colours (S, S, 3) whose median on the face is as expected, and the hue (2,) of grey in them."""
+    """Return log opponent colours (S, S, 3) with the ``expected`` median on the face, and the hue (2,) of grey."""
     samples = np.flatnonzero(is_face if is_face.any() else ~is_face)[::3]
-    black = BLACK * float(np.median(crop.reshape(-1, 3)[samples].mean(1))) + 2
+    black = LOG_OFFSET * float(np.median(crop.reshape(-1, 3)[samples].mean(1))) + 2
     colours = cv2.transform(np.log(cv2.GaussianBlur(crop.astype(np.float32), (3, 3), 0.6) + black), OPPONENT)
     skin = np.median(colours.reshape(-1, 3)[samples] - expected.reshape(-1, 3)[samples], axis=0)
     return cv2.transform(colours, np.column_stack([np.eye(3), -skin])), -skin[1:]
 
 
 def _is_unlike_skin(colours: np.ndarray, grey: np.ndarray, regions: Regions) -> np.ndarray:
-    """Hues between the skin's and grey are those of highlights, shadows and beards."""
+    """Return a mask of non-skin colours. Hues between skin and grey pass, as in highlights, shadows and beards."""
     brightness, red, yellow = cv2.split(colours)
     paler = ((red * grey[0] + yellow * grey[1]) / (grey @ grey + 1e-6)).clip(0, 1)
     hue = cv2.magnitude(red - paler * grey[0], yellow - paler * grey[1])
-    is_no_skin = (brightness < -DARK_HAIR) | (hue > FOREIGN_HUE)
+    is_no_skin = (brightness < -NON_SKIN_DARKNESS) | (hue > NON_SKIN_HUE)
     return (regions.hairless & is_no_skin) | (regions.skin_coloured & (hue > BEARD_HUE))
 
 
-def _light(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
-    """The smooth part of a change (S, S, 3), from the places (S, S) where it is too small to be an occluder's."""
+def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
+    """Return the smooth part of a change (S, S, 3), estimated where the change is too small for an occluder."""
     small, weights = (
-        cv2.resize(one, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA) for one in (change, weights)
+        cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA) for image in (change, weights)
     )
-    weights *= np.exp(-((small / (2 * np.array([BRIGHTER, HUE, HUE]))) ** 2).sum(2))
+    weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
     small = cv2.GaussianBlur(np.dstack([small * weights[..., None], weights]), (0, 0), LIGHT_PX / 4)
     return cv2.resize(small[..., :3] / (small[..., 3:] + 0.02), change.shape[1::-1])
 
 
-def _distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
-    """(S, S) in tolerances, to the range of the expected colours within a pixel, by which the mesh may be off."""
+def _colour_distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
+    """Return the distance (S, S), in tolerances, to the range of the expected colours within one pixel.
+
+    The range allows for a mesh that is a pixel off.
+    """
     above, below = (
         np.maximum(colours - cv2.dilate(expected, SQUARE), 0),
         np.maximum(cv2.erode(expected, SQUARE) - colours, 0),
     )
     squares = (
-        cv2.transform(side**2, 1 / np.array([[most, HUE, HUE]]) ** 2)
-        for side, most in ((above, BRIGHTER), (below, DARKER))
+        cv2.transform(side**2, 1 / np.array([[tolerance, HUE_TOLERANCE, HUE_TOLERANCE]]) ** 2)
+        for side, tolerance in ((above, BRIGHT_TOLERANCE), (below, DARK_TOLERANCE))
     )
     return np.sqrt(np.add(*squares))
 
@@ -190,32 +225,32 @@ def _gradient(colours: np.ndarray) -> np.ndarray:
     return np.sqrt(cv2.transform(x * x + y * y, np.ones((1, 3))))
 
 
-def _typical(values: np.ndarray) -> float:
+def _typical_value(values: np.ndarray) -> float:
     return float(np.percentile(values, 60)) if values.size else 0.0
 
 
-def _rim(face: np.ndarray) -> np.ndarray:
-    return 1 - cv2.erode(face, RIM)
+def _border_mask(face: np.ndarray) -> np.ndarray:
+    return 1 - cv2.erode(face, BORDER_KERNEL)
 
 
-def _opened(mask: np.ndarray, element: np.ndarray) -> np.ndarray:
+def _close_and_open(mask: np.ndarray, element: np.ndarray) -> np.ndarray:
     return cv2.morphologyEx(cv2.morphologyEx(mask, cv2.MORPH_CLOSE, SQUARE), cv2.MORPH_OPEN, element)
 
 
-def _grown(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarray:
-    """A mask grown up to the nearest strong edges, by the watershed: parts of an occluder may match the face."""
-    markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, REACH))).astype(np.int32)
+def _grow_to_edges(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarray:
+    """Grow a mask to the nearest strong edges by watershed, because parts of an occluder may match the face."""
+    markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, GROWTH_KERNEL))).astype(np.int32)
     image = (128 + colours * np.array([80, 250, 250], np.float32)).clip(0, 255).astype(np.uint8)
     grown = cv2.dilate((cv2.watershed(image, markers) == 2).view(np.uint8), SQUARE) & face
     count, labels = cv2.connectedComponents(grown)
-    is_supported = np.bincount(labels[seeds > 0], minlength=count) > CHANGED * np.bincount(labels.ravel())
+    is_supported = np.bincount(labels[seeds > 0], minlength=count) > MIN_CHANGED_FRACTION * np.bincount(labels.ravel())
     return grown & is_supported.take(labels)
 
 
-def _bounded(
-    candidates: np.ndarray, edges: np.ndarray, face: np.ndarray, entry: np.ndarray, before: np.ndarray
+def _keep_edge_bounded(
+    candidates: np.ndarray, edges: np.ndarray, face: np.ndarray, entry: np.ndarray, previous: np.ndarray
 ) -> np.ndarray:
-    """Regions of a mask, bounded by edges above 1, that touch an ``entry`` to the face or were there ``before``."""
+    """Keep the components that are bounded by ``edges`` above 1, and touch ``entry`` or overlap ``previous``."""
     if not candidates.any():
         return candidates
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
@@ -228,19 +263,21 @@ def _bounded(
         return np.bincount(labels.take(inside), values.take(inside), count)
 
     area, length = total(candidates), np.maximum(total(boundary), 1)
-    is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > BOUNDED * length)
-    is_kept = (total(before) > area / 4) & (total(boundary & (edges > STILL_EDGE)) > STILL_BOUNDED * length)
-    return ((area >= LEAST_AREA) & (is_new | is_kept)).take(labels).view(np.uint8)
+    is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > MIN_EDGE_FRACTION * length)
+    is_kept = (total(previous) > area / 4) & (total(boundary & (edges > KEPT_EDGE)) > KEPT_EDGE_FRACTION * length)
+    return ((area >= MIN_AREA) & (is_new | is_kept)).take(labels).view(np.uint8)
 
 
-def _opaque(candidates: np.ndarray, seen: np.ndarray, own: np.ndarray) -> np.ndarray:
-    """The regions of a mask in which the detail that is ``seen`` has little of the face's ``own``, unlike a shadow."""
+def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndarray) -> np.ndarray:
+    """Keep the components whose ``observed`` detail has little of the ``expected`` detail; a shadow preserves it."""
     if not candidates.any():
         return candidates
     (count, labels), inside = cv2.connectedComponents(candidates), cv2.erode(candidates, DISC) > 0
-    seen, own = seen[inside], own[inside]
-    shared, total = (np.bincount(labels[inside], one, count) for one in (seen * own, own**2 + FAINT**2))
-    return (shared < SHOWS_THROUGH * total).take(labels.astype(np.intp)).view(np.uint8)
+    observed, expected = observed[inside], expected[inside]
+    covariance, variance = (
+        np.bincount(labels[inside], product, count) for product in (observed * expected, expected**2 + MIN_DETAIL**2)
+    )
+    return (covariance < MAX_TRANSMISSION * variance).take(labels.astype(np.intp)).view(np.uint8)
 
 
 @cache
@@ -254,7 +291,7 @@ def _chart() -> Chart:
         return cv2.dilate(np.max([fill_polygon(points[contour], size) for contour in contours], axis=0), DISC) > 0
 
     eyes, sideways = template.shape[np.concatenate([BROWS, mesh.LEFT_EYE, mesh.RIGHT_EYE]), :2], np.abs(shape[..., 0])
-    near_eyes = (np.linalg.norm(shape[:, :, None] - eyes, axis=3).min(2) < BROW_DEPTH) & (sideways < eyes[:, 0].max())
+    near_eyes = (np.linalg.norm(shape[:, :, None] - eyes, axis=3).min(2) < BROW_RADIUS) & (sideways < eyes[:, 0].max())
     hairless = ~near_eyes & (shape[..., 1] < template.shape[mesh.NOSE_TIP, 1] - 0.1)
     plain = within(mesh.OUTLINE) & hairless & (sideways < 0.75) & (shape[..., 1] > eyes[:, 1].min())
     regions = Regions(plain, hairless, ~near_eyes & ~within(mesh.OUTER_LIPS), ~within(*mesh.OPENINGS))

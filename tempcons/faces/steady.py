@@ -29,30 +29,33 @@ IRLS_ITERATIONS = 10
 RIGID_TOP, RIGID_BOTTOM, RIGID_HALF_WIDTH = -0.55, 0.7, 1.45
 
 
-def steady_quads(clip: Clip, scene: np.ndarray, tracked: Mapping[str, np.ndarray], reach_s: float) -> np.ndarray:
+def steady_quads(clip: Clip, scene: np.ndarray, tracked: Mapping[str, np.ndarray], time_scale_s: float) -> np.ndarray:
     """Return quads (T, 4, 2) that follow the head from frame to frame, and the landmarks in the long run.
 
     Args:
         scene: positions (T,) of the scene's frames in the clip.
         tracked: "quads" (T, 4, 2) and "landmarks" (T, K, 2) of these frames, in source pixels.
-        reach_s: time scale in seconds beyond which the landmarks dominate.
+        time_scale_s: time scale in seconds beyond which the landmarks dominate.
     """
     quads = tracked["quads"]
     motions = np.array(list(_head_motions(clip.frames, scene, quads, tracked["landmarks"]))).reshape(-1, 2)
-    path = solve_head_path(motions, reach_s * clip.fps)
+    path = solve_head_path(motions, time_scale_s * clip.fps)
     # Each point z of the new square lies where z + a + b z lay in the old one, for (a, b) of the path.
     centre, axis = _complex(quads.mean(1)), _complex(quads[:, 3] - quads[:, 0]) / 2
     centre, axis = centre + path[:, 0] * axis, axis + path[:, 1] * axis
     return corners(*(np.stack([z.real, z.imag], axis=-1) for z in (centre, axis)))
 
 
-def solve_head_path(motions: np.ndarray, reach: float) -> np.ndarray:
-    """Return the path p (T, K) that minimises sum |p_t+1 - p_t - d_t|^2 + sum |p_t|^2 / reach^2; d is (T - 1, K)."""
+def solve_head_path(motions: np.ndarray, time_scale: float) -> np.ndarray:
+    """Return the path p (T, K) that minimises sum |p_t+1 - p_t - d_t|^2 + sum |p_t|^2 / time_scale^2.
+
+    ``motions`` (T - 1, K) is d, and ``time_scale`` is in frames.
+    """
     count = len(motions) + 1
     # number of neighbours of each frame
     degrees = np.minimum(np.arange(count), 1) + np.minimum(np.arange(count)[::-1], 1)
     off_diagonal = np.full(count, -1.0)
-    banded = np.stack([off_diagonal, degrees + reach**-2, off_diagonal])
+    banded = np.stack([off_diagonal, degrees + time_scale**-2, off_diagonal])
     differences = np.diff(np.pad(motions, [(1, 1), (0, 0)]), axis=0)
     return solve_banded((1, 1), banded, -differences)
 

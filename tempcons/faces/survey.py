@@ -1,4 +1,4 @@
-"""The survey of a long clip: the head of its one person in every frame, before anything is inverted."""
+"""The survey of a long clip: track one person's head through all frames, before any frame is inverted."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -32,13 +32,13 @@ class Survey:
 
     heads: HeadSequence
     frame_ids: np.ndarray  # (T,) ascending
-    tracks: np.ndarray  # (T,) the same for as long as the face is followed without a cut or a loss
-    appearances: np.ndarray  # (T,) the same for tracks of one person in one light, who has glasses in all or in none
-    has_rivals: bool  # whether there were other faces of about its size
+    tracks: np.ndarray  # (T,) track ids; they change at a cut, and when the face is lost
+    appearances: np.ndarray  # (T,) ids that group tracks by person, lighting, and whether glasses are worn
+    has_rivals: bool  # whether there were other faces of similar size
 
 
 def survey_clip(clip: Clip, cache: Cache) -> Survey | None:
-    """Follow the most prominent face of each scene, as a filter does; cached. None if there is no face.
+    """Track the most prominent face of each scene, as a filter does; None if there is no face. The result is cached.
 
     Raises:
         WeightsError: a network is missing or damaged.
@@ -54,23 +54,23 @@ def survey_clip(clip: Clip, cache: Cache) -> Survey | None:
         def heads() -> Iterator[Head]:
             followed = track(prefetch(follower(prefetch(frames))), "following the face", len(clip.frames))
             for frame_id, (_, tracked) in zip(clip.frame_ids.tolist(), followed, strict=True):
-                for head, number in tracked:
-                    rows.append((frame_id, number, head.masks.shows_glasses))
+                for head, track_id in tracked:
+                    rows.append((frame_id, track_id, head.masks.shows_glasses))
                     yield head
 
         with opencv_in_one_thread():
             arrays = pack_heads(heads())
         if rows:
             frame_ids, tracks, glasses = np.array(rows, np.int64).T.copy()
-            wears = np.bincount(tracks, glasses) > np.bincount(tracks) / 2
-            appearances = 2 * np.array(follower.people)[tracks] + wears[tracks]
-            own = {"frame_ids": frame_ids, "tracks": tracks, "appearances": appearances}
-            (folder / FILE).write_bytes(save(arrays | own))
+            has_glasses = np.bincount(tracks, glasses) > np.bincount(tracks) / 2
+            appearances = 2 * np.array(follower.people)[tracks] + has_glasses[tracks]
+            columns = {"frame_ids": frame_ids, "tracks": tracks, "appearances": appearances}
+            (folder / FILE).write_bytes(save(arrays | columns))
         return {"weights": weights, "has_face": bool(rows), "has_rivals": follower.had_rivals}
 
     folder = cache.get("survey", {"clip": clip.key, "weights": [record["sha256"] for record in weights]}, make)
     if not (info := cache.info(folder))["has_face"]:
         return None
     arrays = unpack_heads(load_file(folder / FILE))
-    own = {name: arrays.pop(name) for name in ("frame_ids", "tracks", "appearances")}
-    return Survey(HeadSequence(**arrays), has_rivals=info["has_rivals"], **own)
+    columns = {name: arrays.pop(name) for name in ("frame_ids", "tracks", "appearances")}
+    return Survey(HeadSequence(**arrays), has_rivals=info["has_rivals"], **columns)

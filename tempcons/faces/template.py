@@ -9,7 +9,8 @@ from tempcons.faces import mesh
 from tempcons.faces.pose import Pose, fit_pose
 from tempcons.weights.arrays import asset_path, load_arrays
 
-RINGS = 1.12, 1.4  # sizes relative to the outline: a beard reaches the first, a displacement ends at the second
+# sizes relative to the outline: a beard extends to the first, displacements end at the second
+RINGS = 1.12, 1.4
 RING_DEPTH = 1e4  # px: the rings are behind every part of the face
 # Points whose means are the five landmarks of a detector: eyes, tip of the nose, corners of the mouth.
 FIVE_POINTS = mesh.LEFT_EYE, mesh.RIGHT_EYE, [mesh.NOSE_TIP], mesh.OUTER_LIPS[:1], mesh.OUTER_LIPS[10:11]
@@ -17,7 +18,7 @@ FIVE_POINTS = mesh.LEFT_EYE, mesh.RIGHT_EYE, [mesh.NOSE_TIP], mesh.OUTER_LIPS[:1
 
 @dataclass(frozen=True)
 class Template:
-    """What all meshes share; N counts the 468 points and those of the rings."""
+    """The topology and mean shape of all meshes. N counts the 468 points and those of the rings."""
 
     shape: np.ndarray  # (468, 3) in head coordinates (:mod:`tempcons.faces.pose`)
     uv: np.ndarray  # (N, 2) in [0, 1]
@@ -27,32 +28,34 @@ class Template:
 
     @cached_property
     def is_face(self) -> np.ndarray:
-        """(F,) bool: triangles that don't belong to the rings."""
+        """A bool mask (F,) of the triangles that don't belong to the rings."""
         return self.triangles.max(axis=1) < mesh.POINTS
 
     def pose_of(self, points: np.ndarray) -> Pose:
-        """The head pose of a mesh (468, 3)."""
+        """Estimate the head pose of a mesh (468, 3)."""
         return fit_pose(self.shape, points, self.rigid)
 
     def fit_to_landmarks(self, landmarks: np.ndarray) -> np.ndarray:
-        """(468, 3): the template in the pose that puts it on landmarks (5, 2) or (68, 2), in their px."""
+        """Pose the template on landmarks (5, 2) or (68, 2), and return its points (468, 3) in their pixels."""
         if len(landmarks) == 68:  # in dlib's order
             landmarks = np.stack([landmarks[36:42].mean(0), landmarks[42:48].mean(0), *landmarks[[30, 48, 54]]])
-        own = np.stack([self.shape[indices].mean(0) for indices in FIVE_POINTS])
-        affine = np.linalg.lstsq(own - own.mean(0), landmarks - landmarks.mean(0), rcond=None)[0]
+        reference = np.stack([self.shape[indices].mean(0) for indices in FIVE_POINTS])
+        affine = np.linalg.lstsq(reference - reference.mean(0), landmarks - landmarks.mean(0), rcond=None)[0]
         depth_axis = np.cross(*affine.T)
         depth_axis /= max(float(np.sqrt(np.linalg.norm(depth_axis))), 1e-9)
-        return fit_pose(own, np.column_stack([landmarks, own @ depth_axis]), np.ones(5)).to_image(self.shape)
+        return fit_pose(reference, np.column_stack([landmarks, reference @ depth_axis]), np.ones(5)).to_image(
+            self.shape
+        )
 
 
 @cache
 def load_template() -> Template:
-    """The template that comes with the package."""
+    """Load the packaged template."""
     return Template(**load_arrays(asset_path("template")))
 
 
 def append_rings(points: np.ndarray) -> np.ndarray:
-    """(N, 3): a mesh (468, 3), followed by the points of the rings around it."""
+    """Append the points of the two rings to a mesh (468, 3), which gives (N, 3)."""
     outline = points[mesh.OUTLINE]
     centre = outline.mean(0)
     rings = [centre + (outline - centre) * [size, size, 1] + [0, 0, RING_DEPTH * size] for size in RINGS]

@@ -40,7 +40,7 @@ class Detection:
         return float(np.linalg.norm(self.centre - other.centre))
 
     def overlap(self, box: Sequence[float] | np.ndarray) -> float:
-        """Intersection over union with a box: left, top, right, bottom."""
+        """Return the intersection over union with a box: left, top, right, bottom."""
         box = np.asarray(box)
         intersection = np.prod((np.minimum(self.box[2:], box[2:]) - np.maximum(self.box[:2], box[:2])).clip(0))
         return float(intersection / max(self.side**2 + np.prod(box[2:] - box[:2]) - intersection, 1e-9))
@@ -92,9 +92,8 @@ def link(frames: Sequence[Sequence[Detection]]) -> list[Track]:
             if index in tracks[t] or d in assigned:
                 continue
             others = [track for number, track in enumerate(tracks) if number != t and len(track) >= MIN_TRACK_FRAMES]
-            confident_step = (
-                CONFIDENT_STEP if index - 2 in tracks[t] else 2 * CONFIDENT_STEP
-            )  # the track has no velocity yet
+            # A track that has no velocity yet is allowed a larger step.
+            confident_step = CONFIDENT_STEP if index - 2 in tracks[t] else 2 * CONFIDENT_STEP
             if (gap == 1 and distance < confident_step) or not _is_near(detections[d], others):
                 tracks[t][index] = detections[d]
                 assigned.add(d)

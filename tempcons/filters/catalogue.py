@@ -1,4 +1,4 @@
-"""Filters by what users write: the name of one that comes with the package, or a file."""
+"""Look up a filter from the user's argument: the name of a ready-made filter, or a file."""
 
 import difflib
 import os
@@ -18,7 +18,7 @@ from tempcons.filters.filter import Filter
 from tempcons.settings.edit_names import Request, resolve
 
 FOLDER = Path(__file__).parents[1] / "assets" / "filters"
-# All but the last two are files there.
+# All except the last two are files in FOLDER.
 READY_MADE = {
     "beard": "a full, dark beard",
     "goatee": "a beard around the mouth and on the chin",
@@ -36,48 +36,51 @@ READY_MADE = {
 }
 ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
 DEFAULT_SHADE = "#b02038"
-SHADES = {"nude": "#ba7870", "rose": "#c85a70", "berry": "#8c2444", "wine": "#701c2c"}  # which CSS doesn't name
+SHADES = {"nude": "#ba7870", "rose": "#c85a70", "berry": "#8c2444", "wine": "#701c2c"}  # not CSS colour names
 OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
-MISSPELT = 0.8  # similarity from which a word that is no file was meant as a filter's name
+MISSPELLING_CUTOFF = 0.8  # similarity above which a word that isn't a file counts as a misspelt filter name
 
 
 def names_filter(text: str) -> bool:
-    """Whether an argument means a filter rather than a clip, also if it is misspelt or names a run's edit."""
+    """Return whether an argument names a filter rather than a clip; misspellings and names of edits count too."""
     if text.endswith(SUFFIX):
         return True
     name = text.partition(":")[0]
     if os.path.exists(os.path.expanduser(text)) or not re.fullmatch(r"[\w -]+", name):
         return False
-    return bool(difflib.get_close_matches(name.lower(), [*READY_MADE, *ALIASES], cutoff=MISSPELT) or _edit_of(name))
+    return bool(
+        difflib.get_close_matches(name.lower(), [*READY_MADE, *ALIASES], cutoff=MISSPELLING_CUTOFF)
+        or _resolve_edit(name)
+    )
 
 
 def find_filter(text: str) -> Filter:
-    """A ready-made filter, a file, or that of a run's folder.
+    """Load a ready-made filter, a filter file, or the filter in a run's folder.
 
     Raises:
         TempconsError: no such filter or colour, an edit that has no filter, or a file that can't be used.
     """
-    given, colon, colour = text.partition(":")
-    name = re.sub(r"[ -]", "_", given.lower())
+    raw_name, colon, colour = text.partition(":")
+    name = re.sub(r"[ -]", "_", raw_name.lower())
     name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
     if name in READY_MADE and not text.endswith(SUFFIX):
-        return _ready_made(name, colour if colon else None)
+        return _load_ready_made(name, colour if colon else None)
     if os.path.isdir(path):
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    if (edit := _edit_of(text)) is None:
+    if (edit := _resolve_edit(text)) is None:
         raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, READY_MADE))
     if edit.sign > 0 and (name := ALIASES.get(edit.edit, edit.edit)) in READY_MADE:
-        return _ready_made(name, None)
-    raise _needs_run(text, edit)
+        return _load_ready_made(name, None)
+    raise _needs_run_error(text, edit)
 
 
 def parse_colour(text: str) -> np.ndarray:
-    """(3,) sRGB in [0, 1] of one of ``SHADES``, or of a colour as in CSS, whose "#" may be left out.
+    """Parse one of ``SHADES`` or a CSS colour, whose "#" is optional, to sRGB (3,) in [0, 1].
 
     Raises:
-        ConfigError: it is no opaque colour.
+        ConfigError: the text isn't an opaque colour.
     """
     name = re.sub(r"[ _-](?=[a-z])", "", text.lower())
     try:
@@ -87,11 +90,11 @@ def parse_colour(text: str) -> np.ndarray:
     if values is None or len(values) != 3 or max(values) > 255:
         close = difflib.get_close_matches(name, [*SHADES, *ImageColor.colormap], n=1) or ["crimson"]
         hint = f"give a name or six hex digits, such as lipstick:{close[0]} or lipstick:#a01030"
-        raise ConfigError("filter", f"{text!r} is no colour for lipstick", hint)
+        raise ConfigError("filter", f"{text!r} is not a colour for lipstick", hint)
     return np.array(values) / 255
 
 
-def _ready_made(name: str, colour: str | None) -> Filter:
+def _load_ready_made(name: str, colour: str | None) -> Filter:
     if name == "lipstick":
         layer = Lipstick(parse_colour(DEFAULT_SHADE if colour is None else colour))
         return Filter(name if colour is None else f"{name}:{colour}", (layer,), OPEN_LICENCES, True)
@@ -104,20 +107,20 @@ def _ready_made(name: str, colour: str | None) -> Filter:
 
 
 def _edit_files() -> dict[str, Path]:
-    from tempcons.settings.cli import CONF  # imports Hydra, which a right name doesn't wait for
+    from tempcons.settings.cli import CONF  # lazy, because Hydra is slow to import and a valid name doesn't need it
 
     return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
 
 
-def _edit_of(text: str) -> Request | None:
-    """The one edit of a run that a text names, also in everyday words."""
+def _resolve_edit(text: str) -> Request | None:
+    """Return the edit that a text names, directly or by an everyday synonym; None unless there is exactly one."""
     names = _edit_files()
     requests = [Request(text)] if text in names else resolve(text, names) or []
     return requests[0] if len(requests) == 1 and requests[0].edit in names else None
 
 
-def _needs_run(text: str, edit: Request) -> ConfigError:
-    """The error for an edit without a ready-made filter."""
+def _needs_run_error(text: str, edit: Request) -> ConfigError:
+    """Build the error for an edit that has no ready-made filter."""
     settings = yaml.safe_load(_edit_files()[edit.edit].read_text(encoding="utf-8"))
     layer = settings.get("layer", "replacement")
     run = f"tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"

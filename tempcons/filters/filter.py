@@ -1,4 +1,4 @@
-"""A filter, and its painting onto a stream of frames."""
+"""A filter, and how it is painted onto a stream of frames."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -16,35 +16,35 @@ Frame = TypeVar("Frame", bound=FrameBuffer)
 
 @dataclass(frozen=True)
 class Filter:
-    """An edit that can be put on any face without the generator."""
+    """An edit that can be applied to any face without the generator."""
 
     name: str
-    layers: tuple[MeshLayer, ...]  # the first at the bottom
-    licences: Mapping[str, str]  # of each network and data set that it was made with
-    commercial_use: bool  # whether all of these allow it
+    layers: tuple[MeshLayer, ...]  # from bottom to top
+    licences: Mapping[str, str]  # by name, for each network and data set that went into it
+    commercial_use: bool  # whether all of these licences allow commercial use
 
     def scaled(self, strength: float) -> "Filter":
-        """The edit ``strength`` times as strong; above 0. Glasses stay as they are."""
+        """Return the filter scaled by a positive ``strength``. Glasses are unchanged."""
         return replace(self, layers=tuple(layer.scaled(strength) for layer in self.layers))
 
 
 def stack(filters: Sequence[Filter]) -> Filter:
-    """One or more filters as one, in their order, but with glasses on top.
+    """Combine one or more filters into one, in their order, but with glasses on top.
 
-    Those that change the face's shape come after those that don't, whose paint then moves with it.
+    Filters that deform the face are applied last, so that the paint of the others moves with it.
 
     Raises:
         ConfigError: no filter, or more than one pair of glasses.
     """
     if not filters:
         raise ConfigError("filter", "no filter is given", "name one, such as beard")
-    layers = [layer for one in sorted(filters, key=_changes_shape) for layer in one.layers]
+    layers = [layer for filter_ in sorted(filters, key=_changes_shape) for layer in filter_.layers]
     layers.sort(key=lambda layer: isinstance(layer, Glasses))
-    name = "+".join(one.name for one in filters)
+    name = "+".join(filter_.name for filter_ in filters)
     if sum(isinstance(layer, Glasses) for layer in layers) > 1:
         raise ConfigError("filter", f"{name} has more than one pair of glasses", "choose one")
-    licences = {source: licence for one in filters for source, licence in one.licences.items()}
-    return Filter(name, tuple(layers), licences, all(one.commercial_use for one in filters))
+    licences = {source: licence for filter_ in filters for source, licence in filter_.licences.items()}
+    return Filter(name, tuple(layers), licences, all(filter_.commercial_use for filter_ in filters))
 
 
 def _changes_shape(filter_: Filter) -> bool:
@@ -54,10 +54,10 @@ def _changes_shape(filter_: Filter) -> bool:
 def paint_frames(
     layers: Sequence[MeshLayer], frames: Iterable[tuple[Frame, list[TrackedHead]]], amounts: Iterable[float]
 ) -> Iterator[Frame]:
-    """Frames with the layers on each of their heads, fitted to it when its track begins.
+    """Paint the layers on each head of each frame. They are fitted to a head when its track begins.
 
     Args:
-        amounts: in [0, 1] for each frame: how far the layers have faded in.
+        amounts: the layers' fade-in weight in [0, 1] for each frame.
     """
     fitted: dict[int, list[MeshLayer]] = {}
     for (frame, heads), amount in zip(frames, amounts, strict=True):
@@ -65,7 +65,7 @@ def paint_frames(
             track: fitted[track] if track in fitted else [layer.fitted_to(head, frame) for layer in layers]
             for head, track in heads
         }
-        for head, track in sorted(heads, key=lambda one: one.head.pose.scale) if amount else ():  # the nearest last
+        for head, track in sorted(heads, key=lambda item: item.head.pose.scale) if amount else ():  # nearest last
             for layer in fitted[track]:
                 layer.paint(head, frame, amount)
         yield frame

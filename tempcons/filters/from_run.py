@@ -1,4 +1,4 @@
-"""The filter that a run leaves beside its video."""
+"""Save a run's edit as a filter next to its video."""
 
 import logging
 from collections.abc import Iterable, Mapping, Sequence
@@ -21,15 +21,15 @@ def save_run_filter(
         weights: the records of the run's networks, with their licences.
 
     Returns:
-        The file under the name "filter", if there is one.
+        ``{"filter": path}``, or an empty dict if no filter was written.
     """
-    own = [layer for layer in layers if not layer.makes_room]
-    baked = tuple(layer.baked(scene) for layer in own if layer.baked)
-    if len(baked) < len(own):
-        log.info("filter: %s can't be one, as it needs the generator's pixels for each video", name)
+    edit_layers = [layer for layer in layers if not layer.makes_room]
+    baked = tuple(layer.baked(scene) for layer in edit_layers if layer.baked)
+    if len(baked) < len(edit_layers):
+        log.info("filter: %s can't be saved as a filter, as it needs the generator's pixels for each video", name)
         return {}
     if len(baked) > MAX_LAYERS:
-        log.info("filter: %s can't be one, as it has more than %d layers", name, MAX_LAYERS)
+        log.info("filter: %s can't be saved as a filter, as it has more than %d layers", name, MAX_LAYERS)
         return {}
     licences = {record["name"]: record["licence"] for record in weights}
     path = save_filter(folder / f"filter{SUFFIX}", Filter(name, baked, licences, commercial_use=False))

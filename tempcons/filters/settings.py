@@ -1,4 +1,4 @@
-"""Settings of ``tempcons apply``: those of a run that mean something here, read without Hydra."""
+"""Settings of ``tempcons apply``: the subset of a run's settings that applies to filters, parsed without Hydra."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
@@ -14,32 +14,36 @@ from tempcons.video.output import RenderConfig
 MAX_STRENGTH = 3.0
 
 
-def _flag(text: str) -> bool:
+def _parse_flag(text: str) -> bool:
     if text.lower() not in ("true", "false"):
         raise ValueError
     return text.lower() == "true"
 
 
-def _place(text: str) -> int | str:
+def _parse_frame(text: str) -> int | str:
     return int(text) if text.isdecimal() else text
 
 
-def _box(text: str) -> list[float]:
+def _parse_box(text: str) -> list[float]:
     left, top, right, bottom = map(float, text.strip("[]").split(","))
     return [left, top, right, bottom]
 
 
-FLAG, TIME, PLACE = (_flag, "true or false"), (str, "a time such as 2s or 1:05"), (_place, "a frame id or a time")
-# Name -> how its value is read, and what is expected.
+FLAG, TIME, FRAME = (
+    (_parse_flag, "true or false"),
+    (str, "a time such as 2s or 1:05"),
+    (_parse_frame, "a frame id or a time"),
+)
+# For each setting: its parser, and a description of the expected value.
 SETTINGS: dict[str, tuple[Callable[[str], Any], str]] = {
     "edit.strength": (float, f"a number above 0, up to {MAX_STRENGTH:g}"),
     "edit.from": TIME,
     "edit.to": TIME,
     "edit.fade": TIME,
     "align.face": (str, "auto, largest, all, or a number from 0"),
-    "align.face_box": (_box, "[left,top,right,bottom]"),
-    "clip.start": PLACE,
-    "clip.end": PLACE,
+    "align.face_box": (_parse_box, "[left,top,right,bottom]"),
+    "clip.start": FRAME,
+    "clip.end": FRAME,
     "clip.num_frames": (int, "a whole number"),
     "clip.fps": (float, "a number; a folder of images is then one clip"),
     "render.label": FLAG,
@@ -50,7 +54,7 @@ SETTINGS: dict[str, tuple[Callable[[str], Any], str]] = {
     "render.keep_location": FLAG,
     "output.root": (str, "a folder"),
 }
-SHORT = {name.removeprefix("edit."): name for name in SETTINGS if name.startswith("edit.")}
+SHORT_NAMES = {name.removeprefix("edit."): name for name in SETTINGS if name.startswith("edit.")}
 
 
 @dataclass(frozen=True)
@@ -60,7 +64,7 @@ class ApplySettings:
     strength: float = 1.0
     span: Span = field(default_factory=Span)
     person: PersonChoice = field(default_factory=PersonChoice)
-    clip: ClipConfig = field(default_factory=lambda: ClipConfig("any"))  # its path is each clip's
+    clip: ClipConfig = field(default_factory=lambda: ClipConfig("any"))  # the path is replaced for each clip
     render: RenderConfig = field(default_factory=lambda: RenderConfig(label=False, lossless=False, crf=16))
     root: Path = Path("outputs")
 
@@ -71,28 +75,30 @@ class ApplySettings:
 
 
 def parse_settings(arguments: Iterable[str]) -> ApplySettings:
-    """Settings from NAME=VALUE, named as in a run; "edit." may be left out.
+    """Parse NAME=VALUE arguments, which are named as in a run; the prefix "edit." is optional.
 
     Raises:
         ConfigError: an unknown name or a wrong value.
     """
     groups: dict[str, dict[str, Any]] = {name.partition(".")[0]: {} for name in SETTINGS}
     for argument in arguments:
-        given, _, text = argument.partition("=")
-        if (name := SHORT.get(given, given)) not in SETTINGS:
-            raise ConfigError("config", f"a filter has no setting {given!r}", near_names(given, [*SETTINGS, *SHORT]))
-        (read, expected), (group, key) = SETTINGS[name], name.split(".")
+        raw_name, _, text = argument.partition("=")
+        if (name := SHORT_NAMES.get(raw_name, raw_name)) not in SETTINGS:
+            raise ConfigError(
+                "config", f"a filter has no setting {raw_name!r}", near_names(raw_name, [*SETTINGS, *SHORT_NAMES])
+            )
+        (parse, expected), (group, key) = SETTINGS[name], name.split(".")
         try:
             if text != "null":
-                groups[group][key] = read(text)
+                groups[group][key] = parse(text)
         except ValueError as error:
-            raise ConfigError("config", f"{given} = {text}", f"{expected} expected") from error
-    usual, edit, align = ApplySettings(), groups["edit"], groups["align"]
+            raise ConfigError("config", f"{raw_name} = {text}", f"{expected} expected") from error
+    defaults, edit, align = ApplySettings(), groups["edit"], groups["align"]
     return ApplySettings(
-        edit.get("strength", usual.strength),
+        edit.get("strength", defaults.strength),
         Span.parse(edit),
-        PersonChoice(align.get("face", usual.person.face), align.get("face_box")),
-        replace(usual.clip, **groups["clip"]),
-        replace(usual.render, **groups["render"]),
-        Path(groups["output"].get("root", usual.root)).expanduser(),
+        PersonChoice(align.get("face", defaults.person.face), align.get("face_box")),
+        replace(defaults.clip, **groups["clip"]),
+        replace(defaults.render, **groups["render"]),
+        Path(groups["output"].get("root", defaults.root)).expanduser(),
     )

@@ -1,4 +1,4 @@
-"""The kinds of layer in a filter file, as arrays. All that is read is checked: files come from other people."""
+"""Encode and decode the layers of a filter file. Everything that is read is validated, as files are untrusted."""
 
 import struct
 from collections.abc import Callable, Mapping
@@ -19,15 +19,15 @@ from tempcons.faces import mesh
 
 Arrays = Mapping[str, np.ndarray]
 
-BRIGHTEST = 64.0  # of ``Surface.brighten``
+MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
 MAX_KEYFRAMES = 64
-STRENGTHS = 1e-6, 100.0
-PNG_START = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # of 8-bit RGB of this size
+STRENGTH_RANGE = 1e-6, 100.0
+PNG_HEADER = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # 8-bit RGB, CHART px square
 LENS_RANGE = LensShape(0.05, -0.3, 0.1, 0.1, 1.5, 1.5, -0.3, 0.005), LensShape(0.4, 0.4, 0.7, 0.6, 8, 8, 0.3, 0.2)
 
 
 def validate_array(arrays: Arrays, name: str, shape: tuple[int, ...], low: Any, high: Any) -> np.ndarray:
-    """An array as float64; raises ValueError unless it has this shape and lies within these bounds."""
+    """Return an array as float64; raise ValueError unless it has this shape and lies within these bounds."""
     values = arrays[name].astype(np.float64)
     if values.shape != shape or not ((low <= values) & (values <= high)).all():
         raise ValueError(f"{name} has a wrong shape, or values out of range")
@@ -35,24 +35,24 @@ def validate_array(arrays: Arrays, name: str, shape: tuple[int, ...], low: Any, 
 
 
 def encode_texture(texture: np.ndarray) -> np.ndarray:
-    """(N,) uint8, the bytes of a PNG, of a texture (CHART, CHART, 3) in [0, 1]."""
+    """Encode a texture (CHART, CHART, 3) in [0, 1] as PNG bytes, (N,) uint8."""
     pixels = np.rint(255 * texture.clip(0, 1)).astype(np.uint8)
     return cv2.imencode(".png", cv2.cvtColor(pixels, cv2.COLOR_RGB2BGR), (cv2.IMWRITE_PNG_COMPRESSION, 9))[1]
 
 
 def decode_texture(png: np.ndarray) -> np.ndarray:
-    """The inverse of :func:`encode_texture`, as float32; raises ValueError for anything else."""
-    is_texture = png.dtype == np.uint8 and png.ndim == 1 and png.tobytes().startswith(PNG_START)
+    """Decode the result of :func:`encode_texture` to float32; raise ValueError for any other data."""
+    is_texture = png.dtype == np.uint8 and png.ndim == 1 and png.tobytes().startswith(PNG_HEADER)
     if not is_texture or (pixels := cv2.imdecode(png, cv2.IMREAD_COLOR_RGB)) is None:
-        raise ValueError(f"a texture is no PNG of {CHART} px")
+        raise ValueError(f"a texture is not a PNG of {CHART} px")
     return pixels / np.float32(255)
 
 
 def _encode_surface(surface: Surface) -> Arrays:
-    # The square root gives small changes, where steps would show, most of the 8 bits.
-    peak = np.float32(surface.brighten.max().clip(1, BRIGHTEST))
+    # The square root spends most of the 8 bits on small changes, where banding would show.
+    peak = np.float32(surface.brighten.max().clip(1, MAX_BRIGHTEN))
     textures = {"darken": encode_texture(-surface.darken), "brighten": encode_texture(np.sqrt(surface.brighten / peak))}
-    displacement = {name: one.astype(np.float32) for name, one in surface.displacement._asdict().items()}
+    displacement = {name: array.astype(np.float32) for name, array in surface.displacement._asdict().items()}
     return textures | displacement | {"peak": np.array([peak])}
 
 
@@ -65,7 +65,7 @@ def _decode_surface(arrays: Arrays) -> Surface:
         validate_array(arrays, "weights", (count,), 1e-30, 1e3),
         validate_array(arrays, "gains", (len(mesh.OPENINGS),), -10, 10),
     )
-    peak = validate_array(arrays, "peak", (1,), 1, BRIGHTEST).item()
+    peak = validate_array(arrays, "peak", (1,), 1, MAX_BRIGHTEN).item()
     return Surface(-decode_texture(arrays["darken"]), peak * decode_texture(arrays["brighten"]) ** 2, displacement)
 
 
@@ -101,7 +101,7 @@ def _encode_lipstick(lipstick: Lipstick) -> Arrays:
 
 def _decode_lipstick(arrays: Arrays) -> Lipstick:
     return Lipstick(
-        validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTHS).item()
+        validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTH_RANGE).item()
     )
 
 
@@ -110,7 +110,7 @@ def _encode_smooth_skin(skin: SmoothSkin) -> Arrays:
 
 
 def _decode_smooth_skin(arrays: Arrays) -> SmoothSkin:
-    return SmoothSkin(validate_array(arrays, "strength", (1,), *STRENGTHS).item())
+    return SmoothSkin(validate_array(arrays, "strength", (1,), *STRENGTH_RANGE).item())
 
 
 class Codec(NamedTuple):
@@ -122,7 +122,7 @@ class Codec(NamedTuple):
 
 
 KINDS = {
-    "paint": Codec(Paint, _encode_paint, _decode_paint),  # before the class that it extends
+    "paint": Codec(Paint, _encode_paint, _decode_paint),  # must precede its base class Surface
     "surface": Codec(Surface, _encode_surface, _decode_surface),
     "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
     "lipstick": Codec(Lipstick, _encode_lipstick, _decode_lipstick),
@@ -131,13 +131,13 @@ KINDS = {
 
 
 def encode_layer(layer: MeshLayer) -> tuple[str, Arrays]:
-    """Its name in ``KINDS``, and its arrays."""
+    """Return the layer's name in ``KINDS``, and its arrays."""
     kind = next(kind for kind, codec in KINDS.items() if isinstance(layer, codec.cls))
     return kind, KINDS[kind].encode(layer)
 
 
 def decode_layer(kind: str, arrays: Arrays) -> MeshLayer:
-    """The inverse of :func:`encode_layer`.
+    """Rebuild a layer from the result of :func:`encode_layer`.
 
     Raises:
         ValueError, KeyError: an unknown kind, or arrays that are wrong or missing.

@@ -39,8 +39,8 @@ def segment(text: str, pieces: Mapping[str, tuple[int, float]]) -> list[int]:
     for end in range(1, len(line) + 1):
         ways = [(best[end - 1][0] + UNKNOWN_SCORE, [*best[end - 1][1], UNKNOWN])]
         for start in range(max(0, end - longest), end):
-            if found := pieces.get(line[start:end]):
-                ways.append((best[start][0] + found[1], [*best[start][1], found[0]]))
+            if piece_entry := pieces.get(line[start:end]):
+                ways.append((best[start][0] + piece_entry[1], [*best[start][1], piece_entry[0]]))
         best.append(max(ways))
     return best[-1][1]
 

@@ -1,1 +1,1 @@
-"""Paint one frame: from pictures that somebody has painted on to a filter, with unrestricted networks alone."""
+"""Turn painted frames into a filter, using only networks that allow commercial use."""

@@ -18,15 +18,18 @@ from tempcons.video.write import atomic_file
 
 log = logging.getLogger(__name__)
 
-CONSIDERED = 300  # frames with a face, from the first on
-TURNED, LEAST_TURN = 0.55, 0.2  # sines of the yaw: that shows a cheek well; that is worth a frame of its own
-OPEN_EYE = 0.045  # gap of the lids over the height of the face
-COVER_COST, MOUTH_COST, MOTION_COST = 4.0, 2.0, 0.1  # of all of the face; of a gap as high as it; of an eye distance/s
-NAMED_FRAME = re.compile(r"_frame_(\d+)")
+MAX_CANDIDATES = 300  # only this many frames with a face are considered, from the start
+SIDE_YAW = 0.55  # sine of the yaw that shows a cheek well
+MIN_YAW_DIFFERENCE = 0.2  # difference in that sine which justifies a separate frame
+OPEN_EYE = 0.045  # gap between the eyelids, relative to the face's height
+OCCLUSION_COST = 4.0  # for a fully occluded face
+MOUTH_COST = 2.0  # for a mouth gap equal to the face's height
+MOTION_COST = 0.1  # for a speed of one eye distance per second
+FRAME_ID_PATTERN = re.compile(r"_frame_(\d+)")
 
 
 def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
-    """Write the frames that the settings name, or the best ones, as PNG; a file that was painted on is kept.
+    """Write the frames that the settings name, or the best ones, as PNG. A painted file is never overwritten.
 
     Raises:
         TempconsError: the source can't be read, has no such frame, or shows no face.
@@ -44,28 +47,30 @@ def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
 
 
 def frame_id_in(path: Path) -> int | None:
-    """The frame id in a name like those of :func:`write_frames`."""
-    ids = NAMED_FRAME.findall(path.stem)
+    """Parse the frame id from a file name of :func:`write_frames`; None if it has none."""
+    ids = FRAME_ID_PATTERN.findall(path.stem)
     return int(ids[-1]) if ids else None
 
 
 def best_frames(footage: Footage, poses: bool = False) -> list[int]:
-    """The position of the best frontal frame; with ``poses`` also one for each side to which the head turns.
+    """Return the position of the best frontal frame; with ``poses``, also one for each side that the head turns to.
 
     Raises:
         InputError: no face.
     """
     tracked = enumerate(track(footage.heads(), "choosing a frame", len(footage.clip.frames)))
     largest = ((position, max(heads, key=lambda head: head.pose.scale)) for position, heads in tracked if heads)
-    rows = [(position, _flaws(head), *head.pose.view[:2]) for position, head in islice(largest, CONSIDERED)]
+    rows = [(position, _frame_cost(head), *head.pose.view[:2]) for position, head in islice(largest, MAX_CANDIDATES)]
     if not rows:
         remedy = "it must be a fortieth of the frame's longer side or more; check align.face"
         raise InputError("paint", f"no face in {footage.clip.source}", remedy)
-    positions, flaws, yaw, pitch = np.array(rows).T
-    chosen = [int((flaws + np.hypot(yaw, pitch / 2)).argmin())]
+    positions, base_costs, yaw, pitch = np.array(rows).T
+    chosen = [int((base_costs + np.hypot(yaw, pitch / 2)).argmin())]
     for side in (-1, 1) if poses else ():
         costs = np.where(
-            side * (yaw - yaw[chosen[0]]) > LEAST_TURN, flaws + np.hypot(yaw - side * TURNED, pitch / 2), np.inf
+            side * (yaw - yaw[chosen[0]]) > MIN_YAW_DIFFERENCE,
+            base_costs + np.hypot(yaw - side * SIDE_YAW, pitch / 2),
+            np.inf,
         )
         chosen += [int(costs.argmin())] if np.isfinite(costs).any() else []
     if poses and len(chosen) < 3:
@@ -73,12 +78,12 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     return positions[chosen].astype(int).tolist()
 
 
-def _flaws(head: Head) -> float:
-    """0 for a face that is uncovered, sharp and surely tracked, with open eyes and a closed mouth."""
+def _frame_cost(head: Head) -> float:
+    """Return a cost that is 0 for an unoccluded, sharp, confidently tracked face with open eyes and a closed mouth."""
     x, y = head.in_masks[:, :2].astype(int).clip(0, len(head.masks.face) - 1).T
     eyes = min(float(mesh.opening(head.points, eye)) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE))
     return float(
-        COVER_COST * (1 - head.masks.face[y, x].mean())
+        OCCLUSION_COST * (1 - head.masks.face[y, x].mean())
         + MOUTH_COST * mesh.opening(head.points, mesh.INNER_LIPS)
         + MOTION_COST * np.linalg.norm(head.velocity) / head.pose.scale
         + max(0, 1 - eyes / OPEN_EYE)

@@ -1,4 +1,4 @@
-"""The paint in a picture: what differs from its frame by more than scaling, compression and recolouring explain.
+"""Extract a picture's paint: the difference to its frame that scaling, compression and recolouring can't explain.
 
 Images are (H, W, 3) float32 intensities from 0 to 255, on one grid.
 """
@@ -10,97 +10,123 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, disc, gray, ramp
 
-SAMPLES, FITS, RIDGE = 20_000, 8, 1e-4  # of the colour map; weight of the identity in it
-COLOUR_BIN, CLIPPED = 24, 2  # intensities
-SOFTNESS_PX = 0.0, 0.5, 0.7, 1.0, 1.4, 2.0, 2.8  # blurs that a picture may have against its frame
-WEAK, STRONG = 2.5, 5.0  # times the median noise: all of a mark is above the first, and some of it above the second
-LEAST_NOISE = 0.4  # of rounding
-FINE_PX, BROAD = 0.7, 0.04  # blurs at which paint is looked for: strokes; blush, in eye distances
-OPAQUE = 0.15, 0.5  # relative changes between which paint is taken to be opaque, unless the skin's detail tells
-DETAIL, PATCH = 0.03, 0.035  # eye distances: blur below which structure is detail; over which it is compared
-FAINT = 0.015  # relative contrast of detail that tells as much as ``OPAQUE``
+SAMPLES = 20_000  # pixels that the colour map is fitted on
+IRLS_ITERATIONS = 8  # iterations of its robust fit
+RIDGE = 1e-4  # its regularisation towards the identity
+COLOUR_BIN, CLIP_MARGIN = 24, 2  # in intensities (0 to 255)
+BLURS_PX = 0.0, 0.5, 0.7, 1.0, 1.4, 2.0, 2.8  # candidates for the picture's blur relative to its frame
+WEAK, STRONG = 2.5, 5.0  # hysteresis thresholds, in multiples of the median noise
+MIN_NOISE = 0.4  # the noise of rounding to 8 bits
+STROKE_BLUR_PX = 0.7  # blur at which strokes are detected
+WASH_BLUR = 0.04  # blur at which washes such as blush are detected, in eye distances
+# Ramp on the relative change over which paint is assumed to become opaque, where the skin's detail gives no
+# evidence.
+OPACITY_RAMP = 0.15, 0.5
+DETAIL_BLUR = 0.03  # blur that separates fine detail, in eye distances
+DETAIL_WINDOW = 0.035  # window over which detail is compared, in eye distances
+PRIOR_CONTRAST = 0.015  # relative contrast at which detail weighs as much as the ``OPACITY_RAMP`` prior
 
 
 class PaintFilm(NamedTuple):
-    """``painted = transmission * frame + colour``; both are (H, W, 3) float32."""
+    """A model of paint: ``painted = transmission * frame + colour``; both fields are (H, W, 3) float32."""
 
     transmission: np.ndarray  # in [0, 1]
     colour: np.ndarray  # 0 or more
 
     @classmethod
     def of_layer(cls, layer: np.ndarray) -> "PaintFilm":
-        """Of (H, W, 4) intensities whose colours are multiplied by their alpha."""
+        """Convert an RGBA layer (H, W, 4) with premultiplied alpha."""
         return cls(np.repeat(1 - layer[..., 3:] / 255, 3, axis=2), np.ascontiguousarray(layer[..., :3]))
 
     def over(self, frame: np.ndarray) -> np.ndarray:
-        """The painted frame."""
+        """Composite the paint over a frame."""
         return self.transmission * frame + self.colour
 
 
 def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray) -> np.ndarray:
-    """(7, 3) for :func:`recolour`: the map that undoes a change of all of a picture's colours.
+    """Fit the matrix (7, 3) for :func:`recolour`, which undoes a global colour change of the picture.
 
-    It is fitted with Tukey's weights beside the face (H, W) first, so that make-up on all of it is no recolouring.
+    The fit uses Tukey's weights. It starts outside the mask ``is_face`` (H, W), so that make-up on the whole face isn't
+    mistaken for a colour change.
     """
     stride = max(1, is_face.size // SAMPLES) | 1
-    own, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
-    terms, change, is_beside = _terms(own).astype(np.float64), target - own, ~is_face.ravel()[::stride]
-    # A plain background must not outvote the little skin of neck and ears; clipped colours say nothing.
+    source, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
+    terms, change, is_outside = (
+        _polynomial_terms(source).astype(np.float64),
+        target - source,
+        ~is_face.ravel()[::stride],
+    )
+    # Balance the colours, or a plain background would outweigh the skin of neck and ears. Ignore clipped colours.
     bins = (target // COLOUR_BIN).astype(int) @ [1, 256, 256**2]
     _, index, counts = np.unique(bins, return_inverse=True, return_counts=True)
-    prior = ((own > CLIPPED) & (own < 255 - CLIPPED)).all(1) / np.maximum(counts[index], SAMPLES / 200)
+    prior = ((source > CLIP_MARGIN) & (source < 255 - CLIP_MARGIN)).all(1) / np.maximum(counts[index], SAMPLES / 200)
     matrix = np.zeros((7, 3))
-    for fit in range(FITS if prior[is_beside].any() else 0):
+    for iteration in range(IRLS_ITERATIONS if prior[is_outside].any() else 0):
         errors = np.linalg.norm(terms @ matrix - change, axis=1)
-        typical = np.percentile(errors[is_beside], 60, weights=prior[is_beside], method="inverted_cdf")
-        weights = prior * (is_beside | (fit >= FITS // 2)) * (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
+        typical = np.percentile(errors[is_outside], 60, weights=prior[is_outside], method="inverted_cdf")
+        weights = (
+            prior
+            * (is_outside | (iteration >= IRLS_ITERATIONS // 2))
+            * (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
+        )
         weighted = terms.T * (weights / weights.sum())
         matrix = np.linalg.solve(weighted @ terms + RIDGE * np.eye(7), weighted @ change)
     return matrix.astype(np.float32)
 
 
 def recolour(picture: np.ndarray, matrix: np.ndarray) -> np.ndarray:
-    """A picture in its frame's colours."""
-    return (picture + _terms(picture) @ matrix).clip(0, 255)
+    """Map a picture to its frame's colours with a matrix from :func:`fit_colours`."""
+    return (picture + _polynomial_terms(picture) @ matrix).clip(0, 255)
 
 
-def _terms(colours: np.ndarray) -> np.ndarray:
+def _polynomial_terms(colours: np.ndarray) -> np.ndarray:
     centred = colours / 128 - 1
     return np.concatenate([centred, centred**2, np.ones_like(centred[..., :1])], axis=-1)
 
 
 def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> PaintFilm:
-    """The paint of a picture on a face of ``scale`` px per eye distance."""
-    softer = (blur(frame, sigma) if sigma else frame for sigma in SOFTNESS_PX)
-    frame = min(softer, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12).mean()))
+    """Extract the paint of a picture whose face has ``scale`` px per eye distance."""
+    blurred = (blur(frame, sigma) if sigma else frame for sigma in BLURS_PX)
+    frame = min(blurred, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12).mean()))
     change = picture - frame
-    edges = cv2.morphologyEx(blur(frame, FINE_PX), cv2.MORPH_GRADIENT, np.ones((5, 5))).max(2)
-    strokes = blur(cv2.dilate(_significant(blur(change, FINE_PX), edges), disc(3)), FINE_PX)[..., None]
-    rest = blur(change * (1 - strokes), BROAD * scale)
-    washes = blur(_significant(rest, blur(edges, BROAD * scale)), BROAD * scale)[..., None]
-    painted = (frame + strokes * change + (1 - strokes) * washes * rest).clip(0)
-    transmission = np.minimum(_transmission(painted, frame, scale)[..., None], (painted + 1e-3) / (frame + 1e-3))
+    edges = cv2.morphologyEx(blur(frame, STROKE_BLUR_PX), cv2.MORPH_GRADIENT, np.ones((5, 5))).max(2)
+    strokes = blur(cv2.dilate(_significant_change(blur(change, STROKE_BLUR_PX), edges), disc(3)), STROKE_BLUR_PX)[
+        ..., None
+    ]
+    residual = blur(change * (1 - strokes), WASH_BLUR * scale)
+    washes = blur(_significant_change(residual, blur(edges, WASH_BLUR * scale)), WASH_BLUR * scale)[..., None]
+    painted = (frame + strokes * change + (1 - strokes) * washes * residual).clip(0)
+    transmission = np.minimum(
+        _estimate_transmission(painted, frame, scale)[..., None], (painted + 1e-3) / (frame + 1e-3)
+    )
     return PaintFilm(transmission, (painted - transmission * frame).clip(0))
 
 
-def _significant(change: np.ndarray, edges: np.ndarray) -> np.ndarray:
-    """(H, W) 0 or 1, by hysteresis. The noise is measured: a constant, and a part that grows with the ``edges``."""
-    size, (flat, steep) = np.abs(change).max(2), np.percentile(edges, [60, 90])
-    noise = max(LEAST_NOISE, np.median(size[edges <= flat])) + edges * np.median((size / (edges + 1))[edges >= steep])
-    count, labels = cv2.connectedComponents((size > WEAK * noise).view(np.uint8))
-    return (np.bincount(labels[size > STRONG * noise], minlength=count) > 2)[labels].astype(np.float32)
+def _significant_change(change: np.ndarray, edges: np.ndarray) -> np.ndarray:
+    """Return a 0/1 mask (H, W) of the changes that exceed the noise, by hysteresis thresholding.
 
-
-def _transmission(painted: np.ndarray, frame: np.ndarray, scale: float) -> np.ndarray:
-    """(H, W) how much of the frame's detail shows through, by local regression.
-
-    A mole that is painted over gives 0 around it too, so it stays hidden where the mesh is a pixel off.
+    The noise is estimated as a constant plus a term that grows with ``edges``.
     """
-    light = blur(gray(frame), DETAIL * scale) + 10
-    prior = 1 - ramp(np.abs(painted - frame).max(2) / light, OPAQUE)
-    new, old = ((gray(image) - blur(gray(image), DETAIL * scale)) / light for image in (painted, frame))
-    shared, total = (blur(old * one, PATCH * scale) for one in (new, old))
-    # At the paint's own edges the regression says nothing.
-    doubt = FAINT**2 + (blur(new**2, PATCH * scale) - total).clip(0)
-    is_painted = cv2.dilate((np.abs(painted - frame).max(2) > 1).astype(np.float32), disc(2 * round(PATCH * scale) + 1))
-    return 1 - blur(is_painted, 1) * (1 - ((shared + doubt * prior) / (total + doubt)).clip(0, 1))
+    magnitude, (flat, steep) = np.abs(change).max(2), np.percentile(edges, [60, 90])
+    noise = max(MIN_NOISE, np.median(magnitude[edges <= flat])) + edges * np.median(
+        (magnitude / (edges + 1))[edges >= steep]
+    )
+    count, labels = cv2.connectedComponents((magnitude > WEAK * noise).view(np.uint8))
+    return (np.bincount(labels[magnitude > STRONG * noise], minlength=count) > 2)[labels].astype(np.float32)
+
+
+def _estimate_transmission(painted: np.ndarray, frame: np.ndarray, scale: float) -> np.ndarray:
+    """Estimate how much of the frame's detail shows through the paint, (H, W), by local regression.
+
+    A mole that is painted over also gives 0 around it, so it stays covered when the mesh is a pixel off.
+    """
+    light = blur(gray(frame), DETAIL_BLUR * scale) + 10
+    prior = 1 - ramp(np.abs(painted - frame).max(2) / light, OPACITY_RAMP)
+    new, old = ((gray(image) - blur(gray(image), DETAIL_BLUR * scale)) / light for image in (painted, frame))
+    covariance, variance = (blur(old * detail, DETAIL_WINDOW * scale) for detail in (new, old))
+    # The regression is unreliable at the paint's own edges.
+    prior_weight = PRIOR_CONTRAST**2 + (blur(new**2, DETAIL_WINDOW * scale) - variance).clip(0)
+    is_painted = cv2.dilate(
+        (np.abs(painted - frame).max(2) > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1)
+    )
+    return 1 - blur(is_painted, 1) * (1 - ((covariance + prior_weight * prior) / (variance + prior_weight)).clip(0, 1))

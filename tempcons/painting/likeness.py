@@ -1,7 +1,7 @@
-"""Whether a painted picture still shows the frame's own face. This is no face recognition.
+"""Check that a painted picture still shows the frame's own face. This is not face recognition.
 
-Paint and image models leave the fine structure of eyes, nose and mouth in its place, whatever they do to its colours.
-Another face has other structure, however well it is aligned and blended in.
+Paint and image models keep the fine structure of eyes, nose and mouth in place, even if they change its colours.
+Another face has a different structure, however well it is aligned and blended.
 """
 
 from typing import NamedTuple
@@ -15,9 +15,10 @@ from tempcons.faces.raster import silhouette
 
 NOSE = np.array([1, 2, 4, 48, 64, 98, 278, 294, 327])  # tip and wings
 FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, NOSE, mesh.OUTER_LIPS
-OWN_NOSE, OWN_FEATURE = 0.85, 0.8
-EYES_PX = 48  # between the eyes, at most, for the comparison
-DETAIL_PX, PATCH_PX = (0.7, 1.6), 2.0  # blurs between which structure is compared; over which it is
+NOSE_THRESHOLD, FEATURE_THRESHOLD = 0.85, 0.8  # correlations above which the nose, or any feature, matches the frame
+EYES_PX = 48  # images are compared at this eye distance or less
+DETAIL_PX = (0.7, 1.6)  # blurs of the band-pass filter
+PATCH_PX = 2.0  # window of the local correlation
 
 
 class Likeness(NamedTuple):
@@ -30,22 +31,27 @@ class Likeness(NamedTuple):
 
     @property
     def is_own_face(self) -> bool:
-        """Make-up often covers eyes and lips but spares the nose, which is in the middle of any pasted face."""
-        return self.nose > OWN_NOSE or sum(value > OWN_FEATURE for value in self) >= 2
+        """Whether the nose or any two features match.
+
+        Make-up often covers eyes and lips but spares the nose, whereas any pasted face includes the nose.
+        """
+        return self.nose > NOSE_THRESHOLD or sum(value > FEATURE_THRESHOLD for value in self) >= 2
 
 
 def measure_likeness(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, scale: float) -> Likeness:
-    """Of two images (H, W, 3) float32.
+    """Correlate the facial features of two float32 images (H, W, 3).
 
     Args:
-        points: (468, 3) the mesh on them, with ``scale`` px per eye distance.
+        points: (468, 3) the mesh in their pixels, with ``scale`` px per eye distance.
     """
     factor = min(1.0, EYES_PX / scale)
     small = (
-        cv2.resize(gray(one), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA) for one in (picture, frame)
+        cv2.resize(gray(image), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA) for image in (picture, frame)
     )
-    new, old = (blur(one, DETAIL_PX[0]) - blur(one, DETAIL_PX[1]) for one in small)
-    shared, first, second = (blur(one, PATCH_PX) for one in (new * old, new**2, old**2))
-    correlation = (shared + 0.01) / (np.sqrt(first * second) + 0.01 + 0.1 * (second - first).clip(0))
-    weights = [np.sqrt(second) * silhouette((points[part] + 0.5) * factor - 0.5, old.shape) for part in FEATURES]
+    new, old = (blur(image, DETAIL_PX[0]) - blur(image, DETAIL_PX[1]) for image in small)
+    covariance, new_variance, old_variance = (blur(image, PATCH_PX) for image in (new * old, new**2, old**2))
+    correlation = (covariance + 0.01) / (
+        np.sqrt(new_variance * old_variance) + 0.01 + 0.1 * (old_variance - new_variance).clip(0)
+    )
+    weights = [np.sqrt(old_variance) * silhouette((points[part] + 0.5) * factor - 0.5, old.shape) for part in FEATURES]
     return Likeness(*(float((weight * correlation).sum() / (weight.sum() + 1e-6)) for weight in weights))

@@ -1,4 +1,4 @@
-"""``tempcons paint``: from a clip and painted pictures to a filter and the video with it."""
+"""``tempcons paint``: turn a clip and painted pictures into a filter and the filtered video."""
 
 import logging
 from collections.abc import Sequence
@@ -29,80 +29,88 @@ from tempcons.weights.registry import entry
 log = logging.getLogger(__name__)
 
 NAME = "painted"
-TEMPLATE = {"face-template": "Apache-2.0"}  # see its card
+TEMPLATE_LICENCE = {"face-template": "Apache-2.0"}  # from assets/template.md
 MAX_PICTURES = 12
-OTHER_PICTURE = 0.6  # mismatch from which a picture isn't of a frame
-LEAST_AREA = 2e-4  # of paint, in squares of an eye distance
-NAMED = 5  # places of paint that is left out
+MAX_MISMATCH = 0.6  # a picture with a larger mismatch doesn't show the frame
+MIN_PAINTED_AREA = 2e-4  # painted area, in squared eye distances
+MAX_LISTED = 5  # locations of left-out paint that a message lists
 
 
 @dataclass(frozen=True)
 class Painted:
-    """What ``tempcons paint`` leaves."""
+    """The results of ``tempcons paint``."""
 
     result: Path  # the video, or photo
     filter: Path  # for ``tempcons apply``
-    layer: Path | None  # the change alone, with ``render.layer``
-    frame_ids: tuple[int, ...]  # of each picture
-    left_out: tuple[str, ...]  # where paint was that the filter lacks
+    layer: Path | None  # the edit as a separate layer, with ``render.layer``
+    frame_ids: tuple[int, ...]  # the frame of each picture
+    left_out: tuple[str, ...]  # locations of paint that isn't in the filter
 
 
 def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Painted:
-    """Bake painted pictures of a clip into a filter, and write that and the clip with it; no file is overwritten.
+    """Bake painted pictures of a clip into a filter, and write the filter and the filtered clip; overwrite no file.
 
     Raises:
-        TempconsError: a file can't be read or written, or a picture is no frame of the clip, shows another face, or
-            has no paint on the face.
+        TempconsError: a file can't be read or written, or a picture isn't a frame of the clip, shows another face,
+            or has no paint on the face.
     """
     if not 1 <= len(paths) <= MAX_PICTURES:
         raise ConfigError("paint", f"{len(paths)} painted pictures", f"give 1 to {MAX_PICTURES}")
     if len(settings.frames) not in (0, len(paths)):
-        raise ConfigError("paint", f"frame names {len(settings.frames)} for {len(paths)} pictures", "give one for each")
+        raise ConfigError(
+            "paint", f"frame lists {len(settings.frames)} frames for {len(paths)} pictures", "give one for each"
+        )
     footage = Footage.open(source, settings.apply)
     pictures = [Picture.read(path, footage.clip.frames.size) for path in paths]
-    matches = _matches(footage, pictures, settings)
+    matches = _match_pictures(footage, pictures, settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
     tracked = enumerate(track(islice(footage.heads(), last + 1), "following the face", last + 1))
-    heads = {position: own for position, own in tracked if position in positions}
+    heads = {position: frame_heads for position, frame_heads in tracked if position in positions}
     keyframes, left_out = [], []
     for picture, match in zip(pictures, matches, strict=True):
-        own, places = _keyframes(footage, picture, match, heads[match.position])
-        keyframes += own
-        left_out += [f"{picture.path.name}: {place}" for place in places]
-    licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE
-    # As it is stored, so that the file gives the same video again.
+        picture_keyframes, locations = _make_keyframes(footage, picture, match, heads[match.position])
+        keyframes += picture_keyframes
+        left_out += [f"{picture.path.name}: {location}" for location in locations]
+    licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
+    # Encode and decode the layer, so that the saved file reproduces this video exactly.
     filter_ = Filter(NAME, (decode_layer(*encode_layer(bake_paint(keyframes))),), licences, commercial_use=True)
-    files, frame_ids = _write(filter_, footage), tuple(footage.clip.frame_ids[positions].tolist())
+    files, frame_ids = _write_results(filter_, footage), tuple(footage.clip.frame_ids[positions].tolist())
     return Painted(files["full"], files["filter"], files.get("layer"), frame_ids, tuple(left_out))
 
 
-def _matches(footage: Footage, pictures: list[Picture], settings: PaintSettings) -> list[Match]:
-    """A picture shows which frame it is; a layer's is in the settings or its name, or else the best frame."""
-    given: list[int | None] = [footage.position_of(place) for place in settings.frames] or [None] * len(pictures)
-    whole = [index for index, picture in enumerate(pictures) if not picture.is_layer]
-    found = find_frames(footage, [pictures[i].pixels for i in whole], [given[i] for i in whole])
-    matches, best = dict(zip(whole, found, strict=True)), None
-    for index, (picture, position) in enumerate(zip(pictures, given, strict=True)):
+def _match_pictures(footage: Footage, pictures: list[Picture], settings: PaintSettings) -> list[Match]:
+    """Match each picture to a frame.
+
+    A painted frame is matched by its content. A layer's frame comes from the settings or its file name, and defaults to
+    the best frame.
+    """
+    known: list[int | None] = [footage.position_of(frame) for frame in settings.frames] or [None] * len(pictures)
+    opaque = [index for index, picture in enumerate(pictures) if not picture.is_layer]
+    opaque_matches = find_frames(footage, [pictures[i].pixels for i in opaque], [known[i] for i in opaque])
+    matches, best = dict(zip(opaque, opaque_matches, strict=True)), None
+    for index, (picture, position) in enumerate(zip(pictures, known, strict=True)):
         if not picture.is_layer:
-            if matches[index].mismatch > OTHER_PICTURE:
-                which = "no frame" if position is None else f"not frame {footage.clip.frame_ids[position]}"
+            if matches[index].mismatch > MAX_MISMATCH:
+                mismatch = "not a frame" if position is None else f"not frame {footage.clip.frame_ids[position]}"
                 remedy = "paint on what tempcons frame writes, and keep all of it in the picture"
-                raise InputError("paint", f"{picture.path} is {which} of {footage.clip.source}", remedy)
+                raise InputError("paint", f"{picture.path} is {mismatch} of {footage.clip.source}", remedy)
             continue
         if position is None and (frame_id := frame_id_in(picture.path)) is not None:
             position = footage.position_of(frame_id)
         if position is None:
             position = best = best_frames(footage)[0] if best is None else best
             log.warning(
-                "paint: %s names no frame, so it is taken for the one of tempcons frame; else set frame=ID",
+                "paint: %s names no frame; using the one that tempcons frame chooses. If that's wrong, set frame=ID",
                 picture.path.name,
             )
         matches[index] = Match(position, resize_matrix(picture.pixels.shape, footage.clip.frames.size)[:2], 0.0)
     return [matches[index] for index in range(len(pictures))]
 
 
-def _keyframes(footage: Footage, picture: Picture, match: Match, heads: list[Head]) -> tuple[list[Keyframe], list[str]]:
-    """One for each head that is painted, and the places of the paint that is left out."""
+def _make_keyframes(
+    footage: Footage, picture: Picture, match: Match, heads: list[Head]
+) -> tuple[list[Keyframe], list[str]]:
+    """Return a keyframe for each painted head, and the locations of the paint that is left out."""
     frame_id, frame = footage.clip.frame_ids[match.position], RgbBuffer(footage.clip.frames.take(match.position))
     if not heads:
         finding = f"{picture.path} is frame {frame_id}, in which the face isn't found"
@@ -111,23 +119,25 @@ def _keyframes(footage: Footage, picture: Picture, match: Match, heads: list[Hea
     if not all(keyframe.likeness.is_own_face for keyframe in keyframes):
         finding = f"the face in {picture.path} is not that of frame {frame_id}, or is painted over entirely"
         raise InputError("paint", finding, "tempcons swaps no faces: keep the person's own eyes, nose and mouth")
-    places = keyframes[0].left_out(heads[1:])
-    named = "; ".join(places[:NAMED]) + f"; and {len(places) - NAMED} more" * (len(places) > NAMED)
-    if not (painted := [keyframe for keyframe in keyframes if keyframe.painted_area > LEAST_AREA]):
-        finding = f"{picture.path} has no paint on the face of frame {frame_id}" + f" (only {named})" * bool(places)
+    locations = keyframes[0].left_out(heads[1:])
+    listed = "; ".join(locations[:MAX_LISTED]) + f"; and {len(locations) - MAX_LISTED} more" * (
+        len(locations) > MAX_LISTED
+    )
+    if not (painted := [keyframe for keyframe in keyframes if keyframe.painted_area > MIN_PAINTED_AREA]):
+        finding = f"{picture.path} has no paint on the face of frame {frame_id}" + f" (only {listed})" * bool(locations)
         raise InputError("paint", finding, "paint on the skin, brows or lips; align.face chooses another person")
     log.info("paint: %s is frame %d", picture.path.name, frame_id)
-    if places:
-        log.warning("paint: paint outside the face is left out of %s: %s", picture.path.name, named)
-    return painted, places
+    if locations:
+        log.warning("paint: paint outside the face is left out of %s: %s", picture.path.name, listed)
+    return painted, locations
 
 
-def _write(filter_: Filter, footage: Footage) -> dict[str, Path]:
-    """The files by name, under the first stem that is free."""
+def _write_results(filter_: Filter, footage: Footage) -> dict[str, Path]:
+    """Write the filter and the video under the first unused stem, and return the files by name."""
     folder, name = footage.settings.root / FOLDER, f"{footage.stem}_{NAME}"
     try:
         folder.mkdir(parents=True, exist_ok=True)
-        with FileLock(folder / f".{name}.lock"):  # two starts may share a folder
+        with FileLock(folder / f".{name}.lock"):  # concurrent runs may share a folder
             taken = {path.stem.removesuffix("_layer") for path in folder.iterdir()}
             stems = (name + f"_{number}" * (number > 1) for number in count(1))
             stem = next(stem for stem in stems if stem not in taken)

@@ -119,8 +119,8 @@ def _fetch_from_any(item: Entry, locate: Locate) -> None:
             problems.append(error.what)
     place = f"{'get it in a browser from' if item.sources else 'see'} {browser_url(item)}"
     by_hand = f"{place}, then: {fetch_command(f'{item.name}=FILE')}"
-    found = "; ".join(problems) or f"{item.what}: no public file was found"
-    raise WeightsError("weights", f"{found}; {by_hand}")
+    finding = "; ".join(problems) or f"{item.what}: no public file was found"
+    raise WeightsError("weights", f"{finding}; {by_hand}")
 
 
 def mirror_url(source: str) -> str:
@@ -225,9 +225,9 @@ def download(url: str, target: Path, first_bytes: int | None = None) -> None:
         progress = wrap_file(response, length, description=target.name, console=console, transient=True, disable=hidden)
         with target.open("ab" if resumed else "wb") as file, progress as body:
             shutil.copyfileobj(body, file)
-    expected, found = length + (start if resumed else 0), target.stat().st_size
-    if length and found < expected:
-        raise OSError(f"broke off after {found:,} of {expected:,} bytes; the same command resumes")
+    expected, received = length + (start if resumed else 0), target.stat().st_size
+    if length and received < expected:
+        raise OSError(f"broke off after {received:,} of {expected:,} bytes; the same command resumes")
 
 
 def find_package(requirement: str, folder: Path) -> str:
@@ -276,11 +276,11 @@ def extract(archive: Path, member: str, target: Path) -> None:
     """Write the file whose path in a .zip, .whl or .tar.gz ends with ``member``."""
     if zipfile.is_zipfile(archive):
         with zipfile.ZipFile(archive) as opened:
-            found = [opened.read(name) for name in opened.namelist() if name.endswith(member)]
+            contents = [opened.read(name) for name in opened.namelist() if name.endswith(member)]
     else:
         with tarfile.open(archive) as tar:
             files = [tar.extractfile(name) for name in tar.getnames() if name.endswith(member)]
-            found = [file.read() for file in files if file is not None]
-    if not found:
+            contents = [file.read() for file in files if file is not None]
+    if not contents:
         raise OSError(f"no {member} in the archive")
-    target.write_bytes(found[0])
+    target.write_bytes(contents[0])

@@ -49,7 +49,7 @@ def test_frames_are_held_only_for_the_lag(man):
     assert len(read) == LAG + 1
 
 
-def test_a_face_that_goes_is_found_again_and_nothing_stays_behind(man):
+def test_a_face_that_leaves_is_redetected_and_leaves_no_stale_head(man):
     wall = np.full_like(man, 200)
     followed = follow([wall] * 2 + [man] * 3 + [wall] * 3 + [man] * 2)
     assert [len(heads) for heads in followed] == [0, 0, 1, 1, 1, 0, 0, 0, 1, 1]
@@ -70,7 +70,7 @@ def test_people_are_chosen_as_in_a_run(man, other, face, box, expected):
     assert sides(follow([np.hstack([other, man])] * 2, face, box)) == [expected] * 2
 
 
-def test_a_named_person_is_known_again_after_a_cut_and_nobody_takes_their_place(man, other):
+def test_a_selected_person_is_reidentified_after_a_cut_and_never_replaced(man, other):
     wall = np.zeros_like(man)
     scenes = [np.hstack([other, man]), np.hstack([man, wall]), np.hstack([wall, other])]
     assert sides(follow([frame for frame in scenes for _ in range(4)], "1")) == [[0]] * 4 + [[]] * 4 + [[1]] * 4
@@ -81,6 +81,6 @@ def test_two_equal_faces_need_a_choice(man):
         follow([np.hstack([man, man])])
 
 
-def test_small_and_turned_faces_are_found(man):
+def test_small_and_rotated_faces_are_detected(man):
     far = np.pad(cv2.resize(man, (160, 160)), [(700, 220), (1400, 360), (0, 0)], "edge")
     assert [len(follow([frame])[0]) for frame in (far, np.ascontiguousarray(np.rot90(man, 2)))] == [1, 1]

@@ -33,6 +33,6 @@ def test_a_mesh_covers_each_pixel_once_and_interpolates_linearly():
     np.testing.assert_allclose(raster.interpolate(points)[y, x], np.column_stack([x, y]), atol=0.01)
 
 
-def test_the_nearer_triangle_shows_and_one_that_faces_away_does_not():
+def test_the_nearer_triangle_wins_and_back_faces_are_culled():
     points = np.array([[x, y, z] for z in (5, 1, 0) for x, y in ((0, 0), (9, 0), (0, 9))], float)
     assert rasterise(points, np.array([[3, 4, 5], [0, 1, 2], [6, 8, 7]]), (10, 10)).index[2, 2] == 0

@@ -29,7 +29,7 @@ def frames():
     return np.stack(list(read_pyav(probe(demo_clip()), range(0, 70, 5))))
 
 
-def test_a_smile_changing_light_and_a_shadow_hide_nothing(frames):
+def test_a_smile_changing_light_and_a_shadow_are_not_occluders(frames):
     time, x = np.linspace(0, 1, len(frames))[:, None, None, None], np.arange(640)[:, None]
     shadow = 1 - 0.45 / (1 + np.exp((x - 200 - 200 * time) / 8))
     lit = frames * shadow * (1 - time * np.array([0.2, 0.35, 0.5]))
@@ -38,7 +38,7 @@ def test_a_smile_changing_light_and_a_shadow_hide_nothing(frames):
 
 @pytest.mark.parametrize("exposure", [1, 0.3])
 @pytest.mark.parametrize("colour", [(20, 20, 25), (30, 140, 60), (215, 160, 125)], ids=["black", "green", "skin"])
-def test_what_comes_in_front_hides_the_face_until_it_has_gone(frames, colour, exposure):
+def test_an_occluder_masks_the_face_until_it_leaves(frames, colour, exposure):
     [head] = heads_of(frames[:1])
     (x, y), scale = head.points[LEFT_CHEEK, :2], head.pose.scale
     shifts = [-2, -2, -1.2, -0.8, -0.3, -0.2, -0.2, -0.9, -2, -2]
@@ -51,7 +51,7 @@ def test_what_comes_in_front_hides_the_face_until_it_has_gone(frames, colour, ex
     assert visible[4:7, 1].max() < 0.05 and visible[[0, 1, -2, -1], 1].min() > 0.95 and visible[:, [0, 2]].min() > 0.95
 
 
-def test_a_real_hand_hides_the_chin():
+def test_a_real_hand_occludes_the_chin():
     frames = list(read_pyav(probe(shared_clip("people/small_hand.mp4")), range(6, 32)))
     visible = visibility(heads_of(frames))
     assert visible[8:14, 3].max() < 0.1 and visible[[0, -1], 3].min() > 0.9 and visible[:, :3].min() > 0.9

@@ -16,18 +16,18 @@ FACE = np.array([[80.0, 90], [120, 90], [100, 114], [86, 138], [114, 138]])
 
 def test_a_path_follows_motion_at_first_and_stays_near_zero_in_the_long_run() -> None:
     motions = np.ones((200, 1))
-    near = solve_head_path(motions[:3], reach=1000)
+    near = solve_head_path(motions[:3], time_scale=1000)
     np.testing.assert_allclose(np.diff(near, axis=0), 1, atol=1e-4)
-    far = solve_head_path(motions, reach=5)
+    far = solve_head_path(motions, time_scale=5)
     assert abs(far[100, 0]) < 1e-6 and np.abs(far).max() < 5
     solved = np.linalg.solve(*_normal_equations(motions, 5))
     np.testing.assert_allclose(far, solved, atol=1e-9)
-    np.testing.assert_array_equal(solve_head_path(motions[:0], reach=5), [[0]])  # a scene that shows the face once
+    np.testing.assert_array_equal(solve_head_path(motions[:0], time_scale=5), [[0]])  # a scene that shows the face once
 
 
-def _normal_equations(motions: np.ndarray, reach: float) -> tuple[np.ndarray, np.ndarray]:
+def _normal_equations(motions: np.ndarray, time_scale: float) -> tuple[np.ndarray, np.ndarray]:
     step = np.diff(np.eye(len(motions) + 1), axis=0)
-    return step.T @ step + np.eye(len(motions) + 1) / reach**2, step.T @ motions
+    return step.T @ step + np.eye(len(motions) + 1) / time_scale**2, step.T @ motions
 
 
 def test_a_similarity_ignores_outliers() -> None:
@@ -47,7 +47,7 @@ def test_the_crop_keeps_the_head_in_place_though_landmarks_jitter() -> None:
     landmarks = FACE + random.standard_normal((12, 5, 2))
     quads = quad_from_landmarks(landmarks)
     scenes = [(part, {"quads": quads[part], "landmarks": landmarks[part]}) for part in (ids[:6], ids[6:])]
-    steady = np.concatenate([steady_quads(clip, *scene, reach_s=10) for scene in scenes])
+    steady = np.concatenate([steady_quads(clip, *scene, time_scale_s=10) for scene in scenes])
 
     def jitter(squares: np.ndarray) -> float:
         eyes = np.array([transform(source_to_crop(quad, 256), FACE[:2]) for quad in squares])

@@ -89,7 +89,7 @@ def test_a_transparent_photo_keeps_its_alpha_and_its_other_pixels(tmp_path, fram
     assert brightness(edited[..., :3], frames[0]) == pytest.approx(0.5, abs=0.06)
 
 
-def test_bad_files_stop_no_others_and_a_second_start_does_only_what_is_missing(tmp_path, frames, half, capsys):
+def test_bad_files_do_not_stop_a_batch_and_a_rerun_skips_finished_ones(tmp_path, frames, half, capsys):
     (tmp_path / "in" / "more").mkdir(parents=True)
     (tmp_path / "in" / "a.mp4").write_bytes(b"no video")
     encode(tmp_path / "in" / "b.mp4", frames[:2, :, :120])

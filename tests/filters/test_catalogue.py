@@ -32,7 +32,7 @@ def demo():
     return pixels, head
 
 
-def test_the_files_are_those_listed_and_light():
+def test_the_packaged_files_match_the_list_and_are_small():
     assert {path.stem for path in FOLDER.glob("*.safetensors")} == READY_MADE.keys() - OPEN
     assert sum(path.stat().st_size for path in FOLDER.iterdir()) < 1.5e6
 
@@ -50,7 +50,7 @@ def test_each_has_its_licences_and_is_documented(name, capsys):
 
 
 @pytest.mark.parametrize("name", READY_MADE)
-def test_each_changes_the_head_alone(name, demo):
+def test_each_filter_changes_only_the_head(name, demo):
     pixels, head = demo
     frame = RgbBuffer(pixels)
     for layer in find_filter(name).layers:
@@ -69,7 +69,7 @@ def test_each_changes_the_head_alone(name, demo):
         ("moustache", [UPPER_LIP], [CHIN, JAW]),
     ],
 )
-def test_hair_grows_in_its_places(name, hairy, bare):
+def test_facial_hair_stays_in_its_region(name, hairy, bare):
     [surface], points = find_filter(name).layers, chart_points().astype(int)
     darkening = {i: -surface.darken[y - 4 : y + 5, x - 4 : x + 5].mean() for i, (x, y) in enumerate(points[:468])}
     assert min(darkening[index] for index in hairy) > 0.1
@@ -102,7 +102,7 @@ def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
         ("shades", "sunglasses"),
     ],
 )
-def test_other_names(text, name):
+def test_aliases(text, name):
     assert names_filter(text) and find_filter(text).name == name
 
 
@@ -118,11 +118,11 @@ def test_colours(text):
     [
         ("baerd", "did you mean beard"),
         ("lipstik:red", "did you mean lipstick"),
-        ("lipstick:crimsn", "'crimsn' is no colour.*lipstick:crimson"),
-        ("lipstick:", "no colour"),
-        ("lipstick:#a0103", "no colour"),
-        ("lipstick:#a0103080", "no colour"),
-        ("lipstick:rgb(300,0,0)", "no colour"),
+        ("lipstick:crimsn", "'crimsn' is not a colour.*lipstick:crimson"),
+        ("lipstick:", "not a colour"),
+        ("lipstick:#a0103", "not a colour"),
+        ("lipstick:#a0103080", "not a colour"),
+        ("lipstick:rgb(300,0,0)", "not a colour"),
         ("beard:0.5", "strength=0.5"),
         ("glasses_off", "can't be a filter.*edit=glasses_off"),
         ("nada_sketch", "can't be a filter.*edit=nada_sketch"),
@@ -137,7 +137,7 @@ def test_wrong_names_say_what_to_do(text, message):
         find_filter(text)
 
 
-def test_clips_are_no_filters(tmp_path, monkeypatch):
+def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "smile").mkdir()
     assert not any(map(names_filter, ["smile", "beard.mp4", "photos", "takes/beard", "C:\\beard"]))

@@ -36,7 +36,7 @@ def rewrite(path, description=None, **arrays):
     save_file(values, path, {FORMAT: json.dumps(header)})
 
 
-def test_a_filter_comes_back(path):
+def test_a_filter_survives_saving_and_loading(path):
     loaded = load_filter(path)
     surface, glasses = loaded.layers
     assert (loaded.name, loaded.licences, loaded.commercial_use) == ("mine", {"generator": "NC"}, False)
@@ -46,7 +46,7 @@ def test_a_filter_comes_back(path):
     assert glasses.model == GLASSES.model
 
 
-def test_the_chart_of_format_1_stays():
+def test_the_chart_of_format_1_is_unchanged():
     """Stored textures lie on it."""
     template = load_template()
     digest = hashlib.sha256(template.uv.tobytes() + template.triangles.tobytes()).hexdigest()
@@ -95,14 +95,14 @@ def test_other_files_are_refused(path):
         with pytest.raises(InputError, match=says):
             load_filter(path)
     path.write_bytes(bytes(MAX_BYTES + 1))
-    with pytest.raises(InputError, match="16 at most"):
+    with pytest.raises(InputError, match="at most 16 MB"):
         load_filter(path)
     save_file({"weight": np.zeros(3)}, path)
     with pytest.raises(InputError, match="no filter"):
         load_filter(path)
 
 
-def test_a_name_cannot_command_a_terminal(path):
+def test_control_characters_are_removed_from_a_name(path):
     rewrite(path, {"name": "a\x1b[2Jb"})
     assert load_filter(path).name == "a [2Jb"
 

@@ -137,7 +137,7 @@ def test_a_transparent_layer(tmp_path, take, name, settings):
     assert colour_at(edited, head, FOREHEAD) == pytest.approx((colour_at(frame, head, FOREHEAD) + BLUE) / 2, abs=6)
 
 
-def test_a_frame_is_written_and_a_nameless_layer_is_of_it(tmp_path, take, caplog):
+def test_a_layer_without_a_frame_id_defaults_to_the_written_frame(tmp_path, take, caplog):
     [path] = tempcons.frame(
         take.path,
         f"output.root={tmp_path}",
@@ -194,11 +194,11 @@ def test_paint_outside_the_face_is_named_and_left_out(tmp_path, take, caplog):
         paint(tmp_path, take, outside)
 
 
-def test_what_is_no_painted_frame_is_refused(tmp_path, take):
+def test_pictures_that_are_not_painted_frames_are_refused(tmp_path, take):
     frame, head = take.canvas
     for picture, settings, message in [
-        (dot(frame, head, CHIN)[::-1], [], "is no frame of"),
-        (np.full((5, 9, 3), 90, np.uint8), [], "is no frame of"),
+        (dot(frame, head, CHIN)[::-1], [], "is not a frame of"),
+        (np.full((5, 9, 3), 90, np.uint8), [], "is not a frame of"),
         (frame, [], "has no paint on the face"),
         (dot(frame, head, 4, radius=1.2), [], "is painted over entirely"),
         (np.zeros((40, 90, 4), np.uint8), [], "transparent layer of 90x40, and the frames are 360x360"),
@@ -222,7 +222,7 @@ def test_what_is_no_painted_frame_is_refused(tmp_path, take):
 def test_another_person_is_refused(tmp_path, take, name):
     other = Take.of(shared_clip(name), "clip.num_frames=2")
     frame, head = take.canvas
-    with pytest.raises(InputError, match="is no frame of"):
+    with pytest.raises(InputError, match="is not a frame of"):
         paint(tmp_path, take, other.frames[0])
     swapped = brushes.with_face_of(frame, head, other.frames[0], other.heads[0])
     layer = np.dstack([swapped, 255 * (swapped != frame).any(2).astype(np.uint8)])
