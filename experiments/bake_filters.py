@@ -1,10 +1,10 @@
-"""The ready-made filters that are files: beards, age and a smile from generated people, and glasses.
+"""Build the ready-made filter files: beards, age and a smile from generated people, and glasses.
 
 python -m experiments.bake_filters --out tempcons/assets/filters
 
-A run bakes the change of one person, and cancels that person's own shading with it. Here the coarse change is the mean
-of several people and their mirror images; only strands and wrinkles, which a mean would blur, come from single views.
-Lengths are texels.
+A run bakes the change of one person, which also cancels that person's own shading. Here the coarse change is averaged
+over several people and their mirror images. Only hair strands and wrinkles, which averaging would blur, come from
+single views. Lengths are in texels.
 """
 
 import argparse
@@ -33,23 +33,26 @@ from tempcons.weights.arrays import asset_licence
 
 Pair = tuple[View, View]  # without and with an edit
 
-SEEDS, YAWS = (5, 8, 9, 6, 3, 2, 4, 7), (0.0, 0.0, 0.35, -0.35)  # of the people, whose poses repeat
-DONORS = 4, 2, 3  # indices of a frontal person and two turned ones
-DETAIL, WRINKLE = 5.0, 6.0  # blurs: what is finer comes from these
-SHADOW = np.array([0.85, 1.05, 1.1], np.float32)  # relative darkening in a fold of skin, through which red light passes
+SEEDS, YAWS = (5, 8, 9, 6, 3, 2, 4, 7), (0.0, 0.0, 0.35, -0.35)  # one seed per person; the yaws are cycled
+DETAIL_DONORS = 4, 2, 3  # indices of the people who supply fine detail: one frontal, two turned
+DETAIL_BLUR, WRINKLE_BLUR = 5.0, 6.0  # blurs in texels; finer detail comes from the donors
+# relative darkening of R, G and B in a skin fold, which lets red light through
+SHADOW = np.array([0.85, 1.05, 1.1], np.float32)
 HAIR = np.array([1.05, 1.0, 0.95], np.float32)  # the same under dark hair
-STRANDS = 0.22  # standard deviation of the log intensity of dense hair
-WIDENING, LIFT, LIFT_REACH = 0.65, 0.45, 0.35  # of a smile: fraction; of what is left; eye distances
+STRAND_CONTRAST = 0.22  # standard deviation of the log intensity of dense hair
+WIDENING = 0.65  # fraction of the generated smile's widening that is kept
+LIFT = 0.45  # lift of the mouth's corners, relative to that widening
+LIFT_RADIUS = 0.35  # radius of the lift in eye distances
 Y, X = np.indices((CHART, CHART), np.float32)
-ACROSS = np.abs(X - (CHART - 1) / 2)
+FROM_MIDLINE = np.abs(X - (CHART - 1) / 2)
 
-# Contours of mesh points, the image's left half from the top.
+# Contours as mesh indices: the half on the image's left, from the top.
 NOSE = [6, 188, 217, 209, 129, 98, 97, 2]
 BEARD = [2, 97, 98, 203, 36, 117, 34, 127]
 MOUSTACHE = [2, 97, 98, 165, 92, 186, 57, 61, 78, 13]
 GOATEE = [2, 97, 98, 206, 216, 212, 210, 211, 176, 152]
 
-# Rims: their shape, their colour relative to the face's, and what the lenses let through.
+# For each pair of glasses: lens shape, rim colour relative to the face's colour, and transmission of the lenses.
 BLACK, BROWN, BRONZE, CLEAR = (0.1, 0.13, 0.15), (0.36, 0.26, 0.18), (0.5, 0.47, 0.38), (0.95, 0.95, 0.95)
 GLASSES = {
     "glasses": (LensShape(thickness=0.042), BLACK, CLEAR),
@@ -61,12 +64,14 @@ GLASSES = {
 
 
 def render_pairs() -> dict[str, list[Pair]]:
-    """The people without and with each edit."""
+    """Render the people without and with each edit."""
     people, posed = People(), [(seed, YAWS[index % len(YAWS)]) for index, seed in enumerate(SEEDS)]
-    beards = [people.views(*one, {"masculine": 0.5, "smile": -0.7}, [{"beard": 0.4}, {"beard": 0.95}]) for one in posed]
-    # The last one would grow a moustache with age.
-    older = [people.views(*one, {"smile": -0.6}, [{"older": 1.3, "smile": -0.3}]) for one in posed[:-1]]
-    # Some smile already: a displacement is chosen by the expression that it starts from.
+    beards = [
+        people.views(*person, {"masculine": 0.5, "smile": -0.7}, [{"beard": 0.4}, {"beard": 0.95}]) for person in posed
+    ]
+    # Skip the last person, who would grow a moustache with age.
+    older = [people.views(*person, {"smile": -0.6}, [{"older": 1.3, "smile": -0.3}]) for person in posed[:-1]]
+    # Vary the initial smile, because a displacement is selected by the expression that it starts from.
     steps = enumerate(3 * ((-1.2, 2.0), (-0.6, 1.6), (0.6, 0.7)), 1)
     smiles = [people.views(seed, 0, {"smile": start}, [{"smile": step}]) for seed, (start, step) in steps]
     return {
@@ -77,126 +82,134 @@ def render_pairs() -> dict[str, list[Pair]]:
     }
 
 
-def region(contour: Sequence[int] | np.ndarray, grown: int = 1) -> np.ndarray:
-    """(CHART, CHART) the inside of a closed contour of mesh points, dilated to a margin of ``grown`` / 2."""
-    return cv2.dilate(fill_polygon(chart_points()[contour], (CHART, CHART)), disc(grown))
+def region_mask(contour: Sequence[int] | np.ndarray, dilation: int = 1) -> np.ndarray:
+    """Return a mask (CHART, CHART) of a closed contour of mesh points, dilated by ``dilation`` / 2 texels."""
+    return cv2.dilate(fill_polygon(chart_points()[contour], (CHART, CHART)), disc(dilation))
 
 
-def both_halves(half: list[int]) -> list[int]:
-    """A closed contour from its left half."""
+def mirror_contour(half: list[int]) -> list[int]:
+    """Complete a closed contour by mirroring its left half."""
     return half + load_template().mirror[half[::-1]].tolist()
 
 
 def mean_change(pairs: Sequence[Pair]) -> np.ndarray:
-    """(CHART, CHART) symmetric log ratio of intensity, without the change of the whole face's tone."""
-    upper_face = region(ABOVE_BEARD) > 0.5
+    """Return the symmetric mean log ratio of intensity (CHART, CHART), without the change of overall skin tone."""
+    upper_face = region_mask(ABOVE_BEARD) > 0.5
     total, weight = np.zeros((2, CHART, CHART), np.float32)
     for before, after in pairs:
-        change, seen = gray(after.colours - before.colours), before.skin * after.facing.clip(0, 1) ** 3
-        total += seen * (change - np.median(change[upper_face]))
-        weight += seen
+        change, visibility = gray(after.colours - before.colours), before.skin * after.facing.clip(0, 1) ** 3
+        total += visibility * (change - np.median(change[upper_face]))
+        weight += visibility
     return (total + total[:, ::-1]) / (weight + weight[:, ::-1] + 0.05)
 
 
-def detail(views: Sequence[View], sigma: float) -> np.ndarray:
-    """(CHART, CHART) log contrast finer than ``sigma``: of a frontal view, and on the cheeks of two turned ones."""
+def fine_detail(views: Sequence[View], sigma: float) -> np.ndarray:
+    """Return the log contrast (CHART, CHART) finer than ``sigma``: from a frontal view, the cheeks from turned ones."""
     left, right = sorted(views[1:], key=lambda view: -view.facing[:, : CHART // 2].mean())
-    side = ramp(ACROSS, (95, 125))
+    side = ramp(FROM_MIDLINE, (95, 125))
     weights = np.stack([1 - side, side * (X < CHART / 2), side * (X >= CHART / 2)])
     bands = np.stack([gray(view.colours - blur(view.colours, sigma)) for view in (views[0], left, right)])
     return (weights * bands).sum(0) / np.linalg.norm(weights, axis=0)  # unrelated textures add by their variance
 
 
-def surface_of(change: np.ndarray, displacement: Displacement | None = None) -> Surface:
-    """The layer of a log ratio (CHART, CHART, 3)."""
+def to_surface(change: np.ndarray, displacement: Displacement | None = None) -> Surface:
+    """Convert a log ratio (CHART, CHART, 3) to a layer."""
     ratio = np.exp(change).astype(np.float32)
     return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0), displacement or Displacement.none())
 
 
-def facial_hair(pairs: Sequence[Pair], area: np.ndarray, fringe: float, depth: float = 1.1) -> Surface:
-    """The hair that grows within an area (CHART, CHART); it thins out strand by strand over ``fringe`` texels.
+def bake_facial_hair(pairs: Sequence[Pair], area: np.ndarray, fringe: float, depth: float = 1.1) -> Surface:
+    """Bake the hair within a mask ``area`` (CHART, CHART); it thins out strand by strand over ``fringe`` texels.
 
     Its log darkening is ``depth`` times the generator's.
     """
-    change = blur(mean_change(pairs), DETAIL / 2).clip(max=0)
-    strands = detail([pairs[index][1] for index in DONORS], DETAIL)
+    change = blur(mean_change(pairs), DETAIL_BLUR / 2).clip(max=0)
+    strands = fine_detail([pairs[index][1] for index in DETAIL_DONORS], DETAIL_BLUR)
     standard = (strands / np.sqrt(blur(strands**2, 8) + 1e-4)).clip(-2.5, 2)
 
-    def thinned(mask: np.ndarray, width: float) -> np.ndarray:
+    def thin_out(mask: np.ndarray, width: float) -> np.ndarray:
         soft = blur(mask, width)
         return ramp(soft - 0.7 * soft * (1 - soft) * standard, (0.1, 0.95))
 
     # Sparse hair is as dark as dense hair, with more skin between the strands.
-    contrast = STRANDS * ramp(-change, (0.02, 0.45)) ** 0.7
+    contrast = STRAND_CONTRAST * ramp(-change, (0.02, 0.45)) ** 0.7
     hair = (depth * change + contrast * standard).clip(max=0.03)[..., None] * HAIR
     coverage = (
-        thinned(area, fringe) * thinned(1 - region(mesh.OUTER_LIPS), 2) * thinned(1 - region(both_halves(NOSE)), 2.5)
+        thin_out(area, fringe)
+        * thin_out(1 - region_mask(mesh.OUTER_LIPS), 2)
+        * thin_out(1 - region_mask(mirror_contour(NOSE)), 2.5)
     )
-    return surface_of(np.log1p(coverage[..., None] * np.expm1(hair)))
+    return to_surface(np.log1p(coverage[..., None] * np.expm1(hair)))
 
 
-def beards(pairs: dict[str, list[Pair]]) -> dict[str, Surface]:
-    """A full beard, the parts of it that other styles leave, and stubble."""
+def bake_beards(pairs: dict[str, list[Pair]]) -> dict[str, Surface]:
+    """Bake a full beard, a goatee and a moustache that are cut from it, and stubble."""
     points = chart_points()
-    upper_edge = points[both_halves(BEARD[::-1])]
+    upper_edge = points[mirror_contour(BEARD[::-1])]
     below = fill_polygon(np.concatenate([upper_edge, [[CHART, CHART], [0, CHART]]]), (CHART, CHART))
     # Beyond the outline there is a neck below the chin, but background at the sides.
-    under_chin = np.roll(region(mesh.OUTLINE), 20, axis=0) * (1 - ramp(ACROSS, (80, 140)))
-    full = below * np.maximum(region(mesh.OUTLINE), under_chin)
-    goatee = region(both_halves(GOATEE))
+    under_chin = np.roll(region_mask(mesh.OUTLINE), 20, axis=0) * (1 - ramp(FROM_MIDLINE, (80, 140)))
+    full = below * np.maximum(region_mask(mesh.OUTLINE), under_chin)
+    goatee = region_mask(mirror_contour(GOATEE))
     return {
-        "beard": facial_hair(pairs["beard"], full, 5),
-        "goatee": facial_hair(pairs["beard"], np.maximum(goatee, np.roll(goatee, 12, axis=0)), 9, depth=1),
-        "moustache": facial_hair(pairs["beard"], region(both_halves(MOUSTACHE), 15), 7, depth=0.95),
-        "stubble": facial_hair(pairs["stubble"], full, 6, depth=1.25),
+        "beard": bake_facial_hair(pairs["beard"], full, 5),
+        "goatee": bake_facial_hair(pairs["beard"], np.maximum(goatee, np.roll(goatee, 12, axis=0)), 9, depth=1),
+        "moustache": bake_facial_hair(pairs["beard"], region_mask(mirror_contour(MOUSTACHE), 15), 7, depth=0.95),
+        "stubble": bake_facial_hair(pairs["stubble"], full, 6, depth=1.25),
     }
 
 
-def plain_skin() -> np.ndarray:
-    """(CHART, CHART) the face without what lies elsewhere on each person: brows, lids, nostrils, lips and outline."""
-    features = [*(region(brow, 11) for brow in BROWS), *(region(lid) for lid in LIDS), region(mesh.OUTER_LIPS, 5)]
-    features += [
-        region(both_halves([4, 220, 48, 129, 98, 2]), 9),
+def plain_skin_mask() -> np.ndarray:
+    """Return a face mask (CHART, CHART) without brows, eyelids, nostrils, lips and outline, whose positions vary."""
+    features = [
+        *(region_mask(brow, 11) for brow in BROWS),
+        *(region_mask(lid) for lid in LIDS),
+        region_mask(mesh.OUTER_LIPS, 5),
     ]
-    face = np.maximum(region(mesh.OUTLINE), np.roll(region(mesh.OUTLINE), -30, axis=0))  # a forehead is higher
+    features += [
+        region_mask(mirror_contour([4, 220, 48, 129, 98, 2]), 9),
+    ]
+    face = np.maximum(
+        region_mask(mesh.OUTLINE), np.roll(region_mask(mesh.OUTLINE), -30, axis=0)
+    )  # a forehead is higher
     return (1 - 1.6 * blur(np.max(features, axis=0), 4)).clip(0) * ramp(blur(face, 16), (0.6, 1))
 
 
-def older(pairs: Sequence[Pair]) -> Surface:
-    """Wrinkles, and the shadows of sagging skin."""
-    wrinkles = detail([pairs[index][1] for index in DONORS], WRINKLE)
-    # The generator cuts gashes into the lower cheeks, and its highlights belong to its own light.
-    deepest = 0.34 - ramp(Y, (220, 270)) * (0.2 + 0.09 * ramp(ACROSS, (70, 100)))
+def bake_older(pairs: Sequence[Pair]) -> Surface:
+    """Bake wrinkles, and the shadows of sagging skin."""
+    wrinkles = fine_detail([pairs[index][1] for index in DETAIL_DONORS], WRINKLE_BLUR)
+    # Limit the generator's deep creases on the lower cheeks, and its highlights, which depend on its lighting.
+    deepest = 0.34 - ramp(Y, (220, 270)) * (0.2 + 0.09 * ramp(FROM_MIDLINE, (70, 100)))
     wrinkles = np.where(
         wrinkles < 0, deepest * np.tanh(1.4 * wrinkles / deepest), deepest / 3 * np.tanh(3 * wrinkles / deepest)
     )
-    skin = plain_skin()
-    folds = blur(skin * mean_change(pairs), DETAIL / 2) / (blur(skin, DETAIL / 2) + 0.05)
-    return surface_of((skin * (blur(wrinkles, 0.6) + 1.3 * folds.clip(max=0.03)))[..., None] * SHADOW)
+    skin = plain_skin_mask()
+    folds = blur(skin * mean_change(pairs), DETAIL_BLUR / 2) / (blur(skin, DETAIL_BLUR / 2) + 0.05)
+    return to_surface((skin * (blur(wrinkles, 0.6) + 1.3 * folds.clip(max=0.03)))[..., None] * SHADOW)
 
 
-def smile(pairs: Sequence[Pair]) -> Surface:
-    """The change of shape of each person and their mirror image, and the folds that they share."""
+def bake_smile(pairs: Sequence[Pair]) -> Surface:
+    """Bake the displacement of each person and their mirror image, and the skin folds that they have in common."""
     before, after = np.array([[view.points for view in pair] for pair in pairs]).transpose(1, 0, 2, 3)
     displacement = fit_displacement(before, before, after, np.ones(len(pairs)))
     offsets = (displacement.offsets + displacement.offsets[:, load_template().mirror] * [-1, 1, 1]) / 2
-    # The generator's smile bares more teeth. The person's own would be stretched, so the corners part less, and rise.
+    # The generated smile shows more teeth. Real teeth would be stretched, so widen less and lift the corners instead.
     offsets[..., 0] *= WIDENING
     shape, corner = load_template().shape, mesh.OUTER_LIPS[10]
     distance = np.hypot(np.abs(shape[:, 0]) - shape[corner, 0], shape[:, 1] - shape[corner, 1])
-    offsets[..., 1] -= LIFT * offsets[:, corner, :1] * np.exp(-((distance / LIFT_REACH) ** 2))
+    offsets[..., 1] -= LIFT * offsets[:, corner, :1] * np.exp(-((distance / LIFT_RADIUS) ** 2))
     gains = np.array([displacement.gains[0], *2 * [displacement.gains[1:].mean()]])
-    change = mean_change(pairs) * plain_skin()
+    change = mean_change(pairs) * plain_skin_mask()
     folds = blur(change, 1.5) - blur(change, 24)
-    folds *= plain_skin() * ramp(Y, (190, 215))  # below the eyes
-    return surface_of(folds[..., None] * SHADOW, displacement._replace(offsets=offsets, gains=gains))
+    folds *= plain_skin_mask() * ramp(Y, (190, 215))  # below the eyes
+    return to_surface(folds[..., None] * SHADOW, displacement._replace(offsets=offsets, gains=gains))
 
 
 def make_filters(pairs: dict[str, list[Pair]]) -> list[Filter]:
-    """All that are files."""
+    """Build all ready-made filters that are stored as files."""
     parser = {"head parser": asset_licence(parsing.WEIGHTS)}
     licences = {"MobileStyleGAN": LICENCE, "edit directions": asset_licence("directions")} | parser
-    surfaces = beards(pairs) | {"older": older(pairs["older"]), "smile": smile(pairs["smile"])}
+    surfaces = bake_beards(pairs) | {"older": bake_older(pairs["older"]), "smile": bake_smile(pairs["smile"])}
     glasses = {name: Glasses.of(lens, *map(np.array, colours)) for name, (lens, *colours) in GLASSES.items()}
     return [Filter(name, (layer,), licences, False) for name, layer in surfaces.items()] + [
         Filter(name, (layer,), parser, False) for name, layer in glasses.items()
@@ -206,7 +219,7 @@ def make_filters(pairs: dict[str, list[Pair]]) -> list[Filter]:
 @torch.no_grad()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--out", type=Path, required=True, help="a folder")
+    parser.add_argument("--out", type=Path, required=True, help="output folder")
     args = parser.parse_args()
     keep_freed_memory()
     args.out.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""Time a run by step, next to another commit; or a filter, next to a plain FFmpeg transcode.
+"""Time each step of a run against another commit, or time a filter against a plain FFmpeg transcode.
 
     python -m experiments.bench edit=smile
     python -m experiments.bench --against HEAD~5 --runs 5 clip.num_frames=24
@@ -7,7 +7,7 @@
     python -m experiments.bench --apply beard --clip talk.mp4 --frames 300 --height 1080
     python -m experiments.bench --apply beard clip.path=talk.mp4
 
-Each run starts from an empty cache. The commits take turns, so that other load on the machine meets both.
+Each run starts from an empty cache. The commits alternate, so that other load on the machine affects both equally.
 """
 
 import argparse
@@ -38,13 +38,14 @@ PROCESSOR = "processor time"
 
 
 def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
-    """Write a clip played forth and back, in the middle of frames of 16:9 whose sides repeat its border."""
+    """Write a clip that loops forwards and backwards, centred in 16:9 frames with replicated borders."""
     video, (height, width) = probe(source), even_size((height, height * 16 // 9))
-    forth = list(read_pyav(video, range(min(frames, len(video)))))
-    own = min(width, round(height * video.size[1] / video.size[0]))
-    sides = (width - own) // 2, (width - own + 1) // 2
+    forwards = list(read_pyav(video, range(min(frames, len(video)))))
+    scaled_width = min(width, round(height * video.size[1] / video.size[0]))
+    sides = (width - scaled_width) // 2, (width - scaled_width + 1) // 2
     scaled = (
-        cv2.resize(frame, (own, height), interpolation=cv2.INTER_CUBIC) for frame in cycle(forth + forth[-2:0:-1])
+        cv2.resize(frame, (scaled_width, height), interpolation=cv2.INTER_CUBIC)
+        for frame in cycle(forwards + forwards[-2:0:-1])
     )
     wide = (cv2.copyMakeBorder(frame, 0, 0, *sides, cv2.BORDER_REPLICATE) for frame in scaled)
     return write_video(path, islice(wide, frames), VideoSettings(float(video.fps)))
@@ -52,7 +53,7 @@ def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
 
 @contextmanager
 def one_core_busy() -> Iterator[None]:
-    """Another process works all the while."""
+    """Keep one core busy with another process."""
     with subprocess.Popen([sys.executable, "-c", "while True: pass"]) as other:
         try:
             yield
@@ -61,21 +62,21 @@ def one_core_busy() -> Iterator[None]:
 
 
 def timed_process(command: Sequence[str], code: Path = ROOT) -> dict[str, float]:
-    """Seconds of a command on the clock and on processors, and its memory (Linux); it imports the ``code``."""
-    began = time.time()
+    """Run a command with the package in ``code``; return wall-clock seconds, CPU seconds and peak memory (Linux)."""
+    start = time.time()
     with subprocess.Popen(command, env={**os.environ, "PYTHONPATH": str(code)}, stdout=sys.stderr) as run:
-        _, status, used = os.wait4(run.pid, 0)
+        _, status, usage = os.wait4(run.pid, 0)
     if status:
         raise subprocess.CalledProcessError(os.waitstatus_to_exitcode(status), command)
-    return {WHOLE: time.time() - began, PROCESSOR: used.ru_utime + used.ru_stime, MEMORY: used.ru_maxrss / 1024}
+    return {WHOLE: time.time() - start, PROCESSOR: usage.ru_utime + usage.ru_stime, MEMORY: usage.ru_maxrss / 1024}
 
 
 def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
-    """The :func:`medians` of ``tempcons apply`` and of FFmpeg with the same encoder settings, on ``clip.path``."""
-    clips = [one.partition("=")[2] for one in settings if one.startswith("clip.path=")]
+    """Time ``tempcons apply`` and FFmpeg with the same encoder settings on ``clip.path``; see :func:`medians`."""
+    clips = [setting.partition("=")[2] for setting in settings if setting.startswith("clip.path=")]
     if not clips or not shutil.which("ffmpeg"):
         raise ConfigError("bench", "--apply needs a clip and the program ffmpeg", "give --clip or clip.path=VIDEO")
-    others = [one for one in settings if not one.startswith("clip.path=")]
+    others = [setting for setting in settings if not setting.startswith("clip.path=")]
     encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
     applied, transcoded = [], []
     for _ in range(runs):
@@ -88,20 +89,20 @@ def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
 
 
 def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
-    """Seconds of each step of a run of the code in a folder, and since its start; its memory (Linux) and disk."""
+    """Run the code in a folder; return the seconds of each step and in total, peak memory (Linux) and cache size."""
     with TemporaryDirectory(dir=scratch) as folder:
-        output, began = [f"output.root={folder}", f"output.cache={folder}/cache"], time.time()
-        whole = timed_process([sys.executable, str(code / "train.py"), *output, *settings], code)
+        output, start = [f"output.root={folder}", f"output.cache={folder}/cache"], time.time()
+        totals = timed_process([sys.executable, str(code / "train.py"), *output, *settings], code)
         results = Path(folder, "latest")
-        whole[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
+        totals[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
         video = next(results.glob("full.*"), None)
-        written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - began}
+        written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - start}
         steps = pd.DataFrame(json.loads((results / "manifest.json").read_text(encoding="utf-8"))["steps"])
-    return pd.concat([steps.groupby("step", sort=False)["seconds"].sum(), pd.Series(written | whole)])
+    return pd.concat([steps.groupby("step", sort=False)["seconds"].sum(), pd.Series(written | totals)])
 
 
 def medians(runs: Sequence[pd.Series], others: Sequence[pd.Series] = ()) -> pd.DataFrame:
-    """Medians of the runs; with another commit's runs also theirs, and the ratio."""
+    """Tabulate the medians of the runs; with another commit's runs, also their medians and the ratio."""
     table = pd.DataFrame({"seconds": pd.DataFrame(runs).median()})
     if others:
         table["other"] = pd.DataFrame(others).median()
@@ -114,29 +115,29 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--against", metavar="COMMIT", help="time this commit too")
     parser.add_argument("--apply", metavar="FILTER", help="time this filter and a transcode in place of a run")
-    parser.add_argument("--runs", type=int, default=3, help="of each; default 3")
-    parser.add_argument("--clip", type=Path, help="make the clip from this video, played forth and back")
-    parser.add_argument("--frames", type=int, default=300, help="of that clip; default 300")
-    parser.add_argument("--height", type=int, default=720, help="of that clip in px; default 720")
-    parser.add_argument("--busy", action="store_true", help="with another process on one core")
+    parser.add_argument("--runs", type=int, default=3, help="repetitions; default 3")
+    parser.add_argument("--clip", type=Path, help="make the clip from this video, looped forwards and backwards")
+    parser.add_argument("--frames", type=int, default=300, help="length of that clip; default 300")
+    parser.add_argument("--height", type=int, default=720, help="height of that clip in px; default 720")
+    parser.add_argument("--busy", action="store_true", help="keep one core busy with another process")
     parser.add_argument("settings", nargs="*", help="as for train.py")
     options = parser.parse_args(arguments)
     for name in ("runs", "frames", "height"):
         check_number(f"--{name}", getattr(options, name), 1)
     with TemporaryDirectory() as scratch, one_core_busy() if options.busy else nullcontext():
-        places, settings = {"now": ROOT}, options.settings
+        checkouts, settings = {"now": ROOT}, options.settings
         if options.clip:
             clip = long_clip(options.clip, options.frames, options.height, Path(scratch, "clip.mp4"))
             settings = [f"clip.path={clip}", *settings]
         if options.apply:
             return print(timed_filter(options.apply, settings, options.runs).round(2).to_markdown())
         if options.against:
-            places["other"] = other = Path(scratch) / "code"
+            checkouts["other"] = other = Path(scratch) / "code"
             subprocess.run(["git", "clone", "--quiet", ROOT, other], check=True)
             subprocess.run(["git", "checkout", "--quiet", options.against], cwd=other, check=True)
-        runs: dict[str, list[pd.Series]] = {name: [] for name in places}
+        runs: dict[str, list[pd.Series]] = {name: [] for name in checkouts}
         for _ in range(options.runs):
-            for name, code in places.items():
+            for name, code in checkouts.items():
                 runs[name].append(timed_run(code, settings, Path(scratch)))
     print(medians(runs["now"], runs.get("other", ())).round(2).to_markdown())
 
@@ -145,5 +146,5 @@ if __name__ == "__main__":
     with report_errors():
         try:
             main()
-        except subprocess.CalledProcessError as error:  # it has said why
+        except subprocess.CalledProcessError as error:  # the subprocess has printed its error
             sys.exit(error.returncode)

@@ -20,12 +20,12 @@ MEDIA = ("full", "side_by_side", "slices", "masks_phase1", "masks_phase2")
 
 
 def make_workspace(entity: str, project: str, group: str | None) -> Any:
-    """A workspace that isn't saved yet: results, the curves of both phases, videos and images."""
+    """Build an unsaved workspace with results, the curves of both phases, videos and images."""
     import wandb_workspaces.reports.v2 as wr
     import wandb_workspaces.workspaces as ws
 
     axes = [*map(wr.Config, SETTINGS), *map(wr.SummaryMetric, METRICS)]
-    # Blurring and freezing win e_warp too, so it never stands alone.
+    # Blurring or freezing the video also lowers e_warp, so always plot it against another metric.
     results = [
         wr.ScatterPlot(title=f"e_warp and {name}", x=wr.SummaryMetric(name), y=wr.SummaryMetric("e_warp"))
         for name in ("distance", "sharpness")
@@ -43,7 +43,7 @@ def make_workspace(entity: str, project: str, group: str | None) -> Any:
 
 
 def main(arguments: Sequence[str]) -> None:
-    """The command."""
+    """Create the workspace and print its URL."""
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("entity", help="W&B user or team")
     parser.add_argument("--project", default="tempcons")
@@ -54,7 +54,7 @@ def main(arguments: Sequence[str]) -> None:
 
 
 def save(entity: str, project: str, group: str | None) -> str:
-    """Make the workspace on W&B; returns its address.
+    """Save the workspace on W&B, and return its URL.
 
     Raises:
         ConfigError: the extra isn't installed, there is no account, or W&B can't be reached.

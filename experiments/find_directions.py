@@ -1,4 +1,4 @@
-"""Find edit directions in W+ by gradient descent: a classifier must detect the attribute, its other outputs stay.
+"""Find edit directions in W+ by gradient descent: a classifier must detect the attribute, and no other change.
 
     python -m experiments.find_directions --portraits DATA/ffhq128 --expressions DATA/faces128 \\
         --out runs/found.safetensors

@@ -1,9 +1,9 @@
-"""The head parser, trained on portraits that the face mesh and MediaPipe's hair network have labelled.
+"""Train the head parser on portraits that are labelled by the face mesh and MediaPipe's hair network.
 
 python -m experiments.fit_parser --portraits DATA/ffhq128 --hair hair_segmentation.tflite --work runs/parser \\
     --out tempcons/assets/parser.safetensors
 
-Labels and checkpoints stay in the work folder; a second start resumes.
+Labels and checkpoints are kept in the work folder, so the same command resumes.
 """
 
 import argparse
@@ -27,43 +27,41 @@ from tempcons.networks.head_parser_lite import SIZE
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import save_asset
 
-BATCH, FROZEN = 12, 6  # samples; first layers of the trunk that stay
-DECODER_RATE, TRUNK_RATE = (
-    6e-3,
-    3e-3,
-)  # the trunk's is relative to each tensor: folded batch norms scale them differently
+BATCH = 12  # samples
+FROZEN_LAYERS = 6  # number of frozen layers at the start of the trunk
+DECODER_RATE = 6e-3
+# relative to each tensor's standard deviation, because folded batch norms scale them differently
+TRUNK_RATE = 3e-3
 CLASS_WEIGHTS = 1.0, 1.0, 2.0, 3.0
 HELD_OUT, SAVE_EVERY = 200, 250
-TEACHER_PX, BORDER, SURE = (
-    512,
-    64,
-    0.7,
-)  # its input; around the portrait; logit below which it marks skin and clothes too
-MOST_HAIR = 0.4  # fraction of a face; the teacher takes some dark faces for hair
+TEACHER_PX = 512  # side of the hair network's input
+BORDER = 64  # padding around the portrait, in px
+HAIR_LOGIT = 0.7  # logit threshold; below it, the hair network also marks skin and clothes
+MAX_HAIR_FRACTION = 0.4  # fraction of a face; the hair network mistakes some dark faces for hair
 
 
-def label(folder: Path, teacher: Path) -> Portraits:
-    """Meshes and hair of the portraits that show one uncovered face."""
+def label_portraits(folder: Path, teacher: Path) -> Portraits:
+    """Predict meshes and hair masks for the portraits that show one unoccluded face."""
     from ai_edge_litert.interpreter import Interpreter
 
     segmenter, network, template = Interpreter(str(teacher), num_threads=1), mesh.load_face_mesh(), load_template()
     segmenter.allocate_tensors()
-    usual = template.shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
+    initial_mesh = template.shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
     images, rows = read_faces(folder)
     kept = []
     for image, row in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, strict=True):
         if (row["faces"], row["mouth_hidden"]) != ("1", "0"):
             continue
-        points, presence = network(image, mesh.face_window(network(image, mesh.face_window(usual))[0]))
+        points, presence = network(image, mesh.face_window(network(image, mesh.face_window(initial_mesh))[0]))
         large = cv2.resize(image, (TEACHER_PX - 2 * BORDER,) * 2, interpolation=cv2.INTER_CUBIC) / np.float32(255)
         large = np.pad(large, [(BORDER, BORDER), (BORDER, BORDER), (0, 0)], "edge")
         segmenter.set_tensor(segmenter.get_input_details()[0]["index"], np.pad(large, [(0, 0), (0, 0), (0, 1)])[None])
         segmenter.invoke()
         logits = segmenter.get_tensor(segmenter.get_output_details()[0]["index"])[0, BORDER:-BORDER, BORDER:-BORDER]
         logits = cv2.resize(logits, (SIZE, SIZE), interpolation=cv2.INTER_AREA)
-        hair = expit(2 * (logits[..., 1] - logits[..., 0] - SURE))
+        hair = expit(2 * (logits[..., 1] - logits[..., 0] - HAIR_LOGIT))
         face = silhouette(points, hair.shape)
-        if presence < 0.5 or (hair * face).sum() > MOST_HAIR * face.sum():
+        if presence < 0.5 or (hair * face).sum() > MAX_HAIR_FRACTION * face.sum():
             continue
         if float(row["beard"]) > 0.2:  # a beard belongs to the face
             hair = hair * (1 - silhouette(points[template.shape[:, 1] > 0.4], hair.shape))
@@ -74,7 +72,7 @@ def label(folder: Path, teacher: Path) -> Portraits:
 
 
 def make_batch(portraits: Portraits, indices: np.ndarray, random: np.random.Generator) -> list[Tensor]:
-    """Images (B, 3, S, S) in [-1, 1], masks and weights (B, 4, S, S)."""
+    """Return images (B, 3, S, S) in [-1, 1], and masks and loss weights (B, 4, S, S)."""
     samples = zip(*(make_sample(portraits, index, random) for index in indices), strict=True)
     images, masks, weights = (torch.from_numpy(np.stack(part)).float().permute(0, 3, 1, 2) for part in samples)
     return [2 * images - 1, masks.contiguous(), weights.contiguous()]
@@ -84,7 +82,7 @@ def train(portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
     parser = HeadParser()
     load_trunk(parser.trunk)
     parser = parser.to(memory_format=torch.channels_last)  # type: ignore[call-overload]
-    parser.trunk[:FROZEN].requires_grad_(False)
+    parser.trunk[:FROZEN_LAYERS].requires_grad_(False)
     for name, value in parser.named_parameters():
         if ".spatial." in name:  # the gradient of depthwise kernels would take half of a step's time
             value.requires_grad_(False)
@@ -119,15 +117,15 @@ def train(portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
 
 @torch.no_grad()
 def held_out_iou(parser: HeadParser, portraits: Portraits) -> dict[str, float]:
-    """Intersection over union of each class, on samples of the portraits that were not trained on."""
+    """Return the intersection over union of each class, on samples of the held-out portraits."""
     images, masks, weights = make_batch(portraits, np.arange(HELD_OUT), np.random.default_rng(0))
     predicted, true = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0, masks > 0.5
-    both, either = (((weights > 0.5) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
-    return {name: round(value, 3) for name, value in zip(CLASSES, (both / either).tolist(), strict=True)}
+    intersection, union = (((weights > 0.5) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
+    return {name: round(value, 3) for name, value in zip(CLASSES, (intersection / union).tolist(), strict=True)}
 
 
 def save_parser(path: Path, state: dict[str, Tensor]) -> None:
-    """Kernels in half precision; the batch norms' variances are beyond its range."""
+    """Save the kernels in half precision and the rest in single, as the batch norms' variances would overflow."""
     tensors = {name: value.half() if value.ndim == 4 else value for name, value in state.items()}
     save_asset(path, tensors, "parser", {}, "CC BY-NC-SA 4.0", half=False)
 
@@ -143,7 +141,7 @@ def main() -> None:
     keep_freed_memory()
     args.work.mkdir(parents=True, exist_ok=True)
     if not (labels := args.work / "labels.npz").exists():
-        np.savez(labels, **vars(label(args.portraits, args.hair)))
+        np.savez(labels, **vars(label_portraits(args.portraits, args.hair)))
     portraits = Portraits(**np.load(labels))
     parser = train(portraits, args.steps, args.work / "checkpoint.pt")
     print(f"{len(portraits.images)} portraits; IoU: {held_out_iou(parser, portraits)}")

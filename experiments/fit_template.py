@@ -1,8 +1,8 @@
-"""The face template: the mean mesh of the people in some clips, its mirror symmetry, UV chart and triangles.
+"""Fit the face template: the mean mesh of the people in some clips, its mirror symmetry, UV chart and triangles.
 
 python -m experiments.fit_template CLIP... --out tempcons/assets/template.safetensors
 
-It is part of the format of filters, whose textures lie on its chart. Take clips whose licences allow commercial use.
+Filter textures are defined on its chart, so it is part of the filter format. Use clips that allow commercial use.
 """
 
 import argparse
@@ -27,14 +27,15 @@ from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.weights.assets import save_asset
 
-FRAMES = 24  # of each clip
+FRAMES = 24  # sampled from each clip
 FLIP = np.array([-1, 1, 1])
-UNROLL = 0.14  # how much wider the chart is for each squared eye distance of depth, so that cheeks get their texels
-RIGID_FALLOFF = 0.55  # eye distances from the nose bridge, up or down, within which points count for the pose
+UNROLL = 0.14  # widening of the chart per squared eye distance of depth, so that the cheeks get enough texels
+# points within this vertical distance of the nose bridge, in eye distances, determine the pose
+RIGID_FALLOFF = 0.55
 
 
 def to_head_coordinates(points: np.ndarray) -> np.ndarray:
-    """A mesh (468, 3) with its origin between the eyes, upright, and with an eye distance of 1."""
+    """Normalise a mesh (468, 3): origin between the eyes, upright, and an eye distance of 1."""
     left, right = (points[eye].mean(0) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE))
     distance = np.linalg.norm(right - left)
     x = (right - left) / distance
@@ -45,30 +46,35 @@ def to_head_coordinates(points: np.ndarray) -> np.ndarray:
 
 
 def mean_mesh(clips: list[str]) -> np.ndarray:
-    """(468, 3) in head coordinates; each clip counts the same, and in it the frames with a sure, frontal mesh."""
+    """Return the mean mesh (468, 3) in head coordinates.
+
+    Clips have equal weight. Within a clip, confident frontal meshes have the most weight.
+    """
     means = []
     for frames in (open_clip(ClipConfig(path)).frames for path in clips):
         buffers = map(RgbBuffer, frames.select(evenly_spaced(len(frames), FRAMES)).stream())
         fits = [find_mesh(frame, face.points).measurement for frame in buffers for face in detect(frame)[:1]]
         meshes = np.stack([to_head_coordinates(fit.points) for fit in fits])
-        poses = [fit_pose(own, fit.points, np.ones(mesh.POINTS)) for own, fit in zip(meshes, fits, strict=True)]
+        poses = [
+            fit_pose(normalised, fit.points, np.ones(mesh.POINTS)) for normalised, fit in zip(meshes, fits, strict=True)
+        ]
         weights = [fit.confidence * pose.view[2] ** 8 for fit, pose in zip(fits, poses, strict=True)]
         means.append(np.average(meshes, 0, weights))
     return to_head_coordinates(np.mean(means, 0))
 
 
 def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int) -> None:
-    """Flip the diagonals that cross the line between two points until it is an edge; in place (Sloan 1993)."""
+    """Flip, in place, the diagonals that cross the segment between two points until it is an edge (Sloan 1993)."""
 
     def cross(a: int, b: int, c: int, d: int) -> bool:
         areas = signed_areas(uv, np.array([[a, b, c], [a, b, d], [c, d, a], [c, d, b]]))
         return len({a, b, c, d}) == 4 and areas[0] * areas[1] < 0 and areas[2] * areas[3] < 0
 
-    edges = {(min(pair), max(pair)) for one in triangles for pair in combinations(one, 2)}
+    edges = {(min(pair), max(pair)) for triangle in triangles for pair in combinations(triangle, 2)}
     crossing = deque(edge for edge in sorted(edges) if cross(start, end, *edge))
     while crossing:
         a, b = crossing.popleft()
-        first, second = (one for one in triangles if a in one and b in one)
+        first, second = (triangle for triangle in triangles if a in triangle and b in triangle)
         c, d = {*first, *second} - {a, b}
         if cross(a, b, c, d):  # else the two triangles aren't convex together
             first[:], second[:], (a, b) = [c, d, a], [c, d, b], (c, d)
@@ -77,7 +83,7 @@ def force_edge(uv: np.ndarray, triangles: list[list[int]], start: int, end: int)
 
 
 def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
-    """The fields of :class:`tempcons.faces.template.Template`, from a mean mesh (468, 3)."""
+    """Compute the fields of :class:`tempcons.faces.template.Template` from a mean mesh (468, 3)."""
     mirror = linear_sum_assignment(cdist(shape, shape * FLIP, "sqeuclidean"))[1]
     assert (mirror[mirror] == np.arange(mesh.POINTS)).all() and (mirror[mesh.LEFT_EYE] == mesh.RIGHT_EYE).all()
     shape = (shape + shape[mirror] * FLIP) / 2
@@ -89,7 +95,9 @@ def make_template(shape: np.ndarray) -> dict[str, np.ndarray]:
     for contour in (*mesh.OPENINGS, mesh.OUTLINE):
         for start, end in zip(contour.tolist(), np.roll(contour, 1).tolist(), strict=True):
             force_edge(uv, triangles, start, end)
-    triangles = np.array([one if signed_areas(uv, np.array([one]))[0] > 0 else one[::-1] for one in triangles])
+    triangles = np.array(
+        [triangle if signed_areas(uv, np.array([triangle]))[0] > 0 else triangle[::-1] for triangle in triangles]
+    )
     rigid = np.exp(-((shape[:, 1] / RIGID_FALLOFF) ** 4))
     rigid[np.concatenate([mesh.LEFT_EYE, mesh.RIGHT_EYE])] = 0
     return {"shape": shape, "uv": uv, "triangles": triangles.astype(np.int64), "mirror": mirror, "rigid": rigid}

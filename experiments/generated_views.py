@@ -1,4 +1,4 @@
-"""Generated people without and with an edit, unwrapped onto the UV chart: what ``bake_filters`` is made from."""
+"""Generated people without and with an edit, unwrapped onto the UV chart: the input of ``bake_filters``."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -21,9 +21,12 @@ from tempcons.networks.linear_probes import LinearProbes
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights.assets import load_asset
 
-RENDER_PX, IMAGE_PX, PROBE_PX = 1024, 640, 256  # the second has a little more detail than the chart
+RENDER_PX = 1024
+IMAGE_PX = 640  # slightly more detail than the chart has
+PROBE_PX = 256
 TRUNCATION = 0.5
-POSE_ROWS, POSE_SAMPLES = 4, 60  # rows of a code that turn the head; faces that the direction is estimated from
+POSE_ROWS = 4  # rows of a code that control the head pose
+POSE_SAMPLES = 60  # faces that the yaw direction is estimated from
 LANDMARKS = np.array([[0.377, 0.469], [0.623, 0.469], [0.5, 0.61], [0.4, 0.725], [0.6, 0.725]])  # in FFHQ's crop
 
 
@@ -31,36 +34,36 @@ class View(NamedTuple):
     """One image on the chart."""
 
     colours: np.ndarray  # (CHART, CHART, 3) log intensity
-    skin: np.ndarray  # (CHART, CHART) in [0, 1]: not under the hair of the head
-    facing: np.ndarray  # (CHART, CHART) how large each texel is seen; 1 in a frontal view
+    skin: np.ndarray  # (CHART, CHART) mask in [0, 1] of the skin that scalp hair doesn't cover
+    facing: np.ndarray  # (CHART, CHART) projected area of each texel; 1 in a frontal view
     points: np.ndarray  # (468, 3) its mesh
 
 
 class People:
-    """The generator's people by seed, without glasses or beard."""
+    """Generated people, selected by seed, without glasses or beard."""
 
     def __init__(self) -> None:
-        (self.generator, self.mean), self.small = load_base(RENDER_PX), load_base(PROBE_PX)[0]
+        (self.generator, self.mean), self.small_generator = load_base(RENDER_PX), load_base(PROBE_PX)[0]
         self.directions = load_asset("directions").tensors
-        self.bare = [LinearProbes(**load_asset(name).tensors) for name in ("glasses", "beard")]
+        self.removal_probes = [LinearProbes(**load_asset(name).tensors) for name in ("glasses", "beard")]
         self.chart = rasterise(chart_points(), load_template().triangles, (CHART, CHART))
         codes = torch.cat([self._sample(seed) for seed in range(POSE_SAMPLES)])
         yaws = torch.tensor([self._yaw(code[None]) for code in codes])
-        self.turn = torch.tensordot(yaws - yaws.mean(), codes, dims=1) / (POSE_SAMPLES * yaws.var())
-        self.turn[POSE_ROWS:] = 0
+        self.yaw_direction = torch.tensordot(yaws - yaws.mean(), codes, dims=1) / (POSE_SAMPLES * yaws.var())
+        self.yaw_direction[POSE_ROWS:] = 0
 
     def views(self, seed: int, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]) -> list[View]:
-        """A person, and the same with each edit.
+        """Render a person unedited, and with each edit.
 
         Args:
-            yaw: sine of the angle that the head is turned to.
-            start, edits: strengths of directions; the first makes the unedited face.
+            yaw: sine of the head's yaw.
+            start, edits: strengths of edit directions by name; ``start`` defines the unedited face.
         """
         code = self._sample(seed) + self._change(start)
         for _ in range(2):
-            code = code + (yaw - self._yaw(code)) * self.turn
-        for readouts in self.bare:
-            code = readouts(code)
+            code = code + (yaw - self._yaw(code)) * self.yaw_direction
+        for probes in self.removal_probes:
+            code = probes(code)
         return [self._unwrap(self.generator.synthesis(code + self._change(edit))) for edit in ({}, *edits)]
 
     def _sample(self, seed: int) -> Tensor:
@@ -72,25 +75,29 @@ class People:
         return sum((strength * self.directions[name] for name, strength in strengths.items()), torch.zeros(1))
 
     def _yaw(self, code: Tensor) -> float:
-        return float(load_template().pose_of(_image_and_mesh(self.small.synthesis(code))[1]).view[0])
+        return float(load_template().pose_of(_image_and_mesh(self.small_generator.synthesis(code))[1]).view[0])
 
     def _unwrap(self, rendered: Tensor) -> View:
         template, (image, points) = load_template(), _image_and_mesh(rendered)
 
-        def unwrap(picture: np.ndarray, own: np.ndarray) -> np.ndarray:
-            x, y = cv2.split(self.chart.interpolate(append_rings(own)[:, :2]))
+        def unwrap(picture: np.ndarray, mesh_points: np.ndarray) -> np.ndarray:
+            x, y = cv2.split(self.chart.interpolate(append_rings(mesh_points)[:, :2]))
             return cv2.remap(picture, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE).clip(0)
 
         quad = head_quad(points)
         masks = Masks(*cv2.split(parse(load_parser(), resized(head_crop(image, quad), MASK_PX))))
         skin = unwrap(visible_skin(masks), map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
-        seen, frontal = (signed_areas(append_rings(one), template.triangles) for one in (points, template.shape))
-        facing = self.chart.per_triangle((seen / template.pose_of(points).scale ** 2 / frontal.clip(1e-4)).clip(0, 2))
+        projected, frontal = (
+            signed_areas(append_rings(mesh_points), template.triangles) for mesh_points in (points, template.shape)
+        )
+        facing = self.chart.per_triangle(
+            (projected / template.pose_of(points).scale ** 2 / frontal.clip(1e-4)).clip(0, 2)
+        )
         return View(np.log(unwrap(image.astype(np.float32), points) + DARK), skin, blur(facing, 8), points)
 
 
 def _image_and_mesh(rendered: Tensor) -> tuple[np.ndarray, np.ndarray]:
-    """(IMAGE_PX, IMAGE_PX, 3) uint8 and the mesh (468, 3) of the generator's output (1, 3, S, S)."""
+    """Convert the generator's output (1, 3, S, S) to a uint8 image (IMAGE_PX, IMAGE_PX, 3) and its mesh (468, 3)."""
     pixels = resized(127.5 * (rendered[0].permute(1, 2, 0).numpy() + 1), IMAGE_PX).clip(0, 255).round().astype(np.uint8)
     points = find_mesh(RgbBuffer(pixels), IMAGE_PX * LANDMARKS).measurement.points
     return pixels, points

@@ -1,6 +1,6 @@
-"""How visible edits are to a classifier that they weren't fitted with, on photographs before and after.
+"""Measure how often an independent classifier detects each edit, on faces before and after it.
 
-The judge reads AlexNet's features and learned labels of photographs; it never saw the faces that are edited.
+The classifier is fitted on AlexNet's features of labelled photographs, and never sees the faces that are edited.
 
     python -m experiments.judge_edits --portraits DATA/ffhq128 --expressions DATA/faces128
 """
@@ -30,7 +30,7 @@ PORTRAITS: dict[str, Callable[[dict[str, str]], bool]] = {
     "old": lambda row: float(row["age"]) >= 45,
     "male": lambda row: row["gender"] == "male",
 }
-# What an edit should make of the face, and what may go with it.
+# For each edit: its label, the value that the label should get, and labels that may change with it.
 EDITS = {
     "eyeglasses": ("glasses", True, ()),
     "sunglasses": ("sunglasses", True, ("glasses",)),
@@ -46,27 +46,27 @@ EDITS = {
 GRID, RIDGE = 3, 3e3
 
 
-def layers_of(eye: FeatureDistance, images: Tensor) -> Tensor:
-    """(N, F) AlexNet's last two layers on a grid, of images (N, 3, S, S)."""
-    layers = eye.features(F.interpolate(images, (224, 224), mode="bilinear"))[3:]
+def alexnet_features(network: FeatureDistance, images: Tensor) -> Tensor:
+    """Return features (N, F) of images (N, 3, S, S): AlexNet's last two layers, pooled on a grid."""
+    layers = network.features(F.interpolate(images, (224, 224), mode="bilinear"))[3:]
     return torch.cat([F.adaptive_avg_pool2d(layer, GRID).flatten(1) for layer in layers], dim=1)
 
 
-def learn(eye: FeatureDistance, photographs: Tensor, labels: Tensor) -> Callable[[Tensor], Tensor]:
-    """A judge (N, K) of uint8 images that learned from one half of photographs; the other gives the thresholds."""
-    judge = Judge(partial(layers_of, eye), photographs[::2], labels[::2], RIDGE)
+def fit_classifier(network: FeatureDistance, photographs: Tensor, labels: Tensor) -> Callable[[Tensor], Tensor]:
+    """Fit a classifier from uint8 images to labels (N, K) on half of the photographs; the rest sets its thresholds."""
+    judge = Judge(partial(alexnet_features, network), photographs[::2], labels[::2], RIDGE)
     scores, known = in_batches(judge, photographs[1::2]), labels[1::2].float()
-    thresholds = (_mean(scores, known) + _mean(scores, 1 - known)) / 2
+    thresholds = (_mean_score(scores, known) + _mean_score(scores, 1 - known)) / 2
     return lambda images: in_batches(judge, images) > thresholds
 
 
-def _mean(scores: Tensor, labels: Tensor) -> Tensor:
-    """(K,) mean score (N, K) of the images that have each label."""
+def _mean_score(scores: Tensor, labels: Tensor) -> Tensor:
+    """Return the mean (K,) of the scores (N, K) over the images that have each label."""
     return (scores * labels).sum(0) / labels.sum(0)
 
 
-def draw(family: Family, codes: Tensor, edit: str | None = None) -> Tensor:
-    """uint8 images (N, 3, S, S) of codes, with an edit at its own strength."""
+def render(family: Family, codes: Tensor, edit: str | None = None) -> Tensor:
+    """Render codes as uint8 images (N, 3, S, S), optionally with an edit at its default strength."""
     generator = family.generator
     if edit is not None:
         codes, generator = load_edit(compose(f"edit={edit}").edit, family).apply(codes, generator)
@@ -78,25 +78,28 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--portraits", type=Path, required=True, help="folder of labelled portraits in FFHQ's crop")
     parser.add_argument("--expressions", type=Path, required=True, help="folder of faces with labelled expressions")
-    parser.add_argument("--faces", type=int, default=200, help="that no judge learns from; default 200")
+    parser.add_argument("--faces", type=int, default=200, help="number of held-out faces; default 200")
     args = parser.parse_args()
     config = compose()
     family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
     portraits, rows = read_faces(args.portraits)
     labels = torch.tensor([[label(row) for label in PORTRAITS.values()] for row in rows])
-    judge = learn(family.perceptual, portraits[args.faces :], labels[args.faces :])
-    second = learn(family.perceptual, *read_expressions(args.expressions))
+    portrait_classifier = fit_classifier(family.perceptual, portraits[args.faces :], labels[args.faces :])
+    expression_classifier = fit_classifier(family.perceptual, *read_expressions(args.expressions))
 
-    def opinions(images: Tensor) -> pd.DataFrame:
-        close = gray(F.avg_pool2d(images.float(), images.shape[-1] // 128)[:, :, *FACE])
-        return pd.DataFrame(torch.cat([judge(images), second(close)], 1).numpy(), columns=[*PORTRAITS, *EXPRESSIONS])
+    def classify(images: Tensor) -> pd.DataFrame:
+        close_ups = gray(F.avg_pool2d(images.float(), images.shape[-1] // 128)[:, :, *FACE])
+        return pd.DataFrame(
+            torch.cat([portrait_classifier(images), expression_classifier(close_ups)], 1).numpy(),
+            columns=[*PORTRAITS, *EXPRESSIONS],
+        )
 
     assert family.encoder is not None
     codes = in_batches(family.encoder, portraits[: args.faces])
-    before, table = opinions(draw(family, codes)), {}
-    for edit, (label, wanted, along) in EDITS.items():
-        after = opinions(draw(family, codes, edit))
-        others = after.columns.difference([label, *along])
+    before, table = classify(render(family, codes)), {}
+    for edit, (label, wanted, correlated) in EDITS.items():
+        after = classify(render(family, codes, edit))
+        others = after.columns.difference([label, *correlated])
         changed = (after != before)[others].mean()
         table[edit] = {
             "before %": 100 * (before[label] == wanted).mean(),

@@ -1,6 +1,6 @@
-"""Whether a stranger reads in the pictures what was typed: CLIP looks at faces before and after edits in words.
+"""Evaluate edits from text prompts: measure with CLIP whether the edited faces move towards the prompt.
 
-The edits were fitted to what SigLIP sees; CLIP had no part in them.
+The edits are fitted to SigLIP's features, so CLIP is an independent judge.
 
     python -m experiments.judge_words --sheet docs/words.webp
 """
@@ -30,19 +30,22 @@ TEXTS = """
     a sad person; an angry person; a surprised person; closed eyes; a child; a teenager; an old person; a chubby face
     a thin face; a tanned person; Johnny Depp; Marilyn Monroe; Albert Einstein; blue hair; a woman
 """
-FACES, BATCH, TRUNCATED = 10, 5, 0.7  # pictures of the generator; at once; distance of their codes from the mean
-SHOWN, SIDE = 5, 128  # faces on the sheet, and their px
+FACES = 10  # generated faces
+BATCH = 5
+TRUNCATION = 0.7  # truncation of their codes
+SHEET_FACES = 5  # faces per row of the contact sheet
+SHEET_PX = 128  # their side in px
 CLIP = "clip-vit-b-32"
 
 
-def draw(codes: Tensor, generator: FaceGenerator) -> Tensor:
-    """Images (N, 3, S, S) in [-1, 1] of codes (N, L, D)."""
+def render(codes: Tensor, generator: FaceGenerator) -> Tensor:
+    """Render codes (N, L, D) as images (N, 3, S, S) in [-1, 1]."""
     return torch.cat([generator.synthesis(part).clamp(-1, 1) for part in codes.split(BATCH)])
 
 
-def sheet(rows: list[Tensor]) -> Image.Image:
-    """Rows of images (N, 3, S, S) as one picture."""
-    small = [F.interpolate(row[:SHOWN], (SIDE, SIDE), mode="area") for row in rows]
+def contact_sheet(rows: list[Tensor]) -> Image.Image:
+    """Tile rows of images (N, 3, S, S) into one picture."""
+    small = [F.interpolate(row[:SHEET_FACES], (SHEET_PX, SHEET_PX), mode="area") for row in rows]
     return Image.fromarray(to_frames(torch.cat([torch.cat(list(row), 2) for row in small], 1)[None])[0])
 
 
@@ -50,27 +53,27 @@ def sheet(rows: list[Tensor]) -> Image.Image:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("texts", nargs="*", default=[text.strip() for text in re.split("[;\n]", TEXTS.strip())])
-    parser.add_argument("--sheet", type=Path, help="a picture of some faces, before and after each edit")
+    parser.add_argument("--sheet", type=Path, help="write a contact sheet of faces before and after each edit")
     args = parser.parse_args()
     config = compose()
     family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
     clip = load_clip(registry.require([CLIP])[CLIP])
     codes = family.generator.sample_codes(FACES, torch.Generator().manual_seed(1))
-    codes = torch.lerp(family.mean_code, codes, TRUNCATED)
-    rows, table = [draw(codes, family.generator)], {}
+    codes = torch.lerp(family.mean_code, codes, TRUNCATION)
+    rows, table = [render(codes, family.generator)], {}
     before, feature = clip.images(rows[0]), cache(clip.text)
     for text in args.texts:
         edit = compose(f"edit={text}").edit
         apply = load_edit(edit, family).apply
-        edited = torch.cat([apply(code[None], family.generator)[0] for code in codes])  # each is a person's own clip
-        rows.append(draw(edited, family.generator))
-        meant = feature(edit.target) - feature(edit.source)
-        rise = (clip.images(rows[-1]) - before) @ meant / (before @ meant).std()
-        table[text] = {"nearer %": 100 * (rise > 0).float().mean().item(), "by": rise.mean().item()}
+        edited = torch.cat([apply(code[None], family.generator)[0] for code in codes])  # edit each face separately
+        rows.append(render(edited, family.generator))
+        text_direction = feature(edit.target) - feature(edit.source)
+        gain = (clip.images(rows[-1]) - before) @ text_direction / (before @ text_direction).std()
+        table[text] = {"nearer %": 100 * (gain > 0).float().mean().item(), "by": gain.mean().item()}
         print(text, table[text], flush=True)
     print(pd.DataFrame(table).T.to_markdown(floatfmt=(".0f", ".0f", ".1f")))
     if args.sheet:
-        sheet(rows).save(args.sheet, quality=80)
+        contact_sheet(rows).save(args.sheet, quality=80)
 
 
 if __name__ == "__main__":

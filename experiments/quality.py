@@ -1,10 +1,10 @@
-"""Quality on real people: run pairs of clip and edit, score the delivered videos, and show their worst frames.
+"""Measure quality on real people: run pairs of clip and edit, score the delivered videos, and show their worst frames.
 
     python -m experiments.quality CLIPS --out runs/before --commit HEAD~5
     python -m experiments.quality CLIPS --out runs/now --against runs/before
 
 CLIPS is a folder with the clips that the list of pairs names, at any depth. Each pair leaves its run and a contact
-sheet in the output folder, next to scores.csv. A second start runs only the pairs whose video is missing.
+sheet in the output folder, next to scores.csv. Running the command again renders only the pairs whose video is missing.
 """
 
 import argparse
@@ -39,11 +39,12 @@ from tempcons.video.read import probe, read_pyav
 
 ROOT = Path(__file__).parent.parent
 PAIRS, VIDEO = Path(__file__).with_suffix(".yaml"), "full.mp4"
-TILE_PX, EVEN = 384, 2  # side of a face on a sheet; frames that are spread over the clip
+TILE_PX = 384  # side of a face on a contact sheet
+EVENLY_SPACED_FRAMES = 2  # evenly spaced frames on it, besides the worst ones
 
 
 def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
-    """The settings of a pair's run; raises InputError if its clip is missing."""
+    """Return the settings of a pair's run; raise InputError if its clip is missing."""
     name, *settings = pair
     path = next((path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file()), None)
     if path is None:
@@ -52,13 +53,17 @@ def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
 
 
 def run_pair(code: Path, settings: Sequence[str], folder: Path, cache: Path) -> None:
-    """Make a pair's video with the code in a folder."""
-    places = setting("hydra.run.dir", folder), setting("output.root", folder.parent), setting("output.cache", cache)
+    """Render a pair's video with the code in a folder."""
+    output_settings = (
+        setting("hydra.run.dir", folder),
+        setting("output.root", folder.parent),
+        setting("output.cache", cache),
+    )
     command = [
         sys.executable,
         str(code / "train.py"),
         *settings,
-        *places,
+        *output_settings,
         "logger.wandb=disabled",
         "metrics.every_epochs=0",
     ]
@@ -66,7 +71,7 @@ def run_pair(code: Path, settings: Sequence[str], folder: Path, cache: Path) -> 
 
 
 def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path, sheet: Path) -> dict[str, Scores]:
-    """Scores of a pair's videos, by name; writes their contact sheet."""
+    """Score a pair's videos, by name, and write their contact sheet."""
     config = compose(*settings)
     fetch_files(config)
     context = Context(load_family(config.family, torch.device("cpu")), Cache(cache), config.trainer)
@@ -77,14 +82,17 @@ def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path,
     streams |= {name: read_pyav(probe(path), indices) for name, path in videos.items()}
     frames = {name: list(scorer.watch(name, stream)) for name, stream in streams.items()}
     scores = scorer.compute()
-    shown = dict.fromkeys(evenly_spaced(len(indices), EVEN), "")
+    captions = dict.fromkeys(evenly_spaced(len(indices), EVENLY_SPACED_FRAMES), "")
     for name in videos:
         per_frame = scores[name].per_frame
-        shown[int(per_frame["flicker"].argmax())] = f"most flicker ({name})"
-        shown[int(per_frame["change"].argmin())] = f"weakest ({name})"
-    shown[int(scores[list(videos)[-1]].per_frame["lip_error"].argmax())] = "lips differ most"
+        captions[int(per_frame["flicker"].argmax())] = f"most flicker ({name})"
+        captions[int(per_frame["change"].argmin())] = f"weakest ({name})"
+    captions[int(scores[list(videos)[-1]].per_frame["lip_error"].argmax())] = "lips differ most"
     rows = [
-        [_tile(video[index], scorer.quads[index], f"{name} {indices[index]} {shown[index]}") for index in sorted(shown)]
+        [
+            _tile(video[index], scorer.quads[index], f"{name} {indices[index]} {captions[index]}")
+            for index in sorted(captions)
+        ]
         for name, video in frames.items()
     ]
     Image.fromarray(np.vstack([np.hstack(row) for row in rows])).save(sheet)
@@ -103,9 +111,9 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--out", type=Path, default=Path("runs/quality"), help="default runs/quality")
     parser.add_argument("--against", type=Path, metavar="FOLDER", help="the output folder of an earlier run")
     parser.add_argument("--commit", help="run this commit in place of the working tree")
-    parser.add_argument("--pairs", type=Path, default=PAIRS, help="another list than experiments/quality.yaml")
-    parser.add_argument("--only", nargs="+", metavar="PAIR", help="these pairs of the list")
-    parser.add_argument("--frames", type=int, default=60, help="of each clip; default 60")
+    parser.add_argument("--pairs", type=Path, default=PAIRS, help="list of pairs; default experiments/quality.yaml")
+    parser.add_argument("--only", nargs="+", metavar="PAIR", help="run only these pairs")
+    parser.add_argument("--frames", type=int, default=60, help="frames of each clip; default 60")
     parser.add_argument("--cache", type=Path, default=Path(".cache/tempcons"), help="default .cache/tempcons")
     options = parser.parse_args(arguments)
     listed, out = yaml.safe_load(options.pairs.read_text(encoding="utf-8")), options.out.absolute()
@@ -126,7 +134,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
                 run_pair(code, settings, out / name, options.cache)
             videos = {run: folder / name / VIDEO for run, folder in (earlier | {"now": out}).items()}
             scores = score_pair(settings, videos, options.cache, out / f"{name}.png")
-            rows |= {(name, run): one.summary for run, one in scores.items()}
+            rows |= {(name, run): run_scores.summary for run, run_scores in scores.items()}
     table = pd.DataFrame.from_dict(rows, orient="index", columns=COLUMNS).astype(float).rename_axis(["pair", "run"])
     table.to_csv(out / "scores.csv")
     medians = table.groupby("run").median().reset_index().assign(pair="median")
@@ -137,5 +145,5 @@ if __name__ == "__main__":
     with report_errors():
         try:
             main()
-        except subprocess.CalledProcessError as error:  # it has said why
+        except subprocess.CalledProcessError as error:  # the subprocess has printed its error
             sys.exit(error.returncode)
