@@ -164,8 +164,9 @@ class SkinModel:
         weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
         positions = chart.interpolate(points[:, :2], -1)
         colours, weight = (
-            cv2.remap(image, positions, None, cv2.INTER_LINEAR) for image in (comparison.colours, weight)
-        )  # type: ignore[call-overload]
+            cv2.remap(image, positions, None, cv2.INTER_LINEAR)  # type: ignore[call-overload]
+            for image in (comparison.colours, weight)
+        )
         weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
         rate = weight * (1 - (1 - RATE) * self._state[..., 3])
         self._state += cv2.merge([rate] * 4) * (cv2.cvtColor(colours, cv2.COLOR_RGB2RGBA) - self._state)

@@ -208,7 +208,7 @@ def test_pictures_that_are_not_painted_frames_are_refused(tmp_path, take):
             paint(tmp_path, take, picture, *settings)
     for setting, message in {
         "poses=true": "no setting 'poses'",
-        "frame=1,2": "2 for 1",
+        "frame=1,2": "2 frames for 1",
         "frame=soon": "a time",
     }.items():
         with pytest.raises(ConfigError, match=message):
