@@ -15,13 +15,13 @@ from tempcons.compositing.layers import Layer
 from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.config import Config
 from tempcons.context import Context
-from tempcons.editing.plan import EditProbe, plan_layers
 from tempcons.errors import id_ranges
 from tempcons.faces.align import MIN_FRAMES, align
 from tempcons.faces.geometry import estimate_geometry
 from tempcons.faces.head import Head
 from tempcons.faces.survey import Survey, survey_clip
 from tempcons.filters.filter import Frame
+from tempcons.planning.plan import EditProbe, plan_layers
 from tempcons.results import Aligned, Clip, Span
 from tempcons.runtime.streams import prefetch
 from tempcons.video.output import Edit

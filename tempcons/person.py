@@ -19,11 +19,11 @@ from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
-from tempcons.editing.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.faces.align import align
 from tempcons.faces.geometry import Geometry, estimate_geometry
 from tempcons.family import Family
 from tempcons.inversion.invert import invert
+from tempcons.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
 
 DRAFT_SPARSER = 3.0  # times as far apart are the keyframes of a draft's replacement; other layers have one a scene

@@ -22,7 +22,6 @@ from tempcons.context import Context
 from tempcons.editing import words
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.plan import PlannedLayer, warn_of_nothing_to_remove
 from tempcons.faces.choice import count_people
 from tempcons.family import load_family
 from tempcons.filters.from_run import save_run_filter
@@ -31,6 +30,7 @@ from tempcons.long_clip import Excerpt, choose_excerpt, for_excerpt
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.identity import FaceNetwork, load_face_network, with_identity
 from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person, keyframe_indices
+from tempcons.planning.plan import PlannedLayer, warn_of_nothing_to_remove
 from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.report.full_frames import compare_composited
 from tempcons.report.report import StepResults, collect_report, print_tables, provenance, write_report

@@ -10,7 +10,7 @@ from tiny import ROOT
 
 ORDER = """
     errors runtime settings cache warp frames networks weights training family results context
-    video faces compositing filters painting metrics consistency inversion editing baselines config
+    video faces compositing filters painting metrics consistency inversion editing planning baselines config
     person long_clip report preflight pipeline deflicker comparison sweep api app commands doctor __main__
 """.split()  # noqa: SIM905
 PACKAGE = ROOT / "tempcons"
@@ -34,6 +34,14 @@ def imported(path: Path) -> Iterator[str]:
 def test_imports_go_one_way(module):
     for name in imported(MODULES[module]):
         assert ORDER.index(name.split(".")[0]) <= ORDER.index(module.split(".")[0]), f"{module} must not import {name}"
+
+
+def test_editing_does_not_import_compositing():
+    """An edit only changes codes and generator. What needs both folders belongs in ``planning``."""
+    graph = {module: set(imported(path)) for module, path in MODULES.items() if module.startswith("editing")}
+    assert graph
+    for module, names in graph.items():
+        assert not {name.split(".")[0] for name in names} & {"compositing", "filters", "painting"}, module
 
 
 def test_no_modules_import_each_other():

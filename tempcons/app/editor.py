@@ -22,12 +22,12 @@ from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.kept_noise import change_at_strength_1, generator_for_edit
 from tempcons.editing.load import load_edit
-from tempcons.editing.plan import PlannedLayer
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.family import Family, load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.person import Person, Rendered, edit_person, invert_person
+from tempcons.planning.plan import PlannedLayer
 from tempcons.preflight import fetch_files, pick_device
 from tempcons.results import Aligned, Clip, Edited, Rendering, anchor_windows
 from tempcons.settings.cli import report_errors

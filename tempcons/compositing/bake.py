@@ -13,7 +13,6 @@ import numpy as np
 from tempcons.compositing.displacement import fit_displacement
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.keyframes import Keyframes, frame_quality
-from tempcons.compositing.settings import SurfaceConfig
 from tempcons.compositing.surface import CHART, DARK, LIGHT_BLUR, OCCLUSION_RAMP, Surface, chart_points, visible_skin
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
@@ -22,6 +21,7 @@ from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh,
 from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
+from tempcons.settings.surface import SurfaceConfig
 
 log = logging.getLogger(__name__)
 

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from tempcons.errors import ConfigError, check_number
+from tempcons.settings.surface import SurfaceConfig
 
 
 @dataclass(frozen=True)
@@ -54,19 +55,6 @@ class StitchConfig:
         if self.detail and self.tuning is not None:
             finding = "stitch.detail and stitch.tuning are both set"
             raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")
-
-
-@dataclass(frozen=True)
-class SurfaceConfig:
-    """What a surface layer takes over from the generator's edit."""
-
-    displacement: float = 1.0  # factor of its change of shape; 0 keeps the person's own
-    contrast: float = 1.0  # factor of the structure that it adds, such as wrinkles
-    keep_tone: bool = False  # without its change of the whole face's colour
-
-    def __post_init__(self) -> None:
-        check_number("edit.surface.displacement", self.displacement, 0)
-        check_number("edit.surface.contrast", self.contrast, 0)
 
 
 LayerKind = Literal["surface", "accessory", "replacement"]

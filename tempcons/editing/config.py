@@ -9,7 +9,6 @@ from typing import Any, Literal
 
 import yaml
 
-from tempcons.compositing.settings import SurfaceConfig
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.clip import require_package
 from tempcons.results import Domain, Part, Span
@@ -17,6 +16,7 @@ from tempcons.settings.cli import CONF
 from tempcons.settings.edit_names import Request, resolve
 from tempcons.settings.prompts import check_length
 from tempcons.settings.quoting import is_description
+from tempcons.settings.surface import SurfaceConfig
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
 

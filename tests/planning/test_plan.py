@@ -10,7 +10,7 @@ from small_family import small_clip, small_family
 from template_face import geometry_of
 from tiny_family import FACE
 
-from tempcons.editing.plan import plan_layers
+from tempcons.planning.plan import plan_layers
 
 
 def plan(*settings, worn=(False, False, False)):

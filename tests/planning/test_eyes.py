@@ -3,8 +3,8 @@
 import torch
 
 from tempcons.api import compose
-from tempcons.editing.eyes import spares_eyes
 from tempcons.family import load_family
+from tempcons.planning.eyes import spares_eyes
 
 
 def test_only_edits_about_the_eyes_replace_them():

@@ -11,10 +11,10 @@ import yaml
 
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
 from tempcons.editing.config import FILES, EditConfig, EditSource
-from tempcons.editing.eyes import spares_eyes
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
+from tempcons.planning.eyes import spares_eyes
 from tempcons.results import Part
 
 log = logging.getLogger(__name__)
@@ -45,7 +45,7 @@ class EditProbe:
     _known: dict[str, bool] = field(default_factory=dict)
 
     def spares_eyes(self, part: EditConfig) -> bool:
-        """See :func:`~tempcons.editing.eyes.spares_eyes`."""
+        """See :func:`~tempcons.planning.eyes.spares_eyes`."""
         usual = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
         if (key := repr(usual)) not in self._known:
             self._known[key] = spares_eyes(usual, self.family)

@@ -1,0 +1,1 @@
+"""Planning, between editing and compositing: which layers an edit becomes on a given person."""
