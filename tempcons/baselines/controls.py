@@ -1,7 +1,7 @@
-"""Trivial ways to lower the warping error (``metrics.controls=true``).
+"""Controls: trivial ways to lower the warping error (``metrics.controls=true``).
 
-Smoothing the codes over time freezes motion; averaging warped neighbours is hard to beat on neighbouring
-frames, but does little over long ranges. A method has to be better than both, all in all.
+Smoothing the codes over time freezes motion. Averaging warped neighbours is hard to beat on neighbouring frames, but
+does little over long ranges. A useful method must beat both when all metrics are considered.
 """
 
 from collections.abc import Iterator
@@ -22,15 +22,15 @@ CONTROLS = ("smoothed_codes", "flow_warped_mean")
 
 
 def controls(edited: Edited, context: Context) -> dict[str, Frames]:
-    """Frames of both controls, by the names in ``CONTROLS``; no scene sees another's frames."""
+    """Return the frames of both controls by the names in ``CONTROLS``. Each scene is processed separately."""
     family = context.family
 
     def make(folder: Path) -> None:
         codes = torch.cat([smooth_codes(edited.codes[scene]) for scene in scenes])
         render_frames(edited.generator, codes, folder / "smoothed_codes.npy", family.device)
         family.to_device()
-        where = family.measuring_flow, family.device
-        means = (mean for scene in scenes for mean in flow_warped_mean(edited.frames, scene, *where))
+        flow_args = family.measuring_flow, family.device
+        means = (mean for scene in scenes for mean in flow_warped_mean(edited.frames, scene, *flow_args))
         write_frames(folder / "flow_warped_mean.npy", (len(edited.frames), *edited.frames.size), means)
 
     scenes = [slice(scene.start, scene.stop) for scene in edited.scenes]
@@ -39,7 +39,7 @@ def controls(edited: Edited, context: Context) -> dict[str, Frames]:
 
 
 def smooth_codes(codes: Tensor, sigma: float = 1.0) -> Tensor:
-    """Codes (T, L, D) smoothed over time by a Gaussian of ``sigma`` frames; the ends are repeated outside."""
+    """Smooth codes (T, L, D) over time with a Gaussian of ``sigma`` frames, padding with the end values."""
     smooth = gaussian_filter1d(codes.detach().double().cpu().numpy(), sigma, axis=0, mode="nearest")
     return torch.from_numpy(smooth).to(codes)
 
@@ -48,15 +48,15 @@ def smooth_codes(codes: Tensor, sigma: float = 1.0) -> Tensor:
 def flow_warped_mean(
     frames: Frames, scene: slice, flow: FlowNetwork, device: torch.device | str = "cpu"
 ) -> Iterator[Tensor]:
-    """Images (1, 3, H, W) of a scene, each averaged with its two neighbours warped to it where they are visible."""
-    positions = range(len(frames))[scene]
-    for t in positions:
-        here = frames.images([t]).to(device)
-        total, weight = here.clone(), torch.ones_like(here[:, :1])
-        for neighbour in {t - 1, t + 1} & set(positions):
-            there = frames.images([neighbour]).to(device)
-            forward, backward = flow.pair(here, there)
+    """Yield each image (1, 3, H, W) of a scene, averaged with its two warped neighbours where they are visible."""
+    indices = range(len(frames))[scene]
+    for t in indices:
+        image = frames.images([t]).to(device)
+        total, weight = image.clone(), torch.ones_like(image[:, :1])
+        for neighbour in {t - 1, t + 1} & set(indices):
+            other = frames.images([neighbour]).to(device)
+            forward, backward = flow.pair(image, other)
             visible = visible_xu(forward, backward)
-            total += warp(there, forward)[0] * visible
+            total += warp(other, forward)[0] * visible
             weight += visible
         yield total / weight

@@ -21,7 +21,7 @@ class DeepVideoPrior(PartialCheckpointModule):
     """Fits a U-Net from the original to the edited frames of one video. No flow is used.
 
     Source: Lei, Xing and Chen, "Blind Video Temporal Consistency via Deep Video Prior", NeurIPS 2020.
-    Differs: the perceptual distance is LPIPS; there, absolute differences of VGG-19's features.
+    Unlike the original, which compares VGG-19 features, this uses LPIPS as the perceptual distance.
     """
 
     trained = ("network",)
@@ -33,16 +33,16 @@ class DeepVideoPrior(PartialCheckpointModule):
         self.network.to(memory_format=torch.channels_last)  # a fifth faster on a CPU
 
     def forward(self, images: Tensor) -> Tensor:
-        """Consistent images (B, 3, H, W) of the original ones; both in [-1, 1]."""
+        """Map original images (B, 3, H, W) to consistently edited ones; both are in [-1, 1]."""
         return 2 * self.network((images + 1) / 2) - 1
 
     def training_step(self, batch: list[Tensor], batch_idx: int) -> Tensor:
         settings = self.settings
-        # At half the resolution until the last fifth of the epochs.
+        # Train at half resolution until the last fifth of the epochs.
         coarse = settings.coarse_to_fine and self.current_epoch < (settings.epochs + 1) * 4 // 5 - 1
         original, edited = (images[..., ::2, ::2] if coarse else images for images in batch)
         output = self(original)
-        loss = (output - edited).abs().mean() / 2  # in units of the range, as the released code's
+        loss = (output - edited).abs().mean() / 2  # on the scale [0, 1], as in the released code
         if settings.lambda_perceptual:
             loss = loss + settings.lambda_perceptual * self.distance(output.clamp(-1, 1), edited).mean()
         self.log("loss", loss.detach(), on_epoch=True, on_step=False, batch_size=1)
@@ -55,15 +55,15 @@ class DeepVideoPrior(PartialCheckpointModule):
 def fit_video_prior(
     module: DeepVideoPrior, original: Frames, edited: Frames, trainer: TrainerConfig, folder: Path, device: torch.device
 ) -> None:
-    """Fit the network, one frame a step in order, and write its T frames to ``folder/frames.npy``."""
+    """Fit the network on one frame per step, in order, and write its T frames to ``folder/frames.npy``."""
 
-    def load(positions: list[int]) -> list[Tensor]:
-        return [frames.images(positions) for frames in (original, edited)]
+    def load(indices: list[int]) -> list[Tensor]:
+        return [frames.images(indices) for frames in (original, edited)]
 
     loader: DataLoader = DataLoader(range(len(original)), collate_fn=load)  # type: ignore[arg-type]
     fit(module, loader, folder, trainer, "deep video prior", epochs=module.settings.epochs)
     module.to(device)
     with torch.no_grad():
         starts = range(0, len(original), BATCH)
-        images = (module(original.images(slice(at, at + BATCH)).to(device)).clamp(-1, 1) for at in starts)
+        images = (module(original.images(slice(i, i + BATCH)).to(device)).clamp(-1, 1) for i in starts)
         write_frames(folder / "frames.npy", (len(original), *original.size), images)

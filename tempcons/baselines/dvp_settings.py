@@ -1,4 +1,4 @@
-"""Settings of Deep Video Prior, which are checked before Lightning loads."""
+"""Settings of Deep Video Prior. This module can be imported without Lightning."""
 
 from dataclasses import dataclass
 
@@ -7,12 +7,12 @@ from tempcons.errors import check_number
 
 @dataclass(frozen=True)
 class PriorSettings:
-    """How the network is built and trained."""
+    """Architecture and training settings of the network."""
 
-    epochs: int  # passes over the clip, one step a frame
+    epochs: int  # passes over the clip, one step per frame
     lr: float  # learning rate of Adam
-    lambda_perceptual: float  # weight of LPIPS next to the mean absolute difference
-    coarse_to_fine: bool  # train on every second pixel of both directions for four fifths of the epochs
+    lambda_perceptual: float  # weight of LPIPS, which is added to the mean absolute difference
+    coarse_to_fine: bool  # train at half resolution for the first four fifths of the epochs
     width: int  # channels of the network's first level
 
     def __post_init__(self) -> None:

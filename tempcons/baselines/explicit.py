@@ -1,4 +1,4 @@
-"""Codes optimised one by one: phase 1 without its MLP (Xu 2022, Fig. 6)."""
+"""Per-frame optimisation of the latent codes: phase 1 without its MLP (Xu 2022, Fig. 6)."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -15,7 +15,7 @@ from tempcons.results import Edited
 
 
 class FreeResiduals(nn.Module):
-    """A residual of its own for each of the codes (T, L, D), in place of the MLP."""
+    """Replaces the MLP with a separate learnable residual for each of the codes (T, L, D)."""
 
     codes: Tensor
 
@@ -25,7 +25,7 @@ class FreeResiduals(nn.Module):
         self.residuals = nn.Parameter(torch.zeros_like(codes))
 
     def forward(self, codes: Tensor) -> Tensor:
-        """Residuals (B, L, D) of some of the codes."""
+        """Look up the residuals (B, L, D) of a batch of the clip's codes."""
         distances = (codes[:, None] - self.codes).abs().flatten(2).amax(dim=2)
         return self.residuals[distances.argmin(dim=1)]
 
@@ -33,7 +33,7 @@ class FreeResiduals(nn.Module):
 def optimise_codes(
     edited: Edited, target: Frames | None, recipe: Recipe, context: Context, lr: float, folder: Path
 ) -> Tensor:
-    """(T, L, D) codes with the smallest L_I (Eq. 3), from those of the direct edit."""
+    """Minimise L_I (Eq. 3) over the codes (T, L, D), starting from the direct edit, and return them."""
     recipe = replace(recipe, alpha=1.0, phase1=replace(recipe.phase1, lr=lr))
     module = LatentMLPPhase(edited.generator, FreeResiduals(edited.codes), context.family.perceptual, recipe)
     fit_phase("phase1", module, edited, edited.codes, target, context, folder)

@@ -1,4 +1,4 @@
-"""Baselines: methods that a run's result is compared with, in the same table. Their fields are their settings."""
+"""Baselines: other methods, shown in the same table as a run's result. A baseline's fields are its settings."""
 
 import re
 from abc import ABC, abstractmethod
@@ -21,23 +21,23 @@ from tempcons.results import Edited, Latents
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.render import render_frames
 
-# Names that a run's own videos have.
-TAKEN = ("input", "direct", "phase1", "phase2", "controls", "side_by_side", *CONTROLS)
+# Names of a run's own videos, which a baseline can't use.
+RESERVED_NAMES = ("input", "direct", "phase1", "phase2", "controls", "side_by_side", *CONTROLS)
 
 
 class Baseline(ABC):
-    """A method for the same edit."""
+    """Another method that makes the same edit."""
 
     def official_weights(self, family: str) -> list[str]:
-        """Names of the downloads it needs."""
+        """Return the names of the weights that this baseline needs to download."""
         return []
 
     @abstractmethod
     def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
-        """T frames, position by position those of the direct edit, which started from ``latents``.
+        """Return T frames that correspond to those of the direct edit, which was made from ``latents``.
 
         Raises:
-            KeyboardInterrupt: stopped; what is trained resumes from its last epoch.
+            KeyboardInterrupt: stopped by the user; training resumes from its last epoch.
         """
 
 
@@ -61,9 +61,9 @@ class DeepVideoPriorBaseline(PriorSettings, Baseline):
 
 @dataclass(frozen=True)
 class ExplicitBaseline(Baseline):
-    """Every frame's code optimised by itself under the losses of phase 1 (Xu 2022, Fig. 6)."""
+    """Optimises each frame's code separately with the losses of phase 1 (Xu 2022, Fig. 6)."""
 
-    lr: float  # of Adam, in the units of the codes
+    lr: float  # learning rate of Adam, in the units of the codes
 
     def __post_init__(self) -> None:
         check_number("baselines.wplus.lr", self.lr, 0, above=True)
@@ -85,7 +85,7 @@ class ExplicitBaseline(Baseline):
 
 @dataclass(frozen=True)
 class EditBaseline(Baseline):
-    """The same change by another edit, frame by frame: the Latent Transformer (Xu 2022, Section 4.5)."""
+    """Applies another editing method frame by frame: the Latent Transformer (Xu 2022, Section 4.5)."""
 
     edit: EditConfig
 
@@ -108,7 +108,7 @@ class EditBaseline(Baseline):
 
 @dataclass(frozen=True)
 class ExternalBaseline(Baseline):
-    """What another tool made of the clip: a video, or a folder of frames."""
+    """The output of another tool for the same clip: a video, or a folder of frames."""
 
     path: str
 
@@ -128,20 +128,20 @@ KINDS = {"dvp": DeepVideoPriorBaseline, "wplus": ExplicitBaseline, "latent_trans
 
 
 def parse_baselines(values: Any, build: Callable[[type, dict[str, Any], str], Any]) -> dict[str, Baseline]:
-    """Baselines by name; a path under any other name holds the results of another tool.
+    """Build the baselines by name. An entry whose value is a path is the output of another tool.
 
     Raises:
-        TempconsError: an unknown baseline, wrong settings, or a path that isn't there.
+        TempconsError: an unknown baseline, wrong settings, or a path that doesn't exist.
     """
-    found: dict[str, Baseline] = {}
+    baselines: dict[str, Baseline] = {}
     for name, value in values.items():
-        if name in TAKEN or not re.fullmatch(r"[A-Za-z]\w*", name):
+        if name in RESERVED_NAMES or not re.fullmatch(r"[A-Za-z]\w*", name):
             raise ConfigError("config", f"a baseline can't be called {name!r}", "choose another name, such as dvp2")
         if isinstance(value, str):
-            found[name] = ExternalBaseline(value)
+            baselines[name] = ExternalBaseline(value)
         elif name in KINDS:
-            found[name] = build(KINDS[name], value, f"baselines.{name}")
+            baselines[name] = build(KINDS[name], value, f"baselines.{name}")
         else:
             hint = f"{near_names(name, KINDS)}; results of another tool: +baselines.NAME=PATH"
             raise ConfigError("config", f"no baseline {name!r}", hint)
-    return found
+    return baselines

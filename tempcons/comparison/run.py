@@ -1,4 +1,4 @@
-"""``tempcons compare``: any tools' edits of one video, scored on the face and shown on one page."""
+"""``tempcons compare``: scores the face in any tools' edits of one video, and shows them on one page."""
 
 import logging
 from collections.abc import Iterator, Mapping, Sequence
@@ -25,27 +25,28 @@ from tempcons.metrics.table import cells, print_table
 from tempcons.preflight import prepare_run
 from tempcons.report.full_frames import PER_FRAME, compare_full_frames
 from tempcons.report.page import Video, templates
-from tempcons.report.report import FULL_COLUMNS, draw_chart, provenance
+from tempcons.report.report import FULL_COLUMNS, build_chart, provenance
 from tempcons.results import Aligned, Clip
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 
 log = logging.getLogger(__name__)
 
 SOURCE = "source"
-MOST_FRAMES = 300  # without clip.num_frames; the face of each frame and video takes 1 MB of memory
+MAX_FRAMES = 300  # unless clip.num_frames is set; each face crop of each video takes 1 MB of memory
 CHARTS = {
-    "Flicker to the next frame, beyond the source's": "flicker",
+    "Flicker to the next frame, minus the source's": "flicker",
     "Change of the face (0 to 255)": "change",
-    "Error of the mouth's opening, in heights of the face": "lip_error",
+    "Error of the mouth's opening, in face heights": "lip_error",
 }
 
 
 @dataclass(frozen=True)
-class Matched:
+class MatchedVideos:
     """A source and its edits, reduced to the frames that all of them show."""
 
     source: Clip
-    videos: dict[str, Clip]  # by name, the source first; with its frame ids and size, at the smallest one's resolution
+    # By name, the source first. All have the source's frame ids and size, and the detail of the smallest video.
+    videos: dict[str, Clip]
     notes: list[str]  # what was corrected or left out
 
 
@@ -53,7 +54,7 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     """Score edits of ``config.clip``, write the report into a folder, and return the metrics by name.
 
     Args:
-        paths: videos or folders of images by name, which isn't "source".
+        paths: videos or folders of images, by name. The name "source" is reserved.
 
     Raises:
         TempconsError: something the user can fix.
@@ -66,7 +67,7 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     network = identity.load_face_network(device) if has_identity else None
     context = Context(load_family(config.family, device), cache, config.trainer)
     geometry = estimate_geometry(matched.source, align(matched.source, config.align, context), cache)
-    # Users' names are no file names.
+    # Number the clips, because names given by the user may not be valid file names.
     clips = {
         SOURCE if name == SOURCE else str(number): clip for number, (name, clip) in enumerate(matched.videos.items())
     }
@@ -86,48 +87,53 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     write_json(folder / "manifest.json", {**provenance(measured, matched.source, context), "videos": dict(paths)})
     print_table(f"the face in {len(geometry)} frames", metrics, columns, baseline=SOURCE)
     if not has_identity:
-        print("Identity is not measured: metrics.identity=true fetches its network (110 MB)")
+        print("Identity is not measured: metrics.identity=true downloads its network (110 MB)")
     return metrics
 
 
-def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> Matched:
+def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> MatchedVideos:
     """Read a source and its edits, and match their frames and sizes.
 
     Raises:
-        InputError: one can't be read or doesn't show the source, or they have too few frames in common.
+        InputError: a video can't be read or doesn't match the source, or the videos share too few frames.
     """
-    whole = read_clip(replace(config, start=0, end=None, stride=1, num_frames=None), cache)
+    full_source = read_clip(replace(config, start=0, end=None, stride=1, num_frames=None), cache)
     edits = {name: read_clip(ClipConfig(path), cache) for name, path in paths.items()}
-    for clip in (whole, *edits.values()):
+    for clip in (full_source, *edits.values()):
         if len(clip.frames) < FEWEST:
             raise InputError("compare", f"{clip.source.name} is a single picture", "give videos, or folders of frames")
-    matches = {name: match_frames(clip, whole) for name, clip in edits.items()}
+    matches = {name: match_frames(clip, full_source) for name, clip in edits.items()}
     notes = [f"{name}: {text}; corrected" for name, frames in matches.items() if (text := describe_match(frames))]
-    wanted = config.frame_ids(whole.timestamps_s)
-    ids = [frame_id for frame_id in wanted if all(frame_id in frames for frames in matches.values())]
+    requested = config.frame_ids(full_source.timestamps_s)
+    ids = [frame_id for frame_id in requested if all(frame_id in frames for frames in matches.values())]
     if len(ids) < FEWEST:
         spans = ", ".join(f"{name} shows {min(frames)} to {max(frames)}" for name, frames in matches.items())
-        finding = f"{len(ids)} of the chosen frames of {whole.source.name} are in all videos: {spans}"
+        finding = f"{len(ids)} of the chosen frames of {full_source.source.name} are in all videos: {spans}"
         raise InputError("compare", finding, "give edits of the same part, and check clip.start and clip.end")
-    if len(ids) < len(wanted):
-        notes.append(f"{len(ids)} of the source's {len(wanted)} frames are in all videos; the others are left out")
-    if config.num_frames is None and len(ids) > MOST_FRAMES:
+    if len(ids) < len(requested):
+        notes.append(f"{len(ids)} of the source's {len(requested)} frames are in all videos; the others are left out")
+    if config.num_frames is None and len(ids) > MAX_FRAMES:
         notes.append(
-            f"the first {MOST_FRAMES} of {len(ids)} frames are scored; clip.start and clip.num_frames take others"
+            f"the first {MAX_FRAMES} of {len(ids)} frames are scored; use clip.start and clip.num_frames for others"
         )
-        ids = ids[:MOST_FRAMES]
-    source = replace(whole.select(ids), fps=whole.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
+        ids = ids[:MAX_FRAMES]
+    source = replace(full_source.select(ids), fps=full_source.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
     videos = {SOURCE: source} | {name: edits[name].select([matches[name][i] for i in ids]) for name in edits}
     sizes = {name: clip.frames.size for name, clip in videos.items()}
     smallest = min(sizes.values())
     if len(set(sizes.values())) > 1:
         listed = ", ".join(f"{name} {width}x{height}" for name, (height, width) in sizes.items())
         notes.append(f"the sizes differ ({listed}); all are scored at {smallest[1]}x{smallest[0]}")
-    return Matched(source, {name: _like_source(clip, source, smallest) for name, clip in videos.items()}, notes)
+    return MatchedVideos(
+        source, {name: _resize_to_source(clip, source, smallest) for name, clip in videos.items()}, notes
+    )
 
 
-def _like_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
-    """A clip's pictures in the source's place, with no more detail than ``resolution`` (H, W): blur hides flicker."""
+def _resize_to_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
+    """Give a clip the source's size and metadata, after reducing its detail to ``resolution`` (H, W).
+
+    Blur hides flicker, so all videos must be scored with the same amount of detail.
+    """
 
     def decode(first: int) -> Iterator[np.ndarray]:
         for frame in clip.frames.select(range(first, len(clip.frames))).stream():
@@ -138,10 +144,10 @@ def _like_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
 
 
 def _aligned_crops(clip: Clip, aligned: Aligned) -> Frames:
-    """A clip's faces, cropped where the source's are."""
+    """Crop a clip's faces with the source's alignment."""
     frames = clip.frames.select(np.searchsorted(clip.frame_ids, aligned.frame_ids)).stream()
     size = aligned.frames.size[0]
-    return Frames(np.stack([crop_face(*place, size) for place in zip(frames, aligned.quads, strict=True)]))
+    return Frames(np.stack([crop_face(*args, size) for args in zip(frames, aligned.quads, strict=True)]))
 
 
 def write_report(
@@ -150,7 +156,7 @@ def write_report(
     """Write ``report.html``, ``metrics.json`` and ``per_frame.csv``.
 
     Args:
-        copies: by name, the source first; from :func:`~tempcons.report.full_frames.compare_full_frames`.
+        copies: preview videos by name, the source first, from :func:`~tempcons.report.full_frames.compare_full_frames`.
     """
     per_frame = pd.read_csv(copies[SOURCE].with_name(PER_FRAME), dtype={"video": str})
     per_frame["video"] = per_frame["video"].map({path.stem: name for name, path in copies.items()})
@@ -160,13 +166,13 @@ def write_report(
     videos = [Video.read(path, title=name) for name, path in copies.items()]
     page = templates.get_template("compare.html").render(
         title=f"Edits compared: {', '.join(edits)}",
-        subtitle=f"{len(videos[0].info)} frames. All videos play together.",
+        subtitle=f"{len(videos[0].info)} frames. All videos play in sync.",
         clock=videos[0],
         videos=videos,
         notes=notes,
         table=cells(metrics, columns, SOURCE),
         variants=edits,
-        charts=[draw_chart(title, key, 1.0, rows) for title, key in CHARTS.items()],
+        charts=[build_chart(title, key, 1.0, rows) for title, key in CHARTS.items()],
     )
     folder.mkdir(parents=True, exist_ok=True)
     per_frame.to_csv(folder / PER_FRAME, index=False)

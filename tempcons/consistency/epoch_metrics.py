@@ -13,17 +13,17 @@ from tempcons.metrics.quality import sharpness
 from tempcons.results import Edited
 from tempcons.warp import downscale, visible_xu
 
-PAIRS = 2  # measured after an epoch; the table has all
+MEASURED_PAIRS = 2  # frame pairs measured after an epoch; the final table covers all pairs
 
 
 class EpochMetrics(pl.Callback):
-    """Renders some frames after an epoch and logs what the run's table has, at the size of the flow.
+    """Renders a few frames after an epoch and logs the main metrics of the final table, at the flow's resolution.
 
     Args:
         edited: the direct edit; no pair across a cut is measured.
         codes: (T, L, D) codes that the phase renders.
         family: flow and perceptual networks.
-        every: epochs between two measurements; 0 for none.
+        every: epochs between two measurements; 0 disables them.
     """
 
     def __init__(self, edited: Edited, codes: Tensor, family: Family, every: int) -> None:
@@ -35,22 +35,22 @@ class EpochMetrics(pl.Callback):
             pl_module.log_dict(self.measure(pl_module), rank_zero_only=True)
 
     def measure(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:
-        """Means over some pairs of neighbours, spread over the clip, as the phase renders them now."""
+        """Render a few evenly spaced neighbour pairs with the current weights, and average their metrics."""
         family, size = self.family, self.family.flow_size
-        errors, distances, sharp, direct_sharp = WarpError(), [], [], []
+        errors, distances, sharpnesses, direct_sharpnesses = WarpError(), [], [], []
         pairs = neighbour_pairs(self.edited.scenes)
-        for pair in map(list, pairs[:: math.ceil(len(pairs) / PAIRS)]):
+        for pair in map(list, pairs[:: math.ceil(len(pairs) / MEASURED_PAIRS)]):
             images = pl_module.render(self.codes[pair].to(pl_module.device)).clamp(-1, 1)  # type: ignore[operator]
-            # As the table measures them, in 8 bits.
+            # Quantise to 8 bits, like the frames that the final table measures.
             images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
             direct = downscale(self.edited.frames.images(pair).to(images), size)
             distances.append(family.perceptual(images, direct))
-            sharp.append(sharpness(images))
-            direct_sharp.append(sharpness(direct))
+            sharpnesses.append(sharpness(images))
+            direct_sharpnesses.append(sharpness(direct))
             forward, backward = family.measuring_flow.pair(images[:1], images[1:])
             errors.update(images[:1].cpu(), images[1:].cpu(), forward.cpu(), visible_xu(forward, backward).cpu())
         return {
             "e_warp": errors.compute().float(),
             "lpips": torch.cat(distances).mean(),
-            "sharpness": torch.cat(sharp).mean() / torch.cat(direct_sharp).mean().clamp_min(1e-12),
+            "sharpness": torch.cat(sharpnesses).mean() / torch.cat(direct_sharpnesses).mean().clamp_min(1e-12),
         }

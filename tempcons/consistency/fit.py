@@ -1,4 +1,4 @@
-"""Training of a phase on pairs of frames."""
+"""The training loop that both phases share, and their cache keys."""
 
 from dataclasses import asdict
 from pathlib import Path
@@ -19,7 +19,7 @@ from tempcons.results import Edited
 from tempcons.training.callbacks import EpochRecord
 from tempcons.training.fit import fit
 
-# Settings of a recipe that the other phase alone reads: a sweep over lambda_r runs phase 1 once.
+# Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
 ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "phase1")
 ONLY_PHASE2 = (
     "lambda_r",
@@ -34,11 +34,11 @@ ONLY_PHASE2 = (
 
 
 def phase_key(phase: str, recipe: Recipe, context: Context) -> dict[str, Any]:
-    """What the result of "phase1" or "phase2" depends on, next to the edited video."""
-    unread = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
-    read = {k: v for k, v in asdict(recipe).items() if k not in (*unread, "recipe")}
+    """Return everything that the result of "phase1" or "phase2" depends on, apart from the edited video."""
+    unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
+    used = {name: value for name, value in asdict(recipe).items() if name not in (*unused, "recipe")}
     networks = context.family.cache_key("perceptual", "flow", "measuring_flow")
-    return {"recipe": read, "trainer": context.trainer.cache_key(), "seed": context.seed, **networks}
+    return {"recipe": used, "trainer": context.trainer.cache_key(), "seed": context.seed, **networks}
 
 
 def fit_phase(
@@ -50,16 +50,16 @@ def fit_phase(
     context: Context,
     folder: Path,
 ) -> None:
-    """Fit a phase over the pairs of the edited video; it ends on the CPU.
+    """Train a phase on frame pairs of the edited video, and leave the module on the CPU.
 
     Args:
         name: "phase1" or "phase2".
-        module: the phase.
+        module: the phase to train.
         edited: the direct edit.
         codes: (T, L, D) codes that the phase renders.
-        target: frames that the recipe pulls to, if it does.
+        target: frames for the target loss; None if the recipe has none.
         context: networks, trainer, seed and loggers.
-        folder: for the checkpoint.
+        folder: where the checkpoint, epoch metrics and masks are written.
     """
     recipe, family, trainer, seed = module.recipe, context.family, context.trainer, context.seed
     torch.manual_seed(seed)

@@ -1,4 +1,4 @@
-"""The callback that gives a phase the flow and masks of a rendered pair (Xu 2022, Section 3.2)."""
+"""Optical flow and masks of a rendered frame pair (Xu 2022, Section 3.2)."""
 
 from dataclasses import dataclass
 from functools import cached_property
@@ -15,11 +15,11 @@ from tempcons.warp import downscale, round_trip_error, warp
 
 
 class RenderedPair:
-    """Images of B pairs as rendered now; what several losses look at is computed once.
+    """The images of B pairs in the current step. Values that several losses need are computed once.
 
     Args:
         images: (2B, 3, H, W) in [-1, 1], the B anchors first.
-        size: side in px at which flow is computed.
+        size: resolution in px at which flow is computed.
         lpips: perceptual network.
     """
 
@@ -33,7 +33,7 @@ class RenderedPair:
 
     @cached_property
     def small(self) -> Tensor:
-        """The images at the size of the flow."""
+        """The images at the flow's resolution."""
         return downscale(self.images, self.size)
 
     @cached_property
@@ -42,41 +42,41 @@ class RenderedPair:
         return self.features if self.small is self.images else self.lpips.features(self.small)
 
     def distance(self, others: Tensor) -> Tensor:
-        """(2B,) perceptual distance to other images."""
+        """Return the (2B,) perceptual distances to other images: LPIPS plus the mean absolute difference."""
         perceptual = self.lpips.distance_of_features(self.features, self.lpips.features(others))
-        return perceptual + colour_map(self.images, others).mean((1, 2, 3))
+        return perceptual + colour_difference(self.images, others).mean((1, 2, 3))
 
     def distance_map(self, others: Tensor) -> Tensor:
-        """(2B, 1, H, W) spatial perceptual distance to other images, of the same size or at that of the flow."""
-        same = others.shape == self.images.shape
-        own, features = (self.images, self.features) if same else (self.small, self.small_features)
+        """Return the (2B, 1, H, W) per-pixel perceptual distance to images at full or at the flow's resolution."""
+        is_full_size = others.shape == self.images.shape
+        images, features = (self.images, self.features) if is_full_size else (self.small, self.small_features)
         perceptual = self.lpips.map_of_features(features, self.lpips.features(others), others.shape[-2:])
-        return perceptual + colour_map(own, others)
+        return perceptual + colour_difference(images, others)
 
 
 @dataclass(frozen=True)
 class PairFlow:
-    """Flow and masks of B pairs at the size of the flow, each on its own frame's grid, anchors first."""
+    """Flow and masks of B pairs at the flow's resolution S, each on its own frame's pixel grid, anchors first."""
 
     flow: Tensor  # (2B, 2, S, S) px, to the other frame of the pair
     error: Tensor  # (2B, 1, S, S) round-trip error in px
     visible: Tensor  # (2B, 1, S, S) M^vis, 0 where the flow leaves the image
-    mask: Tensor  # (2B, 1, S, S) fused mask M, 0 likewise
-    warped: Tensor  # (2B, 3, S, S) the other frame on this one's grid
-    to_input: Tensor | None  # (2B, 1, H, W) spatial distance to the aligned input; None out-of-domain
+    mask: Tensor  # (2B, 1, S, S) fused mask M, 0 where the flow leaves the image
+    warped: Tensor  # (2B, 3, S, S) the other frame of the pair, warped onto this one
+    input_distance: Tensor | None  # (2B, 1, H, W) per-pixel distance to the aligned input; None out-of-domain
     difference: Tensor | None  # (2B, 1, H, W) M^PD; None out-of-domain
 
 
 class FlowMaskCallback(pl.Callback):
     """Computes flow and masks of rendered pairs inside the training graph.
 
-    It attaches itself to the phase as ``flow_masks``. With a differentiable flow network gradients run through flow
-    and warp into the images.
+    The callback attaches itself to the phase as ``flow_masks``. With a differentiable flow network, gradients pass
+    through the flow and the warp into the images.
 
     Args:
         flow: flow network.
-        size: side in px at which flow is computed; images are brought there by area averaging.
-        recipe: sharpness of the visibility, and whether masks carry gradients.
+        size: resolution in px at which flow is computed; images are downscaled to it by area averaging.
+        recipe: provides k of the visibility mask, and whether masks are detached.
     """
 
     def __init__(self, flow: FlowNetwork, size: int, recipe: Recipe) -> None:
@@ -90,30 +90,30 @@ class FlowMaskCallback(pl.Callback):
             self.flow.to(pl_module.device)
 
     def __call__(self, pair: RenderedPair, inputs: Tensor | None) -> PairFlow:
-        """Flow and masks of a pair.
+        """Compute the flow and masks of rendered pairs.
 
         Args:
             pair: rendered images.
-            inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD means nothing.
+            inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
-        flow, back = torch.cat([forward, backward]), torch.cat([backward, forward])
-        error = round_trip_error(flow, back)
-        warped, inside = warp(torch.cat([frame, anchor]), flow)
-        to_input = difference = small_difference = None
+        flow, reverse_flow = torch.cat([forward, backward]), torch.cat([backward, forward])
+        error = round_trip_error(flow, reverse_flow)
+        warped, in_bounds = warp(torch.cat([frame, anchor]), flow)
+        input_distance = difference = small_difference = None
         if inputs is not None:
-            to_input = pair.distance_map(inputs)
-            difference = self._mask(difference_mask(to_input))
+            input_distance = pair.distance_map(inputs)
+            difference = self._maybe_detach(difference_mask(input_distance))
             small_difference = downscale(difference, self.size)
-        visible = self._mask(visibility_mask(error, self.recipe.visibility))
-        mask = fuse_masks(visible, small_difference) * inside
-        return PairFlow(flow, error, visible * inside, mask, warped, to_input, difference)
+        visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
+        mask = fuse_masks(visible, small_difference) * in_bounds
+        return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 
-    def _mask(self, mask: Tensor) -> Tensor:
+    def _maybe_detach(self, mask: Tensor) -> Tensor:
         return mask.detach() if self.recipe.detach_masks else mask
 
 
-def colour_map(x: Tensor, y: Tensor) -> Tensor:
-    """(B, 1, H, W) mean absolute difference of colours."""
+def colour_difference(x: Tensor, y: Tensor) -> Tensor:
+    """Return the (B, 1, H, W) absolute difference of two images, averaged over channels."""
     return (x - y).abs().mean(dim=1, keepdim=True)

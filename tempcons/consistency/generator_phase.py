@@ -1,4 +1,4 @@
-"""Phase 2: the generator is tuned, the codes of phase 1 stay (Xu 2022, Section 3.3)."""
+"""Phase 2: fine-tune the generator, with the latent codes of phase 1 fixed (Xu 2022, Section 3.3)."""
 
 import copy
 from collections.abc import Callable
@@ -28,13 +28,13 @@ class GeneratorTunePhase(ConsistencyPhase):
     """Minimises L_II over the generator's weights.
 
     Args:
-        generator: renders the direct edit; a copy is tuned, the original kept for L_r.
-        sample_codes: (n, random source) to (n, L, D) plausible codes W_z.
-        alpha_interp: distance of W_r from the codes, in their units.
+        generator: the generator of the direct edit. A copy is tuned; the original is the reference of L_r.
+        sample_codes: maps (n, random generator) to (n, L, D) random latent codes W_z.
+        alpha_interp: distance in W+ between W_r and a frame's code.
         lpips: perceptual network of the losses.
-        recipe: weights of the losses.
-        in_domain: Eq. 5, else Eq. 8 with the last layers frozen.
-        seed: of the sampled codes; the step number is mixed in, so that a resumed run draws the same.
+        recipe: loss weights and optimiser settings.
+        in_domain: if true, minimise Eq. 5; otherwise Eq. 8, with the last layers frozen.
+        seed: seed of the sampled codes. It is combined with the step number, so a resumed run samples the same codes.
     """
 
     trained = ("generator",)
@@ -65,57 +65,57 @@ class GeneratorTunePhase(ConsistencyPhase):
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
         r, codes = self.recipe, stack_pair(batch["codes"])
-        pair, flow = self.pair(self.generator.synthesis(codes), batch)
+        pair, flow = self.flow_and_masks(self.generator.synthesis(codes), batch)
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
             **self.added_losses(pair, batch),
         }
-        if flow.to_input is not None and flow.difference is not None:
-            losses["m"] = r.lambda_m * outside_mask_loss(flow.to_input, flow.difference, r.outside_power)
+        if flow.input_distance is not None and flow.difference is not None:
+            losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
         if r.lambda_r:
             # Evaluated every ``regularise_every`` steps, and scaled by that number (lazy regularisation).
             is_due = self.global_step % r.regularise_every == 0
             scaled = r.regularise_every * self.local_regularisation(codes) if is_due else codes.new_zeros(())
             losses["r"] = r.lambda_r * scaled
-        return self.total(losses)
+        return self.sum_and_log(losses)
 
     def local_regularisation(self, codes: Tensor) -> Tensor:
-        """L_r (Eq. 7) at a code near one frame of each pair, the anchor's and the other's in turn."""
-        random = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
-        base = codes.chunk(2)[self.global_step // self.recipe.regularise_every % 2]
-        near = nearby_codes(base, self.sample_codes(len(base), random).to(base), self.alpha_interp)
+        """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""
+        rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
+        frame_codes = codes.chunk(2)[self.global_step // self.recipe.regularise_every % 2]
+        w_r = nearby_codes(frame_codes, self.sample_codes(len(frame_codes), rng).to(frame_codes), self.alpha_interp)
         with torch.no_grad():
-            old = self.original.synthesis(near, "none")
-        new = self.generator.synthesis(near, "none")
-        distance = RenderedPair(new, self.generator.size, self.lpips).distance(old.clamp(-1, 1))
-        return local_regularisation_loss(distance, old, new)
+            original_images = self.original.synthesis(w_r, "none")
+        tuned_images = self.generator.synthesis(w_r, "none")
+        distance = RenderedPair(tuned_images, self.generator.size, self.lpips).distance(original_images.clamp(-1, 1))
+        return local_regularisation_loss(distance, original_images, tuned_images)
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
-        """(B, L, D) codes to images of the generator as tuned now."""
+        """Render (B, L, D) codes with the generator's current weights."""
         return self.generator.synthesis(codes)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        return self.optimiser([p for p in self.generator.parameters() if p.requires_grad], self.recipe.phase2)
+        return self.build_optimiser([p for p in self.generator.parameters() if p.requires_grad], self.recipe.phase2)
 
 
-def freeze_last_layers(generator: FaceGenerator, share: float) -> None:
-    """Freeze the last ``share`` of the synthesis layers; the paper freezes 8 of 18 (Section 3.3)."""
-    layers = generator.n_latent - 1
-    if frozen := round(share * layers):
-        for parameter in generator.layer_parameters(layers - frozen):
+def freeze_last_layers(generator: FaceGenerator, fraction: float) -> None:
+    """Freeze the last ``fraction`` of the synthesis layers; the paper freezes 8 of 18 (Section 3.3)."""
+    num_layers = generator.n_latent - 1
+    if num_frozen := round(fraction * num_layers):
+        for parameter in generator.layer_parameters(num_layers - num_frozen):
             parameter.requires_grad_(False)
 
 
 def tune_generator(edited: Edited, codes: Tensor, target: Frames | None, recipe: Recipe, context: Context) -> Rendering:
-    """Phase 2: the generator, tuned so that the frames agree along their flow.
+    """Run phase 2: tune the generator so that the frames are consistent along their flow. The result is cached.
 
     Args:
         edited: the direct edit.
-        codes: (T, L, D) codes of phase 1, or the direct edit's without it.
-        target: frames that the recipe pulls to; None for the paper's.
-        recipe: weights of the losses.
+        codes: (T, L, D) codes of phase 1, or those of the direct edit if phase 1 is skipped.
+        target: frames for the target loss; None for the paper's recipe.
+        recipe: loss weights and optimiser settings.
         context: networks, cache, trainer, seed and loggers.
 
     Raises:

@@ -29,11 +29,11 @@ class LatentMLPPhase(ConsistencyPhase):
     """Minimises L_I over the weights of the MLP f.
 
     Args:
-        generator: renders the direct edit; frozen.
-        mapper: f, (B, L, D) codes to (B, L, D) residuals.
+        generator: the generator of the direct edit; frozen.
+        mapper: the MLP f, which maps (B, L, D) codes to (B, L, D) residuals.
         lpips: perceptual network of the losses.
-        recipe: weights of the losses, and the step alpha.
-        thumbnails: stand in for the generator while the MLP learns; None: it draws itself.
+        recipe: loss weights, optimiser settings and the step size alpha.
+        proxy: low-resolution network that replaces the generator during training; None uses the generator.
     """
 
     trained = ("mapper",)
@@ -44,28 +44,32 @@ class LatentMLPPhase(ConsistencyPhase):
         mapper: nn.Module,
         lpips: FeatureDistance,
         recipe: Recipe,
-        thumbnails: Thumbnails | None = None,
+        proxy: Thumbnails | None = None,
     ) -> None:
         super().__init__(lpips, recipe)
         self.generator = generator.requires_grad_(False).eval()
-        self.mapper, self.thumbnails = mapper, thumbnails
-        self.before: dict[int, Tensor] = {}  # thumbnails of the direct edit, by frame id
+        self.mapper, self.proxy = mapper, proxy
+        self.proxy_cache: dict[int, Tensor] = {}  # the proxy's rendering of the direct edit, by frame id
 
     def at_rendered_size(self, batch: Batch) -> Batch:
-        """The batch with images as large as those of :meth:`draw`."""
-        size = (self.thumbnails or self.generator).size
+        """Downscale the batch's images to the resolution of :meth:`render_refined`."""
+        size = (self.proxy or self.generator).size
         return {
-            name: torch.stack([downscale(two, size) for two in x]) if x.ndim == 5 else x for name, x in batch.items()
+            name: torch.stack([downscale(pair, size) for pair in values]) if values.ndim == 5 else values
+            for name, values in batch.items()
         }
 
-    def draw(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
-        """Images of refined codes (B, L, D); by thumbnails, the direct edit with what they show of the update."""
-        if self.thumbnails is None:
+    def render_refined(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
+        """Render refined codes (B, L, D), with gradients.
+
+        With a proxy, the result is the direct edit plus the change that the code update causes in the proxy's images.
+        """
+        if self.proxy is None:
             return self.generator.synthesis(refined)
         for frame_id, code in zip(frame_ids, codes, strict=True):
-            if frame_id not in self.before:
-                self.before[frame_id] = self.thumbnails.synthesis(code[None])
-        return direct + self.thumbnails.synthesis(refined) - torch.cat([self.before[at] for at in frame_ids])
+            if frame_id not in self.proxy_cache:
+                self.proxy_cache[frame_id] = self.proxy.synthesis(code[None])
+        return direct + self.proxy.synthesis(refined) - torch.cat([self.proxy_cache[i] for i in frame_ids])
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
@@ -73,36 +77,38 @@ class LatentMLPPhase(ConsistencyPhase):
         residual = self.mapper(codes)
         refined = update_codes(codes, residual, r.alpha)
         direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0
-        ids = [] if self.thumbnails is None else stack_pair(batch["frame_ids"]).tolist()
-        images = torch.cat([direct[:fixed], self.draw(refined[fixed:], codes[fixed:], direct[fixed:], ids[fixed:])])
-        pair, flow = self.pair(images, batch)
+        ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
+        images = torch.cat(
+            [direct[:fixed], self.render_refined(refined[fixed:], codes[fixed:], direct[fixed:], ids[fixed:])]
+        )
+        pair, flow = self.flow_and_masks(images, batch)
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
             **self.added_losses(pair, batch),
             "rf": r.lambda_rf * residual_loss(residual),
         }
-        return self.total(losses)
+        return self.sum_and_log(losses)
 
     @torch.no_grad()
     def refine(self, codes: Tensor) -> Tensor:
-        """(T, L, D) codes after the update of Eq. 2, with the MLP as it is now."""
+        """Apply the update of Eq. 2 to (T, L, D) codes, with the MLP's current weights."""
         return update_codes(codes, self.mapper(codes), self.recipe.alpha)
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
-        """(B, L, D) codes of the direct edit to images with the update applied."""
+        """Refine (B, L, D) codes of the direct edit and render them with the generator."""
         return self.generator.synthesis(self.refine(codes))
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
         settings, steps = self.recipe.phase1, int(self.trainer.estimated_stepping_batches)
         if isinstance(self.mapper, MotionMapper):
             return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule, WARM_UP)
-        return self.optimiser(self.mapper.parameters(), settings)
+        return self.build_optimiser(self.mapper.parameters(), settings)
 
 
-def new_mapper(edited: Edited, recipe: Recipe) -> nn.Module:
-    """The recipe's MLP, untrained."""
+def build_mapper(edited: Edited, recipe: Recipe) -> nn.Module:
+    """Create the untrained MLP that the recipe selects."""
     if recipe.mapper == "motion":
         return MotionMapper(edited.codes, typical_codes(edited.generator), recipe.mapper_init)
     return LevelsMapper(edited.generator.style_dim, edited.generator.n_latent, init=recipe.mapper_init)
@@ -111,14 +117,14 @@ def new_mapper(edited: Edited, recipe: Recipe) -> nn.Module:
 def refine_latents(
     edited: Edited, target: Frames | None, recipe: Recipe, context: Context, shown: range | None = None
 ) -> Rendering:
-    """Phase 1: the direct edit's codes, refined so that the frames agree along their flow.
+    """Run phase 1: refine the direct edit's codes so that the frames are consistent along their flow. Cached.
 
     Args:
         edited: the direct edit.
-        target: frames that the recipe pulls to; None for the paper's.
-        recipe: weights of the losses.
+        target: frames for the target loss; None for the paper's recipe.
+        recipe: loss weights and optimiser settings.
         context: networks, cache, trainer, seed and loggers.
-        shown: positions of the only frames to draw, as phase 2 needs the codes alone; None: all.
+        shown: indices of the frames to render (phase 2 needs only the codes); None renders all.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
@@ -126,10 +132,10 @@ def refine_latents(
     family, shown = context.family, shown or range(len(edited.codes))
 
     def make(folder: Path) -> None:
-        torch.manual_seed(context.seed)  # the steps before may have come from the cache
-        is_imitated = recipe.thumbnails and edited.domain == "in" and family.flow_size <= Thumbnails.size
-        thumbnails = family.thumbnails(edited.generator) if is_imitated else None
-        module = LatentMLPPhase(edited.generator, new_mapper(edited, recipe), family.perceptual, recipe, thumbnails)
+        torch.manual_seed(context.seed)  # earlier stages may have been cached, which leaves another random state
+        use_proxy = recipe.thumbnails and edited.domain == "in" and family.flow_size <= Thumbnails.size
+        proxy = family.thumbnails(edited.generator) if use_proxy else None
+        module = LatentMLPPhase(edited.generator, build_mapper(edited, recipe), family.perceptual, recipe, proxy)
         fit_phase("phase1", module, edited, edited.codes, target, context, folder)
         save_codes(folder / "codes.safetensors", module.refine(edited.codes))
         codes = saved_codes(folder / "codes.safetensors")

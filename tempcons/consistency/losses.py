@@ -1,10 +1,10 @@
-"""The paper's masks and losses, one function each; L_r (Eq. 7), which pivotal tuning has too, is imported.
+"""The paper's masks and losses, one function each. L_r (Eq. 7) is imported, because pivotal tuning uses it too.
 
-Equations are those of Xu, AlBahar, Huang, "Temporally Consistent Semantic Video Editing", ECCV 2022. A pair is an
-anchor frame and another frame i; tensors of both are stacked, (2B, ...), the B anchors first.
+Equation numbers refer to Xu, AlBahar, Huang, "Temporally Consistent Semantic Video Editing", ECCV 2022. A pair is an
+anchor frame and another frame i. The tensors of B pairs are stacked to (2B, ...), the B anchors first.
 
-Where the paper has LPIPS, distances here are LPIPS plus the mean absolute difference: LPIPS hardly sees colour and
-brightness, which a small generator would let drift (:class:`tempcons.consistency.flow_masks.RenderedPair`).
+Where the paper uses LPIPS, this code uses LPIPS plus the mean absolute difference. LPIPS is insensitive to colour and
+brightness, which would drift with a small generator (:class:`tempcons.consistency.flow_masks.RenderedPair`).
 """
 
 import torch
@@ -14,7 +14,7 @@ from tempcons.training.losses import local_regularisation_loss as local_regulari
 
 
 def masked_mean(values: Tensor, mask: Tensor) -> Tensor:
-    """Mean of (B, 1, H, W) values over their masks, pair by pair, then over the batch; 0 for an empty mask."""
+    """Average (B, 1, H, W) values over each sample's mask, then over the batch. An empty mask gives 0."""
     dims = (1, 2, 3)
     return ((values * mask).sum(dims) / mask.sum(dims).clamp_min(1e-6)).mean()
 
@@ -30,12 +30,12 @@ def difference_mask(distance_to_input: Tensor) -> Tensor:
 
 
 def fuse_masks(visible: Tensor, difference: Tensor | None) -> Tensor:
-    """M = clamp(M^vis + M^PD, 0, 1); out-of-domain, without M^PD, M^vis alone. Source: Section 3.2."""
+    """M = clamp(M^vis + M^PD, 0, 1). Out-of-domain there is no M^PD, so M = M^vis. Source: Section 3.2."""
     return visible if difference is None else (visible + difference).clamp(0, 1)
 
 
 def photometric_loss(distance: Tensor, mask: Tensor) -> Tensor:
-    """L_photo (Eq. 1): distance of each frame to the other one warped onto it, where the mask allows.
+    """L_photo (Eq. 1): masked distance between each frame and the other frame of its pair, warped onto it.
 
     Args:
         distance: (2B, 1, H, W) spatial LPIPS of frames and warped frames.
@@ -46,10 +46,10 @@ def photometric_loss(distance: Tensor, mask: Tensor) -> Tensor:
 
 
 def cycle_loss(error: Tensor, visible: Tensor) -> Tensor:
-    """L_eps (Eq. 3, 5, 8): round-trip error of the flow in px, (2B, 1, H, W), where it is visible.
+    """L_eps (Eq. 3, 5, 8): mean round-trip error (2B, 1, H, W) of the flow in px, over visible pixels.
 
-    The paper writes a norm over all pixels. Those that are hidden or leave the image have errors of many px that no
-    edit can mend, so the mean is weighted by visibility, as the released code does.
+    The paper writes a norm over all pixels. Pixels that are occluded or leave the image have large errors that no edit
+    can fix, so the mean is weighted by visibility, as in the released code.
     """
     return 2 * masked_mean(error, visible)
 
@@ -60,13 +60,13 @@ def update_codes(codes: Tensor, residual: Tensor, alpha: float) -> Tensor:
 
 
 def residual_loss(residual: Tensor) -> Tensor:
-    """L_rf (Eq. 4): size of the residuals f(W), (2B, L, D), as a mean absolute value."""
+    """L_rf (Eq. 4): mean absolute value of the residuals f(W), (2B, L, D)."""
     return 2 * residual.abs().mean()
 
 
 def outside_mask_loss(distance_to_input: Tensor, difference: Tensor, power: float = 1.0) -> Tensor:
-    """L_M (Eq. 6): distance to the aligned input where the edit changes nothing, weighted by (1 - M^PD)^p.
+    """L_M (Eq. 6): distance to the aligned input outside the edited region, weighted by (1 - M^PD)^p.
 
-    A masked mean, as in the released code, so that it doesn't depend on how much of the face is edited.
+    This is a masked mean, as in the released code, so it doesn't depend on how much of the face is edited.
     """
     return 2 * masked_mean(distance_to_input, (1 - difference).pow(power))

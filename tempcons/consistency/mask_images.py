@@ -1,4 +1,4 @@
-"""Flow and masks of a few pairs at the end of a phase, for people to look at."""
+"""Saves the flow and masks of a few pairs at the end of a phase, for the report."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,13 +13,13 @@ from tempcons.results import Edited
 from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state
 
-FILE = "masks.safetensors"
-COUNT = 2
+MASKS_FILE = "masks.safetensors"
+SAVED_PAIRS = 2
 
 
 @dataclass(frozen=True)
 class PairMasks:
-    """A frame of a pair with its anchor, at the size of the flow."""
+    """One frame with its flow to the anchor and its masks, at the flow's resolution S."""
 
     image: Tensor  # (3, S, S) in [-1, 1], as rendered at the end of the phase
     flow: Tensor  # (2, S, S) px, to the anchor
@@ -29,41 +29,42 @@ class PairMasks:
 
 
 class MaskImages(pl.Callback):
-    """Writes flow and masks of a few pairs, spread over the clip, when a phase ends.
+    """Saves the flow and masks of a few evenly spaced pairs when a phase ends.
 
     Args:
-        folder: of the phase.
+        folder: the phase's cache folder.
         edited: the direct edit.
         codes: (T, L, D) codes that the phase renders.
     """
 
     def __init__(self, folder: Path, edited: Edited, codes: Tensor) -> None:
-        self.path, self.edited, self.codes = folder / FILE, edited, codes
+        self.path, self.edited, self.codes = folder / MASKS_FILE, edited, codes
 
     @torch.no_grad()
     def on_fit_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if not trainer.is_global_zero:
             return
-        pl_module.to(trainer.strategy.root_device)  # where the flow network is; by now Lightning has it on the CPU
+        # Lightning has moved the module to the CPU by now; move it back to the flow network's device.
+        pl_module.to(trainer.strategy.root_device)
         pairs = anchor_pairs(self.edited.windows)
-        found: dict[str, Tensor] = {}
-        for anchor, frame in (pairs[at] for at in evenly_spaced(len(pairs), COUNT)):
-            both = [anchor, frame]
-            batch = {"input": self.edited.aligned.images(both)[None].to(pl_module.device)}
-            images = pl_module.render(self.codes[both].to(pl_module.device))  # type: ignore[operator]
-            pair, flow = pl_module.pair(images, batch if self.edited.domain == "in" else {})  # type: ignore[operator]
+        tensors: dict[str, Tensor] = {}
+        for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
+            indices = [anchor, frame]
+            batch = {"input": self.edited.aligned.images(indices)[None].to(pl_module.device)}
+            images = pl_module.render(self.codes[indices].to(pl_module.device))  # type: ignore[operator]
+            pair, flow = pl_module.flow_and_masks(images, batch if self.edited.domain == "in" else {})  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:
                 parts["difference"] = downscale(flow.difference, pair.size)
-            name = int(self.edited.frame_ids[frame])
-            found |= {f"{name}.{part}": value[1].cpu().half() for part, value in parts.items()}
-        save_state(self.path, found, {})
+            frame_id = int(self.edited.frame_ids[frame])
+            tensors |= {f"{frame_id}.{part}": value[1].cpu().half() for part, value in parts.items()}
+        save_state(self.path, tensors, {})
 
 
 def load_masks(folder: Path) -> dict[int, PairMasks]:
-    """Masks by frame id, in order, that a phase wrote into its folder."""
+    """Load the masks that a phase saved in its folder, sorted by frame id."""
     by_frame: dict[int, dict[str, Tensor]] = {}
-    for name, tensor in load_state(folder / FILE)[0].items():
+    for name, tensor in load_state(folder / MASKS_FILE)[0].items():
         frame_id, _, part = name.partition(".")
         by_frame.setdefault(int(frame_id), {"difference": None})[part] = tensor.float()  # type: ignore[dict-item]
     return {frame_id: PairMasks(**by_frame[frame_id]) for frame_id in sorted(by_frame)}

@@ -1,7 +1,7 @@
-"""The MLP of phase 1 in ``recipe=tempcons``: it reads how a frame differs from the others.
+"""The MLP of phase 1 in ``recipe=tempcons``. Its input is a frame's deviation from the clip's mean code.
 
-The codes of a clip are nearly the same, so an MLP that reads them whole gives nearly the same residual to all frames.
-This one reads their principal components, and learns by preconditioned gradients, as the codes themselves did.
+The codes of a clip are nearly identical, so an MLP on the raw codes gives nearly the same residual for all frames. This
+MLP takes their principal components instead. It is trained with preconditioned gradients, as in the inversion.
 """
 
 import torch
@@ -11,38 +11,43 @@ from torch import Tensor, nn
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import TypicalCodes
 
-COMPONENTS, HIDDEN, ROWS = 16, 64, 8  # that it reads; units; of the codes that it moves, as the others hold colours
-MEMORY, WARM_UP = 128, 8  # gradients; steps until the preconditioner has seen enough of them
-STEP = 0.15  # standard deviations of W by which a pair moves its residuals at a learning rate of 1
+COMPONENTS = 16  # principal components in the input
+HIDDEN_UNITS = 64
+UPDATED_ROWS = 8  # leading rows of W+ that are updated; the later rows control colour
+GRADIENT_HISTORY = 128  # gradients that the preconditioner stores
+WARM_UP = 8  # steps until the preconditioner has seen enough gradients
+STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
 
 
 class MotionMapper(nn.Module):
-    """(B, L, D) codes to (B, L, D) residuals.
+    """Maps (B, L, D) codes to (B, L, D) residuals.
 
     Args:
-        codes: (T, L, D) of the clip.
-        typical: coordinates in which it learns.
-        init: "zero", or "random" for small residuals at first.
+        codes: (T, L, D) codes of the clip, from which the principal components are computed.
+        typical: the whitened latent space in which the output weights are learned.
+        init: "zero", or "random" to start with small residuals.
     """
 
     def __init__(self, codes: Tensor, typical: TypicalCodes, init: str = "zero") -> None:
         super().__init__()
-        moving = (codes - codes.mean(0)).flatten(1)
-        _, lengths, axes = torch.linalg.svd(moving, full_matrices=False)
-        axes = axes[:COMPONENTS].T / lengths[:COMPONENTS].clamp_min(1e-2).sqrt()  # half whitened
+        centred = (codes - codes.mean(0)).flatten(1)
+        _, singular_values, axes = torch.linalg.svd(centred, full_matrices=False)
+        axes = axes[:COMPONENTS].T / singular_values[:COMPONENTS].clamp_min(1e-2).sqrt()  # half whitened
         self.mean, self.typical = nn.Buffer(codes.mean(0)), typical
-        self.axes = nn.Buffer(axes / (moving @ axes).norm(dim=1).mean().clamp_min(1e-2))
-        self.hidden = nn.Parameter(torch.randn(axes.shape[1] + 1, HIDDEN))
-        self.output = nn.Parameter(torch.randn(HIDDEN, *codes[0, :ROWS].shape) * (STEP if init == "random" else 0))
-        self.preconditioner = Preconditioner(typical, self.output.shape[1], MEMORY)
+        self.axes = nn.Buffer(axes / (centred @ axes).norm(dim=1).mean().clamp_min(1e-2))
+        self.hidden = nn.Parameter(torch.randn(axes.shape[1] + 1, HIDDEN_UNITS))
+        self.output = nn.Parameter(
+            torch.randn(HIDDEN_UNITS, *codes[0, :UPDATED_ROWS].shape) * (STEP_SIZE if init == "random" else 0)
+        )
+        self.preconditioner = Preconditioner(typical, self.output.shape[1], GRADIENT_HISTORY)
 
     def forward(self, codes: Tensor) -> Tensor:
         with torch.autocast(codes.device.type, enabled=False):
             scores = F.pad((codes - self.mean).flatten(1) @ self.axes, (0, 1), value=0.5)
-            moved = torch.tensordot(F.normalize((scores @ self.hidden).tanh()), self.output, dims=1)
-            residual = self.preconditioner(moved) @ self.typical.axes.T
+            whitened_residual = torch.tensordot(F.normalize((scores @ self.hidden).tanh()), self.output, dims=1)
+            residual = self.preconditioner(whitened_residual) @ self.typical.axes.T
         return F.pad(residual, (0, 0, 0, len(self.mean) - residual.shape[1]))
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
-        """Plain descent: Adam would undo the preconditioning."""
-        return torch.optim.SGD(self.parameters(), lr * STEP * self.output[0].numel() / 2)
+        """Return plain SGD, because Adam would undo the preconditioning."""
+        return torch.optim.SGD(self.parameters(), lr * STEP_SIZE * self.output[0].numel() / 2)

@@ -15,28 +15,29 @@ from tempcons.training.gpu import gpu_problem
 Batch = dict[str, Tensor]
 Pair = tuple[int, int]
 
-ANCHOR_VISITS = {"anchor": 1, "neighbour": 0, "both": 2}  # in an epoch: neighbours differ little, and teach less
+# How often each anchor pair occurs in an epoch. Neighbouring frames differ little, so they give less training signal.
+ANCHOR_REPEATS = {"anchor": 1, "neighbour": 0, "both": 2}
 
 
 def anchor_pairs(windows: Sequence[AnchorWindow]) -> list[Pair]:
-    """(anchor, i) for every other frame of a window, and (anchor, next anchor) of windows that overlap."""
+    """Return (anchor, i) for each frame i of a window, and (anchor, next anchor) for overlapping windows."""
     pairs = [(window.anchor, i) for window in windows for i in window.frames if i != window.anchor]
-    for one, other in pairwise(windows):
-        if other.frames.start < one.frames.stop and one.anchor != other.anchor:
-            pairs.append((one.anchor, other.anchor))
+    for earlier, later in pairwise(windows):
+        if later.frames.start < earlier.frames.stop and earlier.anchor != later.anchor:
+            pairs.append((earlier.anchor, later.anchor))
     return list(dict.fromkeys(pairs))
 
 
 def neighbour_pairs(scenes: Sequence[range]) -> list[Pair]:
-    """(i, i + 1) for neighbouring frames of one scene."""
+    """Return (i, i + 1) for all neighbouring frames within a scene."""
     return [(i, i + 1) for scene in scenes for i in scene[:-1]]
 
 
 class PairDataset(Dataset):
-    """Codes and images of pairs of frames, by position: what :class:`AnchorPairDataModule` batches."""
+    """The codes and images of frame pairs, which :class:`AnchorPairDataModule` batches."""
 
     def __init__(self, edited: Edited, codes: Tensor, pairs: str, target: Frames | None) -> None:
-        self.pairs = anchor_pairs(edited.windows) * ANCHOR_VISITS[pairs]
+        self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
         self.codes, self.frame_ids = codes, edited.frame_ids
         self.videos = {"direct": edited.frames}
@@ -49,13 +50,13 @@ class PairDataset(Dataset):
         return len(self.pairs)
 
     def __getitem__(self, index: int) -> Batch:
-        both = list(self.pairs[index])
-        images = {name: video.images(both) for name, video in self.videos.items()}
-        return {"frame_ids": torch.from_numpy(self.frame_ids[both]), "codes": self.codes[both], **images}
+        pair = list(self.pairs[index])
+        images = {name: video.images(pair) for name, video in self.videos.items()}
+        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 
 
 class AnchorPairDataModule(pl.LightningDataModule):
-    """Samples (anchor, i) frame pairs, and neighbours if asked for, from a cached edited video.
+    """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
     ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first.
@@ -63,11 +64,11 @@ class AnchorPairDataModule(pl.LightningDataModule):
     Args:
         edited: the direct edit.
         codes: (T, L, D) codes to train on: the edit's in phase 1, those of phase 1 in phase 2.
-        pairs: "anchor", "neighbour" or "both", of which anchors' pairs are visited twice.
-        target: frames that the phases are pulled to.
-        pairs_per_step: B, on each device.
-        seed: of the order, which depends on seed and epoch alone, so that a resumed run sees the same pairs.
-        workers: processes that read ahead.
+        pairs: "anchor", "neighbour" or "both"; with "both", anchor pairs occur twice per epoch.
+        target: frames for the target loss.
+        pairs_per_step: batch size B per device.
+        seed: seed of the shuffling. The order depends only on seed and epoch, so a resumed run sees the same pairs.
+        workers: number of data loader processes.
     """
 
     def __init__(
@@ -85,11 +86,11 @@ class AnchorPairDataModule(pl.LightningDataModule):
         self.pairs_per_step, self.seed, self.workers = pairs_per_step, seed, workers
 
     def train_dataloader(self) -> DataLoader:
-        world, rank = (self.trainer.world_size, self.trainer.global_rank) if self.trainer else (1, 0)
+        world_size, rank = (self.trainer.world_size, self.trainer.global_rank) if self.trainer else (1, 0)
         return DataLoader(
             self.dataset,
             batch_size=self.pairs_per_step,
-            sampler=DistributedSampler(self.dataset, world, rank, seed=self.seed),
+            sampler=DistributedSampler(self.dataset, world_size, rank, seed=self.seed),
             num_workers=self.workers,
             pin_memory=gpu_problem() is None,
             persistent_workers=self.workers > 0,
@@ -97,5 +98,5 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
 
 def stack_pair(values: Tensor) -> Tensor:
-    """(B, 2, ...) to (2B, ...): the anchors first."""
+    """Reshape (B, 2, ...) to (2B, ...), with the B anchors first."""
     return values.transpose(0, 1).flatten(0, 1)

@@ -1,4 +1,4 @@
-"""What both phases share: flow and masks of a rendered pair, the sum of the losses, the optimiser."""
+"""Base class of both phases: flow and masks of a rendered pair, the total loss and the optimiser."""
 
 from collections.abc import Iterable
 
@@ -20,7 +20,7 @@ class ConsistencyPhase(PartialCheckpointModule):
 
     Args:
         lpips: perceptual network of the losses.
-        recipe: weights of the losses.
+        recipe: loss weights and optimiser settings.
     """
 
     flow_masks: FlowMaskCallback
@@ -29,13 +29,13 @@ class ConsistencyPhase(PartialCheckpointModule):
         super().__init__()
         self.lpips, self.recipe = lpips, recipe
 
-    def pair(self, images: Tensor, batch: Batch) -> tuple[RenderedPair, PairFlow]:
-        """Rendered images (2B, 3, H, W) of a batch, and flow and masks between them."""
+    def flow_and_masks(self, images: Tensor, batch: Batch) -> tuple[RenderedPair, PairFlow]:
+        """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
         pair = RenderedPair(images, self.flow_masks.size, self.lpips)
         return pair, self.flow_masks(pair, stack_pair(batch["input"]) if "input" in batch else None)
 
     def added_losses(self, pair: RenderedPair, batch: Batch) -> dict[str, Tensor]:
-        """The weighted losses that the paper doesn't have; none where their weights are 0."""
+        """Return the weighted losses that are not in the paper. Terms with weight 0 are skipped."""
         r, losses = self.recipe, {}
         if r.lambda_target:
             losses["target"] = r.lambda_target * pair.distance(stack_pair(batch["target"])).mean()
@@ -43,14 +43,14 @@ class ConsistencyPhase(PartialCheckpointModule):
             losses["sharp"] = r.lambda_sharp * sharpness_loss(pair.images, stack_pair(batch["direct"]))
         return losses
 
-    def total(self, losses: dict[str, Tensor]) -> Tensor:
-        """Sum of weighted losses, which are logged as means over the epoch."""
+    def sum_and_log(self, losses: dict[str, Tensor]) -> Tensor:
+        """Sum the weighted losses, and log each as its mean over the epoch."""
         loss = torch.stack(list(losses.values())).sum()
         logged = {f"loss/{name}": value.detach() for name, value in losses.items()} | {"loss": loss.detach()}
         self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
         return loss
 
-    def optimiser(self, parameters: Iterable[nn.Parameter], settings: PhaseSettings) -> OptimizerLRScheduler:
-        """Adam, and Muon for kernels where they have a rate of their own, with the phase's schedule."""
+    def build_optimiser(self, parameters: Iterable[nn.Parameter], settings: PhaseSettings) -> OptimizerLRScheduler:
+        """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels."""
         optimiser = Muon(parameter_groups(parameters, settings.lr, settings.kernel_lr), lr=settings.lr, fused=True)
         return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)

@@ -1,4 +1,4 @@
-"""Settings of the phases, in a module that loads without Lightning."""
+"""Settings of the two phases. This module can be imported without Lightning."""
 
 from dataclasses import dataclass
 from typing import Literal
@@ -9,47 +9,47 @@ from tempcons.training.settings import Schedule
 
 @dataclass(frozen=True)
 class PhaseSettings:
-    """How one phase is optimised."""
+    """Optimiser settings of one phase."""
 
-    lr: float  # learning rate of Adam, or of the "motion" mapper's plain descent
-    epochs: int  # an epoch visits every pair, or as many as ``steps`` allow
-    schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short rise, then down to 0
+    lr: float  # learning rate of Adam, or of SGD for the "motion" mapper
+    epochs: int  # an epoch is one pass over the pairs, unless ``steps`` limits it
+    schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short warm-up, then decay to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
-    steps: int | None = None  # optimiser steps in an epoch, at most; None: no limit
+    steps: int | None = None  # maximum number of optimiser steps per epoch; None: no limit
 
 
 @dataclass(frozen=True, kw_only=True)
 class Recipe:
-    """Weights of the objective (Eq. 3, 5, 8) for one edit, and how it is minimised."""
+    """Loss weights (Eq. 3, 5, 8) and training settings for one edit."""
 
-    recipe: str  # names the recipe in logs and tables; it selects nothing
-    alpha: float  # step of the code update (Eq. 2)
+    recipe: str  # label for logs and tables; it has no effect on training
+    alpha: float  # step size of the code update (Eq. 2)
     lambda_photo: float  # photometric loss (Eq. 1)
     lambda_eps: float  # flow consistency (Eq. 3, 5, 8)
     lambda_rf: float  # size of the residuals (Eq. 4); phase 1
     lambda_r: float  # local regularisation (Eq. 7); phase 2
     lambda_m: float  # similarity to the input outside the edit (Eq. 6); phase 2, in-domain
-    lambda_target: float  # pull to the target; not in the paper, 0 there
-    lambda_sharp: float  # as much local detail as the direct edit has; not in the paper, 0 there
-    # weights with which the target is solved (:mod:`tempcons.consistency.target`)
+    lambda_target: float  # distance to the target video; not in the paper
+    lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
+    # weights of the anchor term and the data term when solving for the target (:mod:`tempcons.consistency.target`)
     target_anchor: float
     target_data: float
-    pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" visits those twice
-    # phase 1 moves the other frame of a pair only; the anchor stays as the direct edit has it
+    pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
+    # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
     fixed_anchor: bool = False
-    pairs_per_step: int  # frame pairs on each device in one step
+    pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
-    frozen_share: float  # share of the last synthesis layers that stay as they are out-of-domain
+    frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
-    detach_masks: bool  # masks carry no gradient; else the loss also falls by masking pixels away
-    # first weights of the MLP, "zero" (phase 1 starts at the direct edit) or "random"
+    detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
+    # initialisation of the MLP: "zero" (phase 1 starts at the direct edit) or "random"
     mapper_init: Literal["zero", "random"]
-    mapper: Literal["levels", "motion"] = "levels"  # the MLP reads whole codes (the paper), or how they differ
-    thumbnails: bool = False  # phase 1 learns on thumbnails, where the generator has them
+    mapper: Literal["levels", "motion"] = "levels"  # MLP input: raw codes (the paper), or their principal components
+    thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
     phase2: PhaseSettings
 

@@ -1,7 +1,7 @@
-"""The target of ``recipe=tempcons``: the direct edit, made consistent along its own flow.
+"""The target video of ``recipe=tempcons``: the direct edit, made consistent along its own flow. Not in the paper.
 
-Pixels are solved for once, with flow that stays fixed; the phases then teach the generator to render them, which keeps
-the result among the images that a generator can make. Not in the paper.
+The pixels are optimised once, with fixed flow. The phases then train the generator to render them, which keeps the
+result within the range of the generator.
 """
 
 import math
@@ -24,20 +24,20 @@ from tempcons.runtime.progress import track
 from tempcons.runtime.threads import in_threads
 from tempcons.warp import downscale
 
-STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # of Adam, for so few steps
-SQUARED_WEIGHT = 10.0
+STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
+WARP_ERROR_WEIGHT = 10.0
 BATCH = 8
 
 
 def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | None:
-    """Frames that the phases are pulled to; None where the recipe gives them no weight."""
+    """Return the frames for the target loss, cached; None if ``lambda_target`` is 0."""
     if not recipe.lambda_target:
         return None
     family = context.family
 
     def make(folder: Path) -> None:
         family.to_device()
-        change = consistent_change(edited, recipe, family)
+        change = solve_correction(edited, recipe, family)
         write_frames(folder / "frames.npy", (len(change), *edited.frames.size), add_change(edited.frames, change))
 
     depends = {
@@ -48,10 +48,10 @@ def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | N
     return Frames.open(context.cache.get("target", depends, make) / "frames.npy")
 
 
-def consistent_change(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
-    """(T, 3, S, S) float16: what makes the direct edit consistent, solved window by window at the size of the flow.
+def solve_correction(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
+    """Return the correction (T, 3, S, S), float16, that makes the direct edit consistent.
 
-    Where windows overlap, one fades into the next.
+    Each window is solved separately at the flow's resolution. Overlapping windows are cross-faded.
     """
     size, count = family.flow_size, len(edited.frames)
     change, weights = torch.zeros(count, 3, size, size, dtype=torch.float16), torch.zeros(count, 1, 1, 1)
@@ -61,8 +61,8 @@ def consistent_change(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
             downscale_video(frames, span, size).to(family.device) for frames in (edited.frames, edited.aligned)
         )
         anchor = window.anchor - span.start
-        settings = recipe.target_anchor, recipe.target_data
-        video = consistent_video(direct, source, anchor, family.measuring_flow, *settings)
+        loss_weights = recipe.target_anchor, recipe.target_data
+        video = consistent_video(direct, source, anchor, family.measuring_flow, *loss_weights)
         fade = torch.arange(1, len(direct) + 1).minimum(torch.arange(len(direct), 0, -1)).view(-1, 1, 1, 1)
         change[span] += (fade * (video - direct).cpu()).half()
         weights[span] += fade
@@ -70,47 +70,47 @@ def consistent_change(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
 
 
 def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:
-    """(T, 3, S, S) frames at the size of the flow."""
+    """Return a span of frames as (T, 3, S, S) images at the flow's resolution."""
     starts = range(span.start, span.stop, BATCH)
-    return torch.cat([downscale(frames.images(slice(at, min(at + BATCH, span.stop))), size) for at in starts])
+    return torch.cat([downscale(frames.images(slice(i, min(i + BATCH, span.stop))), size) for i in starts])
 
 
 def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
-    """Batches of frames with a change of another size added."""
-    for at in range(0, len(frames), BATCH):
-        direct, own = frames.images(slice(at, at + BATCH)), change[at : at + BATCH].float()
-        yield direct + F.interpolate(own, direct.shape[-2:], mode="bilinear", align_corners=False)
+    """Yield batches of frames plus ``change``, which is resized to their resolution."""
+    for start in range(0, len(frames), BATCH):
+        direct, batch_change = frames.images(slice(start, start + BATCH)), change[start : start + BATCH].float()
+        yield direct + F.interpolate(batch_change, direct.shape[-2:], mode="bilinear", align_corners=False)
 
 
 def consistent_video(
     direct: Tensor, source: Tensor, anchor: int, flow: FlowNetwork, weight_anchor: float, weight_data: float
 ) -> Tensor:
-    """(T, 3, H, W) in [-1, 1]: near the direct edit, and the same along its flow.
+    """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
 
-    Minimises the squared differences of neighbouring frames along the flow, plus ``weight_anchor`` times those of every
+    Minimises the squared warping error between neighbouring frames, plus ``weight_anchor`` times that between each
     frame and the anchor, plus ``weight_data`` times the mean absolute difference to the direct edit. Needs about 10
     times the memory of ``direct``.
 
     Args:
         direct: (T, 3, H, W) the direct edit.
         source: (T, 3, H, W) the aligned input.
-        anchor: position of the anchor.
+        anchor: index of the anchor frame.
         flow: flow network.
         weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
     """
     count = len(direct)
     if count == 1:
         return direct
-    kinds = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
-    batches = [(pairs[at : at + BATCH], weight) for pairs, weight in kinds for at in range(0, count - 1, BATCH)]
-    along = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches, direct.device))
-    video, scale = direct.clone(), SQUARED_WEIGHT / direct[1:].numel()  # of a mean over the pairs of a kind
+    terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
+    batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
+    warps = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches, direct.device))
+    video, scale = direct.clone(), WARP_ERROR_WEIGHT / direct[1:].numel()  # each term is a mean over its pairs
     optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
     for step in track(range(STEPS), "solving the target", STEPS):
         optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
         video.grad = (video - direct).sign_().mul_(weight_data / video.numel())
-        slopes = in_threads(lambda pairs: pairs.slopes(video), along, direct.device)
-        for pairs, (_, weight), (first, second) in zip(along, batches, slopes, strict=True):
+        gradients = in_threads(lambda pairs: pairs.gradients(video), warps, direct.device)
+        for pairs, (_, weight), (first, second) in zip(warps, batches, gradients, strict=True):
             video.grad.index_add_(0, pairs.first, first, alpha=scale * weight)
             video.grad.index_add_(0, pairs.second, second, alpha=scale * weight)
         optimiser.step()

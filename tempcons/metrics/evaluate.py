@@ -1,7 +1,7 @@
-"""Measure a run's videos against its direct edit: what the rows of its table hold.
+"""Computes the rows of a run's metrics table by measuring its videos against the direct edit.
 
-Freezing, averaging and blurring all lower the warping error. So it comes with the error over long ranges, the
-distance to the direct edit, and sharpness and motion as shares of the direct edit's.
+Freezing, averaging and blurring all lower the warping error. It is therefore reported with the long-range error, the
+distance to the direct edit, and sharpness and motion relative to the direct edit.
 """
 
 from __future__ import annotations
@@ -34,8 +34,8 @@ if TYPE_CHECKING:  # measuring other tools' videos needs no family
 
 log = logging.getLogger(__name__)
 
-LONG_STEP = 4
-LEAST_CONTRAST = 2  # levels of 255; a frame with less is a single colour
+LONG_STEP = 4  # e_long compares the anchor with every fourth frame
+MIN_CONTRAST = 2  # intensity range (0 to 255) up to which a frame counts as a single colour
 
 METRICS = ("e_warp", "e_long", "motion_px", "motion", "distance", "sharpness_abs", "sharpness")
 
@@ -46,33 +46,32 @@ Value = float | None
 class VideoMetrics:
     """Metrics of one video."""
 
-    # metric -> value; None where it can't be measured. ``motion`` and ``sharpness`` are shares of the direct edit's, 1
-    # where they are kept. ``second_flow`` holds ``e_warp`` by the names of further flow networks.
+    # Metric -> value, or None if it can't be measured. ``motion`` and ``sharpness`` are relative to the direct edit (1
+    # means unchanged). ``second_flow`` holds ``e_warp`` for each additional flow network, by name.
     summary: dict[str, Any]
-    # one row per frame; errors of a pair are in the row of its first frame, those of the anchor's pairs in that of the
-    # other one
+    # One row per frame. A neighbour pair's errors are in its first frame's row, an anchor pair's in the other frame's.
     per_frame: list[dict[str, Any]]
-    problem: str = ""  # why nothing could be measured; empty where it could
+    problem: str = ""  # why nothing could be measured; empty on success
 
     def relative_to(self, direct: VideoMetrics) -> VideoMetrics:
-        """With motion and sharpness as shares of the direct edit's."""
-        shares = {"motion": "motion_px", "sharpness": "sharpness_abs"}
-        found = {name: safe_ratio(self.summary[of], direct.summary[of]) for name, of in shares.items()}
-        return replace(self, summary=self.summary | found)
+        """Return a copy with ``motion`` and ``sharpness`` relative to the direct edit."""
+        absolute_keys = {"motion": "motion_px", "sharpness": "sharpness_abs"}
+        ratios = {name: safe_ratio(self.summary[key], direct.summary[key]) for name, key in absolute_keys.items()}
+        return replace(self, summary=self.summary | ratios)
 
 
 class Evaluator:
-    """Measures videos that have the same frames as one direct edit.
+    """Measures videos whose frames correspond to those of one direct edit.
 
     Args:
         flows: flow networks, the main one first.
-        perceptual: distance between images (B, 3, H, W) in [-1, 1]; None measures none.
-        anchor: position of the anchor.
-        cuts: positions of frames that begin a new scene; no pair across one is measured.
-        flow_size: longer side in px at most for flow and warping errors, by area averaging.
+        perceptual: distance between images (B, 3, H, W) in [-1, 1]; None skips the distance.
+        anchor: index of the anchor frame.
+        cuts: indices of frames that start a new scene; pairs across a cut are skipped.
+        flow_size: maximum longer side in px for flow and warping errors; larger frames are area-downscaled.
 
     Raises:
-        InputError: an anchor outside the frames.
+        InputError: the anchor is out of range.
     """
 
     def __init__(
@@ -86,7 +85,9 @@ class Evaluator:
         device: torch.device | str = "cpu",
     ) -> None:
         if not 0 <= anchor < len(direct):
-            raise InputError("metrics", f"anchor {anchor} is not among {len(direct)} frames", "counted from 0")
+            raise InputError(
+                "metrics", f"anchor {anchor} is not among {len(direct)} frames", "frames are counted from 0"
+            )
         self.direct, self.flows, self.perceptual = direct, flows, perceptual
         self.flow_size, self.device = flow_size, device
         pairs = {
@@ -94,36 +95,37 @@ class Evaluator:
             "e_long": [(anchor, t) for t in range(anchor % LONG_STEP, len(direct), LONG_STEP) if t != anchor],
         }
         self.pairs = {
-            name: [pair for pair in found if not any(min(pair) < cut <= max(pair) for cut in cuts)]
-            for name, found in pairs.items()
+            name: [pair for pair in candidates if not any(min(pair) < cut <= max(pair) for cut in cuts)]
+            for name, candidates in pairs.items()
         }
 
     @torch.no_grad()
     def measure(self, frames: Frames, name: str = "video") -> VideoMetrics:
-        """Absolute metrics of ``frames``; :meth:`VideoMetrics.relative_to` adds the shares.
+        """Compute the absolute metrics of ``frames``; :meth:`VideoMetrics.relative_to` adds the relative ones.
 
-        All are None where a frame is a single colour or nothing ever changes: such a video has the lowest
-        warping error of all, and must not look good.
+        All metrics are None if a frame is a single colour or the video is static. Such a video has the lowest possible
+        warping error, and must not rank well.
 
         Raises:
-            InputError: another number of frames than the direct edit, or another size.
+            InputError: the frame count or size differs from the direct edit's.
         """
         check_same_clip(frames, self.direct, name, "direct edit")
         rows: list[dict[str, Any]] = [{"frame": t} for t in range(len(frames))]
         if problem := why_unmeasurable(frames):
-            nothing = {"second_flow": {flow.name: {"e_warp": None} for flow in self.flows[1:]}}
-            return VideoMetrics(dict.fromkeys(METRICS) | nothing, rows, problem)
-        summary = self._along_flow(frames, self.flows[0], rows, "e_warp", "e_long") | self._by_frame(frames, rows)
+            empty = {"second_flow": {flow.name: {"e_warp": None} for flow in self.flows[1:]}}
+            return VideoMetrics(dict.fromkeys(METRICS) | empty, rows, problem)
+        flow_metrics = self._flow_metrics(frames, self.flows[0], rows, "e_warp", "e_long")
+        summary = flow_metrics | self._frame_metrics(frames, rows)
         unused: list[dict[str, Any]] = [{} for _ in rows]
-        second = {flow.name: self._along_flow(frames, flow, unused, "e_warp") for flow in self.flows[1:]}
+        second = {flow.name: self._flow_metrics(frames, flow, unused, "e_warp") for flow in self.flows[1:]}
         return VideoMetrics(summary | {"second_flow": second}, rows)
 
     @torch.no_grad()
     def e_warp_lai2018(self, frames: Frames, source: Frames) -> Value:
-        """The mean over neighbours of :func:`e_warp_lai2018` along the flow of the aligned input video.
+        """Average :func:`e_warp_lai2018` over neighbouring frames, using the flow of the aligned input video.
 
         Raises:
-            InputError: an input of another length or size.
+            InputError: the input's frame count or size differs from the direct edit's.
         """
         check_same_clip(source, self.direct, "input", "direct edit")
         error = NanMean(e_warp_lai2018)
@@ -131,44 +133,46 @@ class Evaluator:
             error.update(*self._images(frames, *pair), *self.flows[0].pair(*self._images(source, *pair)))
         return running_mean(error)
 
-    def _along_flow(
+    def _flow_metrics(
         self, frames: Frames, flow: FlowNetwork, rows: list[dict[str, Any]], *names: str
     ) -> dict[str, Value]:
-        """Warping errors and motion with the flow of the video itself; fills the rows."""
+        """Compute warping errors and motion with the video's own flow. Writes per-frame values into ``rows``."""
 
         @torch.no_grad()
-        def of_pair(pair: tuple[int, int]) -> tuple[Value, Value]:
+        def measure_pair(pair: tuple[int, int]) -> tuple[Value, Value]:
             a, b = self._images(frames, *pair)
             forward, backward = flow.pair(a, b)
             visible = visible_xu(forward, backward)
-            return _value(e_warp(a, b, forward, visible)), _value(mean_motion(forward, visible))
+            return _none_if_nan(e_warp(a, b, forward, visible)), _none_if_nan(mean_motion(forward, visible))
 
         for name in names:
             pairs = self.pairs[name]
-            for (first, second), (error, motion) in zip(pairs, in_threads(of_pair, pairs, self.device), strict=True):
+            for (first, second), (error, motion) in zip(
+                pairs, in_threads(measure_pair, pairs, self.device), strict=True
+            ):
                 if name == "e_warp":
                     rows[first] |= {name: error, "motion_px": motion}
                 else:
                     rows[second][name] = error
-        return {name: _mean(rows, name) for name in (*names, "motion_px")}
+        return {name: _column_mean(rows, name) for name in (*names, "motion_px")}
 
-    def _by_frame(self, frames: Frames, rows: list[dict[str, Any]]) -> dict[str, Value]:
-        """Sharpness, and distance to the direct edit; fills the rows."""
+    def _frame_metrics(self, frames: Frames, rows: list[dict[str, Any]]) -> dict[str, Value]:
+        """Compute sharpness and the distance to the direct edit. Writes per-frame values into ``rows``."""
 
         @torch.no_grad()
-        def of_frame(t: int) -> dict[str, float]:
+        def measure_frame(t: int) -> dict[str, float]:
             image, direct = (video.images([t]).to(self.device) for video in (frames, self.direct))
-            found = {"sharpness_abs": sharpness(image).item()}
+            values = {"sharpness_abs": sharpness(image).item()}
             if self.perceptual is not None:
-                found["distance"] = 0.0 if image.equal(direct) else self.perceptual(image, direct).item()
-            return found
+                values["distance"] = 0.0 if image.equal(direct) else self.perceptual(image, direct).item()
+            return values
 
-        for row, found in zip(rows, in_threads(of_frame, range(len(rows)), self.device), strict=True):
-            row |= found
-        return {name: _mean(rows, name) for name in ("distance", "sharpness_abs")}
+        for row, values in zip(rows, in_threads(measure_frame, range(len(rows)), self.device), strict=True):
+            row |= values
+        return {name: _column_mean(rows, name) for name in ("distance", "sharpness_abs")}
 
     def _images(self, frames: Frames, first: int, second: int) -> tuple[Tensor, Tensor]:
-        """Two frames (1, 3, H, W) at the size of the flow."""
+        """Return two frames (1, 3, H, W) at the flow's resolution."""
         images = frames.images([first, second]).to(self.device)
         size = reduced_size(frames.size, self.flow_size)
         if size != frames.size:
@@ -177,7 +181,7 @@ class Evaluator:
 
 
 def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> dict[str, VideoMetrics]:
-    """Metrics of ``videos``, "direct" among them, each cached by itself, so that the jobs of a sweep share them."""
+    """Measure ``videos``, which must include "direct". Each is cached separately, so a sweep's jobs share them."""
     family, direct, anchor = context.family, edited.frames, edited.anchor
     cuts = [scene.start for scene in edited.scenes[1:]]
     depends = {
@@ -191,7 +195,7 @@ def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> d
     flows = [flow for flow in (family.measuring_flow, family.second_flow) if flow is not None]
     evaluator = Evaluator(direct, flows, family.perceptual, anchor, cuts, family.flow_size, family.device)
 
-    def of(name: str, frames: Frames) -> VideoMetrics:
+    def measure_video(name: str, frames: Frames) -> VideoMetrics:
         def make(_: Path) -> dict[str, Any]:
             family.to_device()
             return asdict(evaluator.measure(frames, name))
@@ -204,12 +208,12 @@ def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> d
             log.warning("%s can't be measured: %s", name, metrics.problem)
         return metrics
 
-    found = {name: of(name, frames) for name, frames in track(videos.items(), "measuring", len(videos))}
-    return {name: metrics.relative_to(found["direct"]) for name, metrics in found.items()}
+    absolute = {name: measure_video(name, frames) for name, frames in track(videos.items(), "measuring", len(videos))}
+    return {name: metrics.relative_to(absolute["direct"]) for name, metrics in absolute.items()}
 
 
 def metric_conditions(edited: Edited, family: Family) -> dict[str, Any]:
-    """What the metrics of a run depend on, for ``metrics.json`` and the page."""
+    """Describe how a run's metrics were computed, for ``metrics.json`` and the report."""
     height, width = reduced_size(edited.frames.size, family.flow_size)
     return {
         "frames": len(edited.frames),
@@ -220,16 +224,16 @@ def metric_conditions(edited: Edited, family: Family) -> dict[str, Any]:
         "visible": f"|f + b|^2 < {RELATIVE_THRESHOLD} (|f|^2 + |b|^2) + {ABSOLUTE_THRESHOLD_PX2} px^2",
         "long_range": f"the anchor and every {LONG_STEP}th frame",
         "distance": f"{family.perceptual.name}, to the direct edit",
-        "sharpness": "variance of the Laplacian, share of the direct edit's",
-        "motion": "mean length of visible flow, share of the direct edit's",
+        "sharpness": "variance of the Laplacian, relative to the direct edit",
+        "motion": "mean length of visible flow, relative to the direct edit",
     }
 
 
 def why_unmeasurable(frames: Frames) -> str:
-    """Why a video's warping error would be meaningless; empty if it isn't."""
+    """Return the reason why a video's warping error would be meaningless, or "" if there is none."""
     first, changes = None, False
     for t, frame in enumerate(frames.stream()):
-        if np.ptp(frame, axis=(0, 1)).max() <= LEAST_CONTRAST:
+        if np.ptp(frame, axis=(0, 1)).max() <= MIN_CONTRAST:
             return f"frame {t} is a single colour"
         first = frame if first is None else first
         changes = changes or not np.array_equal(frame, first)
@@ -239,29 +243,29 @@ def why_unmeasurable(frames: Frames) -> str:
 def check_same_clip(frames: Frames, other: Frames, name: str, other_name: str) -> None:
     """Raise InputError unless two videos have the same number of frames and the same size."""
     if len(frames) != len(other):
-        found = f"{name} has {len(frames)} frames, {other_name} has {len(other)}"
-        raise InputError("metrics", found, "give the same part of both")
+        finding = f"{name} has {len(frames)} frames, {other_name} has {len(other)}"
+        raise InputError("metrics", finding, "give the same part of both")
     if frames.size != other.size:
         sizes = [f"{width}x{height}" for height, width in (frames.size, other.size)]
-        found = f"{name} is {sizes[0]} pixels, {other_name} is {sizes[1]}"
-        raise InputError("metrics", found, "bring both to one size first")
+        finding = f"{name} is {sizes[0]} pixels, {other_name} is {sizes[1]}"
+        raise InputError("metrics", finding, "resize both to the same size")
 
 
 def reduced_size(size: tuple[int, int], longest: int | None) -> tuple[int, int]:
-    """(H, W) with the longer side at most ``longest``; None keeps the size."""
+    """Scale (H, W) down so that the longer side is at most ``longest``; None keeps the size."""
     if longest is None or max(size) <= longest:
         return size
     height, width = (max(1, round(side * longest / max(size))) for side in size)
     return height, width
 
 
-def _mean(rows: Sequence[Mapping[str, Any]], name: str) -> Value:
-    """Of the rows that have a value of this name; None if none has."""
+def _column_mean(rows: Sequence[Mapping[str, Any]], name: str) -> Value:
+    """Average one metric over the rows that have it; None if no row does."""
     values = [row[name] for row in rows if row.get(name) is not None]
     return sum(values) / len(values) if values else None
 
 
-def _value(number: Tensor) -> Value:
-    """None for a pair without a visible pixel."""
+def _none_if_nan(number: Tensor) -> Value:
+    """Convert to a float, or to None for NaN (a pair without a visible pixel)."""
     value = number.item()
     return None if math.isnan(value) else value

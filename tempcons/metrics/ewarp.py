@@ -1,8 +1,8 @@
-"""Warping errors and motion of pairs of frames, and their means.
+"""Warping errors and motion of frame pairs, and their means.
 
-Images (B, 3, H, W) come in [-1, 1] and are measured on the scale [0, 1]. Flow is F_{a->b} on a's grid in
-pixels, masks are (B, 1, H, W) on a's grid, 1 where visible. A pair in which nothing is visible has no error
-(NaN), and means leave it out.
+Images (B, 3, H, W) are passed in [-1, 1] and measured on the scale [0, 1]. Flow is F_{a->b} on a's grid, in pixels.
+Masks are (B, 1, H, W) on a's grid, 1 where visible. The error of a pair without visible pixels is NaN, and means skip
+it.
 """
 
 from collections.abc import Callable
@@ -16,7 +16,7 @@ from tempcons.warp import Padding, flow_magnitude, visible_lai, warp
 
 
 def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
-    """(B,) mean over visible pixels of |a(p) - warp(b)(p)|^2, summed over channels, images on [0, 1].
+    """Return (B,) means over visible pixels of |a(p) - warp(b)(p)|^2, summed over channels, on the scale [0, 1].
 
     Args:
         a: (B, 3, H, W) frames t.
@@ -25,7 +25,7 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
         mask: (B, 1, H, W) visibility, normally :func:`tempcons.warp.visible_xu`.
 
     Raises:
-        ValueError: shapes that don't fit together, or images outside [-1, 1].
+        ValueError: mismatched shapes, or images outside [-1, 1].
 
     Source: Xu et al. 2022, Eq. 9.
     """
@@ -35,10 +35,10 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
 
 
 def e_warp_lai2018(a: Tensor, b: Tensor, flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
-    """(B,) warping errors by the protocol of Lai et al. 2018, "Learning Blind Video Temporal Consistency".
+    """Return (B,) warping errors as in Lai et al. 2018, "Learning Blind Video Temporal Consistency".
 
-    The mean runs over channels too, motion boundaries are masked, and the border is repeated outside. Where
-    nothing is visible the error is 0. The protocol takes the flow of the input video.
+    Unlike :func:`e_warp`, this averages over channels, masks motion boundaries, and pads with the border. The error is
+    0 if nothing is visible. The protocol uses the flow of the input video.
     """
     mask = visible_lai(flow_ab, flow_ba)
     error = _squared_error(a, b, flow_ab, "border").mean(1, keepdim=True)
@@ -46,17 +46,17 @@ def e_warp_lai2018(a: Tensor, b: Tensor, flow_ab: Tensor, flow_ba: Tensor) -> Te
 
 
 def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
-    """(B,) mean length in pixels of a flow (B, 2, H, W) over visible pixels."""
+    """Return the (B,) mean magnitude in pixels of a flow (B, 2, H, W) over visible pixels."""
     check_shape(flow, (None, 2, None, None), "flow")
     check_shape(mask, (len(flow), 1, *flow.shape[-2:]), "mask")
     return (flow_magnitude(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
 class NanMean(MeanMetric):
-    """The mean of what ``measure`` gives for frames or pairs, (B,) values, without those that have none (NaN)."""
+    """The running mean of ``measure``, which returns (B,) values for frames or pairs. NaN values are skipped."""
 
     def __init__(self, measure: Callable[..., Tensor]) -> None:
-        super().__init__(nan_strategy="ignore", sync_on_compute=False)  # one process measures
+        super().__init__(nan_strategy="ignore", sync_on_compute=False)  # only one process measures
         self.measure = measure
 
     def update(self, *inputs: Tensor) -> None:  # type: ignore[override]
@@ -68,17 +68,17 @@ WarpError = partial(NanMean, e_warp)
 
 
 def running_mean(metric: MeanMetric) -> float | None:
-    """The mean so far; None where nothing could be measured."""
+    """Return the mean so far, or None if nothing was measured."""
     return metric.compute().item() if metric.weight else None
 
 
-def safe_ratio(value: float | None, whole: float | None) -> float | None:
-    """``value / whole``; None where one of them wasn't measured."""
-    return value / whole if value is not None and whole else None
+def safe_ratio(value: float | None, reference: float | None) -> float | None:
+    """Return ``value / reference``, or None if either is missing or the reference is 0."""
+    return value / reference if value is not None and reference else None
 
 
 def _squared_error(a: Tensor, b: Tensor, flow: Tensor, padding: Padding) -> Tensor:
-    """(B, 3, H, W) squared differences on the scale [0, 1]."""
+    """Return the (B, 3, H, W) squared differences between a and the warped b, on the scale [0, 1]."""
     for images, name in ((a, "a"), (b, "b")):
         check_images(images, name)
         check_range(images, -1, 1, name)

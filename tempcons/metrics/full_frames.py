@@ -1,4 +1,4 @@
-"""Metrics of the face in full frames, at the source's own resolution, while the frames stream by."""
+"""Streaming metrics of the face in full frames, at the source's resolution."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
@@ -13,8 +13,8 @@ from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import FlowNetwork
 from tempcons.warp import visible_xu
 
-FACE_SHARE = 0.7  # of the side of the crop
-LONGEST_PX = 256  # of the face where its warping error is measured
+FACE_FRACTION = 0.7  # side of the face box, relative to the side of the crop
+MAX_FLOW_PX = 256  # the face is downscaled to at most this size for the warping error
 
 Box = tuple[slice, slice]
 Metrics = dict[str, float | None]
@@ -23,12 +23,12 @@ Metrics = dict[str, float | None]
 class FaceMetrics:
     """Sharpness, E_warp (Eq. 9) and E_long of the face in one video of full frames.
 
-    E_long is the same error between every fourth frame and the first face of its scene. Three frames are held
+    E_long is the warping error between every fourth frame and the first face of its scene. Only three frames are kept
     in memory.
 
     Args:
-        faces: rows and columns of the face in every frame (:func:`face_box`), None where there is none.
-        cuts: positions of frames that begin a new scene; no pair across one is measured.
+        faces: the face's box in each frame (:func:`face_box`), or None for a frame without a face.
+        cuts: indices of frames that start a new scene; pairs across a cut are skipped.
     """
 
     def __init__(
@@ -42,45 +42,45 @@ class FaceMetrics:
         self.sharpness, self.errors = NanMean(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
-        """Measure (H, W, 3) uint8 frames and hand them on, so that one pass can write them too."""
-        before: np.ndarray | None = None
-        first: np.ndarray | None = None
+        """Measure (H, W, 3) uint8 frames and yield them, so that the same pass can also write them."""
+        previous: np.ndarray | None = None
+        first_face: np.ndarray | None = None
         for t, (frame, face) in enumerate(zip(frames, self.faces, strict=True)):
             if t in self.cuts:
-                before = first = None
+                previous = first_face = None
             if face is not None:
                 self.sharpness.update(to_images(frame[face]))
-                if before is not None:
-                    self._compare("e_warp", before[face], frame[face])
-                if first is None:
-                    first = frame[face]
+                if previous is not None:
+                    self._update_error("e_warp", previous[face], frame[face])
+                if first_face is None:
+                    first_face = frame[face]
                 elif t % LONG_STEP == 0:
-                    self._compare("e_long", first, frame[face])
-            before = frame
+                    self._update_error("e_long", first_face, frame[face])
+            previous = frame
             yield frame
 
     @torch.no_grad()
-    def _compare(self, name: str, before: np.ndarray, now: np.ndarray) -> None:
-        height, width = reduced_size(now.shape[:2], LONGEST_PX)
-        small = (cv2.resize(face, (width, height), interpolation=cv2.INTER_AREA) for face in (before, now))
+    def _update_error(self, name: str, earlier: np.ndarray, later: np.ndarray) -> None:
+        height, width = reduced_size(later.shape[:2], MAX_FLOW_PX)
+        small = (cv2.resize(face, (width, height), interpolation=cv2.INTER_AREA) for face in (earlier, later))
         a, b = (to_images(face).to(self.device) for face in small)
         forward, backward = self.flow.pair(a, b)
         self.errors[name].update(a, b, forward, visible_xu(forward, backward))
 
     def compute(self) -> Metrics:
-        """``e_warp``, ``e_long`` and ``sharpness``, absolute; None where nothing was measured."""
+        """Return absolute ``e_warp``, ``e_long`` and ``sharpness``; None for what wasn't measured."""
         return {name: running_mean(error) for name, error in self.errors.items()} | {
             "sharpness": running_mean(self.sharpness)
         }
 
 
 def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
-    """Rows and columns of the face in a frame of ``size`` (H, W); None where most of it is outside the frame.
+    """Return the face's row and column slices in a frame of ``size`` (H, W); None if it is mostly outside.
 
     Args:
         quad: (4, 2) corners of the face's crop in px, x first.
     """
-    side = FACE_SHARE * float(np.linalg.norm(quad[1] - quad[0]))
+    side = FACE_FRACTION * float(np.linalg.norm(quad[1] - quad[0]))
     low, high = quad.mean(0) - side / 2, quad.mean(0) + side / 2
     (left, right), (top, bottom) = (
         np.clip([low[axis], high[axis]], 0, size[1 - axis]).round().astype(int).tolist() for axis in (0, 1)
@@ -89,13 +89,13 @@ def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
 
 
 def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
-    """Makes ``sharpness`` a share of the source's.
+    """Make each video's ``sharpness`` relative to the source's.
 
-    A face of a single colour has no metrics: its error would be the lowest of all.
+    If the face is a single colour, all its metrics become None, because it would have the lowest possible error.
     """
     source = videos["source"]
-    found = {}
+    relative = {}
     for name, metrics in videos.items():
-        known = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
-        found[name] = known | {"sharpness": safe_ratio(known["sharpness"], source["sharpness"])}
-    return found
+        valid = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
+        relative[name] = valid | {"sharpness": safe_ratio(valid["sharpness"], source["sharpness"])}
+    return relative

@@ -1,7 +1,7 @@
-"""Whether a face stays the same person: TL-ID between neighbouring frames, TG-ID between all.
+"""Identity consistency of a face: TL-ID between neighbouring frames, TG-ID between all pairs of frames.
 
-Source: Tzaban et al. 2022, "Stitch it in Time: GAN-Based Facial Editing of Real Videos", Section 5. Differs: no pair
-across a cut. Face embeddings are never stored.
+Source: Tzaban et al. 2022, "Stitch it in Time: GAN-Based Facial Editing of Real Videos", Section 5. Unlike there, pairs
+across a cut are skipped. Face embeddings are never stored.
 """
 
 import pickle
@@ -25,27 +25,27 @@ FACENET_RECORD = {
     "licence": "MIT",
     "card": "https://github.com/timesler/facenet-pytorch",
 }
-FACENET_FILE = "20180402-114759-vggface2.pt"  # as facenet-pytorch keeps it
-FACE_SHARE = 0.7  # of the crop's side: about what the network was trained on
-SIZE = 160  # px, the network's
+FACENET_FILE = "20180402-114759-vggface2.pt"  # file name in facenet-pytorch's cache
+FACE_FRACTION = 0.7  # central part of the crop that is used; similar to the network's training crops
+INPUT_PX = 160
 BATCH = 8
 
-# Images (B, 3, 160, 160) in [-1, 1] to embeddings (B, C) of unit length.
+# Maps images (B, 3, 160, 160) in [-1, 1] to embeddings (B, C) of unit length.
 FaceNetwork = Callable[[Tensor], Tensor]
 
 
 def is_downloaded() -> bool:
-    """Whether :func:`load_face_network` works offline."""
+    """Return whether :func:`load_face_network` works offline."""
     from facenet_pytorch.models.inception_resnet_v1 import get_torch_home
 
     return Path(get_torch_home(), "checkpoints", FACENET_FILE).is_file()
 
 
 def load_face_network(device: torch.device) -> FaceNetwork:
-    """Inception-ResNet trained on VGGFace2, which facenet-pytorch's own loader fetches and keeps (110 MB).
+    """Load Inception-ResNet trained on VGGFace2, which facenet-pytorch downloads and caches (110 MB).
 
     Raises:
-        WeightsError: it can't be fetched, or is damaged.
+        WeightsError: the weights can't be downloaded, or are damaged.
     """
     from facenet_pytorch import InceptionResnetV1
 
@@ -65,46 +65,48 @@ def with_identity(
     network: FaceNetwork,
     device: torch.device,
 ) -> dict[str, VideoMetrics]:
-    """Adds the :func:`identity_scores` to the metrics of aligned videos."""
+    """Return the metrics of aligned videos with their :func:`identity_scores` added."""
     scores = identity_scores({name: videos[name] for name in metrics}, source, scenes, network, device)
-    return {name: replace(of, summary=of.summary | scores[name]) for name, of in metrics.items()}
+    return {name: replace(video, summary=video.summary | scores[name]) for name, video in metrics.items()}
 
 
 def identity_scores(
     videos: Mapping[str, Frames], source: Frames, scenes: Sequence[range], network: FaceNetwork, device: torch.device
 ) -> dict[str, dict[str, float | None]]:
-    """``tl_id`` and ``tg_id`` of aligned videos, by name: 1 where a face is as constant as the source's."""
-    usual, scores = similarities(embed(source, network, device), scenes), {}
+    """Return ``tl_id`` and ``tg_id`` per aligned video; 1 means that identity is as stable as in the source."""
+    reference, scores = similarities(embed(source, network, device), scenes), {}
     for name, frames in videos.items():
-        own = similarities(embed(frames, network, device), scenes)
-        scores[name] = {metric: safe_ratio(*pair) for metric, *pair in zip(IDENTITY, own, usual, strict=True)}
+        values = similarities(embed(frames, network, device), scenes)
+        scores[name] = {metric: safe_ratio(*pair) for metric, *pair in zip(IDENTITY, values, reference, strict=True)}
     return scores
 
 
 @torch.no_grad()
 def embed(frames: Frames, network: FaceNetwork, device: torch.device) -> Tensor:
-    """Embeddings (T, C) of the faces in aligned frames."""
-    edge = round((1 - FACE_SHARE) / 2 * frames.size[0])
-    found = []
-    for at in range(0, len(frames), BATCH):
-        faces = frames.images(slice(at, at + BATCH))[..., edge : frames.size[0] - edge, edge : frames.size[1] - edge]
-        small = F.interpolate(faces.to(device), (SIZE, SIZE), mode="bilinear", antialias=True)
-        found.append(network(small).cpu())
-    return torch.cat(found)
+    """Return the embeddings (T, C) of the faces in aligned frames."""
+    margin = round((1 - FACE_FRACTION) / 2 * frames.size[0])
+    embeddings = []
+    for i in range(0, len(frames), BATCH):
+        faces = frames.images(slice(i, i + BATCH))[
+            ..., margin : frames.size[0] - margin, margin : frames.size[1] - margin
+        ]
+        small = F.interpolate(faces.to(device), (INPUT_PX, INPUT_PX), mode="bilinear", antialias=True)
+        embeddings.append(network(small).cpu())
+    return torch.cat(embeddings)
 
 
 def similarities(faces: Tensor, scenes: Iterable[range]) -> tuple[float | None, float | None]:
-    """Mean cosine of neighbouring frames, and of all pairs, each within its scene; None where there are none.
+    """Return the mean cosine similarity of neighbouring frames and of all pairs within a scene; None without pairs.
 
     Args:
         faces: (T, C) embeddings of unit length.
-        scenes: positions of each scene's frames.
+        scenes: frame indices of each scene.
     """
-    near, every = [], []
+    neighbours, all_pairs = [], []
     for scene in scenes:
         cosines = faces[scene.start : scene.stop] @ faces[scene.start : scene.stop].T
         first, second = torch.triu_indices(len(scene), len(scene), offset=1)
-        near.append(cosines.diagonal(1))
-        every.append(cosines[first, second])
-    local, whole = (torch.cat(pairs) for pairs in (near, every))
-    return (local.mean().item(), whole.mean().item()) if len(local) else (None, None)
+        neighbours.append(cosines.diagonal(1))
+        all_pairs.append(cosines[first, second])
+    tl, tg = (torch.cat(pairs) for pairs in (neighbours, all_pairs))
+    return (tl.mean().item(), tg.mean().item()) if len(tl) else (None, None)

@@ -1,4 +1,4 @@
-"""Sharpness, which blurring and averaging lose while they lower the warping error."""
+"""Sharpness, which shows when a lower warping error comes from blurring or averaging."""
 
 from collections.abc import Callable
 
@@ -13,7 +13,7 @@ LAPLACIAN = ((0.0, 1.0, 0.0), (1.0, -4.0, 1.0), (0.0, 1.0, 0.0))
 
 
 def sharpness(images: Tensor) -> Tensor:
-    """(B,) variance of the Laplacian of the luma (Rec. 601, on [0, 1]) of images (B, 3, H, W) in [-1, 1]."""
+    """Return the (B,) variance of the Laplacian of the luma (Rec. 601, 0 to 1) of images (B, 3, H, W) in [-1, 1]."""
     check_images(images, "images")
     luma = ((images + 1) / 2 * images.new_tensor(LUMA).view(1, 3, 1, 1)).sum(1, keepdim=True)
     return F.conv2d(luma, images.new_tensor(LAPLACIAN).view(1, 1, 3, 3)).var(dim=(1, 2, 3), correction=0)

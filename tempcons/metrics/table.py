@@ -1,4 +1,4 @@
-"""Metrics as a table on the screen and as files."""
+"""Prints metrics as a table, and writes per-frame values as CSV."""
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -16,7 +16,7 @@ COLUMNS = ("e_warp", "e_long", "distance", "sharpness", "motion")
 
 
 def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """The usual columns, and those of identity where it was measured."""
+    """Return the standard columns, plus the identity columns if they were measured."""
     return [*COLUMNS, *(name for name in IDENTITY if any(name in row for row in rows.values()))]
 
 
@@ -26,10 +26,10 @@ def print_table(
     columns: Sequence[str] = COLUMNS,
     baseline: str | None = None,
 ) -> None:
-    """Print a line for each row, with warping errors compared to those of the row ``baseline``.
+    """Print a table of metrics, with warping errors compared to those of the row ``baseline``.
 
     Args:
-        rows: metric -> value by label; a value may be a mean with the ends of its interval, or None.
+        rows: metric -> value by label; a value may also be None, or (mean, low, high) for a confidence interval.
     """
     table = Table(title=title)
     table.add_column("")
@@ -43,20 +43,20 @@ def print_table(
 def cells(
     rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baseline: str | None
 ) -> dict[str, dict[str, str]]:
-    """Label -> metric -> text; warping errors with their change against the row ``baseline``."""
+    """Format rows as label -> metric -> text. Warping errors include their change from the row ``baseline``."""
     texts: dict[str, dict[str, str]] = {}
     for label, row in rows.items():
-        direct = rows[baseline] if baseline and label != baseline else {}
-        texts[label] = {name: cell(name, row.get(name), direct.get(name)) for name in columns}
+        reference = rows[baseline] if baseline and label != baseline else {}
+        texts[label] = {name: format_cell(name, row.get(name), reference.get(name)) for name in columns}
     return texts
 
 
-def cell(name: str, value: float | tuple[float, float, float] | None, baseline: float | None = None) -> str:
-    """A value as text: warping errors in units of 1e-4, with their change against the baseline."""
+def format_cell(name: str, value: float | tuple[float, float, float] | None, baseline: float | None = None) -> str:
+    """Format one value. Warping errors are in units of 1e-4, followed by their change from the baseline."""
     if value is None:
         return "-"
     if isinstance(value, tuple):
-        mean, low, high = (cell(name, number) for number in value)
+        mean, low, high = (format_cell(name, number) for number in value)
         return f"{mean} [{low}, {high}]"
     if not name.startswith("e_"):
         return f"{value:.3f}" if not value or abs(value) >= 0.01 else f"{value:.2g}"

@@ -1,4 +1,4 @@
-"""The source, and the delivered video without and with the phases: measured, and copied for a page, in one pass."""
+"""Measures the source and the composited video with and without the phases, and writes previews in the same pass."""
 
 from collections.abc import Iterable, Mapping
 from pathlib import Path
@@ -18,21 +18,21 @@ from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.threads import read_ahead
 
-COMPARED = 48  # frames at most
-PER_FRAME = "per_frame.csv"  # next to the copies: a row for each video and frame with a face
+MAX_COMPARED_FRAMES = 48
+PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
 
 
 def compare_composited(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
-    """Composited clips next to the source, around the anchor; see :func:`compare_full_frames`.
+    """Compare composited clips with the source on the frames around the anchor; see :func:`compare_full_frames`.
 
     Args:
-        edits: by name; each has all frames of the source.
+        edits: clips by name; each has all frames of the source.
     """
-    whole = steps.person
-    middle = int(np.searchsorted(whole.clip.frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
-    piece = centred_range(middle, len(whole.clip.frame_ids), COMPARED)
-    clips = {name: clip.select(piece) for name, clip in {"source": whole.clip, **edits}.items()}
-    geometry = whole.geometry.select(np.flatnonzero(np.isin(whole.aligned.frame_ids, clips["source"].frame_ids)))
+    person = steps.person
+    middle = int(np.searchsorted(person.clip.frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
+    span = centred_range(middle, len(person.clip.frame_ids), MAX_COMPARED_FRAMES)
+    clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
+    geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}
     keys = {name: clip.key for name, clip in clips.items()}
     return compare_full_frames(videos, keys, clips["source"], geometry, context)
@@ -45,15 +45,15 @@ def compare_full_frames(
     geometry: Geometry,
     context: Context,
 ) -> dict[Path, Metrics]:
-    """Make small copies of videos of whole frames, without those that show no face, and measure the face; cached.
+    """Measure the face in full-frame videos, and write small previews of the frames with a face. Cached.
 
     Args:
-        videos: (H, W, 3) uint8 frames of "source", "direct" and others, one for each of the clip's. They
-            are read once, one after another, and not at all where all of this is in the cache.
-        depends: what the videos depend on, for the cache's key.
+        videos: (H, W, 3) uint8 frames of "source", "direct" and others, one per frame of ``clip``. They are read once,
+            one video after another, and not at all if the result is cached.
+        depends: what the videos depend on, for the cache key.
 
     Returns:
-        Metrics of the face at full size, by small copy.
+        The face's metrics at full resolution, by the path of the preview.
     """
     family, aligned = context.family, geometry.aligned
     quads = dict(zip(aligned.frame_ids.tolist(), aligned.quads, strict=True))
@@ -63,19 +63,19 @@ def compare_full_frames(
 
     def make(folder: Path) -> dict[str, Metrics]:
         family.to_device()
-        found, scorer = {}, FaceScorer(geometry)
+        absolute, scorer = {}, FaceScorer(geometry)
         for name, frames in videos.items():
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
             measured = track(metrics.watch(read_ahead(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_copy(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
-            found[name] = metrics.compute()
+            absolute[name] = metrics.compute()
         scores = scorer.compute()
         rows = [
             pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
         ]
         pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
-        return {name: metrics | scores[name].summary for name, metrics in relative_to_source(found).items()}
+        return {name: metrics | scores[name].summary for name, metrics in relative_to_source(absolute).items()}
 
     key = {"clip": clip.key, "geometry": geometry.key, **depends, **family.cache_key("measuring_flow")}
     folder = context.cache.get("full_frames", key, make)

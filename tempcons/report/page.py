@@ -27,11 +27,11 @@ TITLES = {
     "phase1": "after phase 1",
     "phase2": "after phase 2",
     "dvp": "Deep Video Prior",
-    "wplus": "codes optimised one by one",
+    "wplus": "per-frame code optimisation",
 }
-# Of the slices in a page: the first frames, and as many rows and pixels of a row.
+# Limits of the x-t slices on a page: number of frames, and number of rows and columns.
 SLICE_FRAMES, SLICE_SIDE = 300, 128
-LONGEST_PX, CRF = 720, 20  # of whole frames in a page
+LONGEST_PX, CRF = 720, 20  # size limit and quality of full-frame previews on a page
 
 templates = Environment(
     loader=PackageLoader("tempcons.report", "page_assets"),
@@ -51,43 +51,43 @@ class Video:
     title: str  # caption
     info: VideoInfo  # size, frames and rate
     source: str  # H.264 mp4, as a data URL
-    slices: str  # of all rows next to each other as one image, as a data URL
-    slice_size: tuple[int, int]  # frames and pixels of a slice
-    link: str  # where the caption leads; empty for nowhere
+    slices: str  # the slices of all rows, side by side in one image, as a data URL
+    slice_size: tuple[int, int]  # height (frames) and width (px) of one slice
+    link: str  # target of the caption's link; empty for no link
 
     @classmethod
     def read(cls, path: Path, name: str = "", title: str = "", link: str = "") -> Video:
-        """A video file; its slices are thinned out where it is large."""
+        """Read a video file. The slices of a large video are subsampled."""
         info, name = probe(path), name or path.stem
         step = math.ceil(max(info.size) / SLICE_SIDE)
-        first = read_pyav(info, range(min(len(info), SLICE_FRAMES)))
-        taken = np.stack([frame[::step, ::step] for frame in first])
-        total, _, width, _ = taken.shape
+        frames = read_pyav(info, range(min(len(info), SLICE_FRAMES)))
+        sampled = np.stack([frame[::step, ::step] for frame in frames])
+        num_frames, _, width, _ = sampled.shape
         slices = io.BytesIO()
-        Image.fromarray(taken.reshape(total, -1, 3)).save(slices, format="JPEG", quality=92, subsampling=0)
+        Image.fromarray(sampled.reshape(num_frames, -1, 3)).save(slices, format="JPEG", quality=92, subsampling=0)
         return cls(
             name=name,
             title=title or title_of(name),
             info=info,
             source=data_url("video/mp4", path.read_bytes()),
             slices=data_url("image/jpeg", slices.getvalue()),
-            slice_size=(total, width),
+            slice_size=(num_frames, width),
             link=link,
         )
 
 
 def write_copy(path: Path, frames: Iterable[np.ndarray], size: tuple[int, int], fps: float) -> None:
-    """Write whole frames of ``size`` (H, W) as a video that is small enough for a page."""
+    """Write full frames of ``size`` (H, W) as a preview video that is small enough to embed in a page."""
     small = even_size(reduced_size(size, LONGEST_PX))
     copies = (cv2.resize(frame, small[::-1], interpolation=cv2.INTER_AREA) for frame in frames)
     write_video(path, copies, VideoSettings(fps, crf=CRF))
 
 
 def title_of(variant: str) -> str:
-    """A variant's name for people."""
+    """Return a variant's display name."""
     return TITLES.get(variant, variant.replace("_", " "))
 
 
-def data_url(kind: str, content: bytes) -> str:
-    """A file's content as a data URL."""
-    return f"data:{kind};base64,{b64encode(content).decode()}"
+def data_url(mime_type: str, content: bytes) -> str:
+    """Encode a file's content as a data URL."""
+    return f"data:{mime_type};base64,{b64encode(content).decode()}"

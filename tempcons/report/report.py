@@ -1,4 +1,4 @@
-"""The report of a run: videos, slices, metrics, a manifest, and a page with all of it."""
+"""The report of a run: videos, slices, metrics, a manifest, and an HTML page that shows them."""
 
 import json
 import os
@@ -40,7 +40,7 @@ from tempcons.video.write import VideoSettings, write_video
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
-# Chart -> metric in the rows, and the factor that it is shown with.
+# Chart title -> (per-frame metric, scale factor for display).
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
     "Distance to the direct edit": ("distance", 1.0),
@@ -57,7 +57,7 @@ class StepResults:
     edited: Edited  # the frames that are measured
     phases: Mapping[str, Rendering]  # by name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
-    metrics: Mapping[str, VideoMetrics]  # of these and of the controls
+    metrics: Mapping[str, VideoMetrics]  # of these videos and of the controls
 
 
 @dataclass(frozen=True)
@@ -68,23 +68,23 @@ class Run:
     videos: Mapping[str, Frames]  # aligned frames by variant, the result last
     fps: float
     metrics: Mapping[str, VideoMetrics]  # by variant, "direct" and the controls among them
-    conditions: Mapping[str, Any]  # what the metrics depend on
-    manifest: Mapping[str, Any]  # inputs, weights, steps: all that made the result
+    conditions: Mapping[str, Any]  # how the metrics were computed
+    manifest: Mapping[str, Any]  # the inputs, weights and stages that produced the result
     settings: Mapping[str, Any]
-    slice_row: float = 0.68  # row of the x-t slices, as a share of the height
+    slice_row: float = 0.68  # row of the x-t slices, as a fraction of the height
     # flow and masks of some frames, by phase and frame id
     masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
-    # small copies of the source and of the delivered video without and with the phases, with metrics of the face
+    # face metrics by preview video: the source, and the composited video without and with the phases
     full: Mapping[Path, Metrics] = field(default_factory=dict)
 
     @property
     def summaries(self) -> dict[str, dict[str, Any]]:
-        """Metrics of whole videos by variant."""
+        """Summary metrics by variant."""
         return {name: metrics.summary for name, metrics in self.metrics.items()}
 
     @property
     def face(self) -> dict[str, Metrics]:
-        """Metrics of the face in whole frames, by video."""
+        """Metrics of the face in full frames, by video."""
         return {path.stem: metrics for path, metrics in self.full.items()}
 
     @property
@@ -94,8 +94,8 @@ class Run:
         return {name: value for name, value in last.items() if isinstance(value, float)}
 
 
-def collect_report(config: Config, steps: StepResults, whole: Mapping[Path, Metrics], context: Context) -> Run:
-    """Contents of the report; ``whole`` is from :func:`tempcons.report.full_frames.compare_composited`."""
+def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:
+    """Collect a report's contents; ``composited`` is from :func:`~tempcons.report.full_frames.compare_composited`."""
     first, last = np.searchsorted(steps.person.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
     return Run(
         title=config.title,
@@ -107,18 +107,22 @@ def collect_report(config: Config, steps: StepResults, whole: Mapping[Path, Metr
         settings=config.composed,
         slice_row=config.metrics.slice_row,
         masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
-        full=whole,
+        full=composited,
     )
 
 
 def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
-    """What a manifest says of a run: its steps, its source, every network with its licence, and the machine."""
-    found = [] if config.align.landmarks_path else [MTCNN_RECORD]
-    found += [FACENET_RECORD] if config.metrics.identity else []
+    """Return a run's manifest: its stages, its source, every network with its licence, and the machine."""
+    networks = [] if config.align.landmarks_path else [MTCNN_RECORD]
+    networks += [FACENET_RECORD] if config.metrics.identity else []
     steps = [context.cache.info(Path(step["path"])) for step in context.cache.records]
     return {
         "steps": context.cache.records,
-        "weights": [*found, *context.family.records, *(record for step in steps for record in step.get("weights", []))],
+        "weights": [
+            *networks,
+            *context.family.records,
+            *(record for step in steps for record in step.get("weights", [])),
+        ],
         "source": str(clip.source),
         "environment": environment(),
     }
@@ -128,7 +132,7 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
     """Write videos, slices, ``metrics.json``, ``per_frame.csv``, ``manifest.json`` and ``report.html``.
 
     Returns:
-        The files by name: those ``written`` before, videos by variant, "side_by_side" with all of them, "slices" and
+        The files by name: those in ``written``, one video per variant, "side_by_side" with all variants, "slices" and
         "masks_PHASE".
     """
     files, settings = dict(written or {}), VideoSettings(run.fps)
@@ -151,7 +155,7 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
 
 
 def print_tables(run: Run) -> None:
-    """Print the metrics of all variants, and of whole frames."""
+    """Print the metrics of all variants, and those of the composited video."""
     print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
     if run.full:
         print_table(
@@ -160,7 +164,7 @@ def print_tables(run: Run) -> None:
 
 
 def metrics_document(run: Run) -> dict[str, Any]:
-    """Summaries by variant, those of the controls apart, and once what they depend on."""
+    """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and conditions."""
     summaries = run.summaries
     controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries}
     full = {"full_frames": run.face} if run.full else {}
@@ -168,6 +172,7 @@ def metrics_document(run: Run) -> dict[str, Any]:
 
 
 def environment() -> dict[str, Any]:
+    """Return the package versions, machine and date for a manifest."""
     return {
         "tempcons": __version__,
         "python": sys.version.split()[0],
@@ -179,17 +184,18 @@ def environment() -> dict[str, Any]:
 
 
 def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any]) -> str:
+    """Render a run's HTML page."""
     aligned = [Video.read(files[name]) for name in run.videos]
     info = aligned[0].info
     height, width = info.size
     masks = {}
-    for phase, found in run.masks.items():
-        title = f"{title_of(phase)}: {', '.join(panels(next(iter(found.values()))))}"
+    for phase, phase_masks in run.masks.items():
+        title = f"{title_of(phase)}: {', '.join(mask_panels(next(iter(phase_masks.values()))))}"
         masks[title] = data_url("image/png", files[f"masks_{phase}"].read_bytes())
     measured = {title_of(name): metrics for name, metrics in run.metrics.items() if not metrics.problem}
     return templates.get_template("run.html").render(
         title=run.title,
-        subtitle="Source and result play together.",
+        subtitle="Source and result play in sync.",
         size=f"{len(info)} frames, {run.fps:.4g} per second, {width} x {height} px",
         clock=aligned[0],
         aligned=aligned,
@@ -198,7 +204,10 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
         variants=list(measured),
-        charts=[draw_chart(title, *of, [one.per_frame for one in measured.values()]) for title, of in CHARTS.items()],
+        charts=[
+            build_chart(title, *chart, [video.per_frame for video in measured.values()])
+            for title, chart in CHARTS.items()
+        ],
         conditions=to_yaml(run.conditions),
         masks=masks,
         settings=to_yaml(run.settings),
@@ -207,35 +216,35 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
 
 
 def draw_masks(masks: Mapping[int, PairMasks]) -> np.ndarray:
-    """(H, W, 3) uint8: a row of :func:`panels` for each frame."""
-    rows = [panels(pair) for pair in masks.values()]
+    """Return an (H, W, 3) uint8 image with one row of :func:`mask_panels` per frame."""
+    rows = [mask_panels(pair) for pair in masks.values()]
     images = torch.stack([image for row in rows for image in row.values()])
     grid = make_grid(images, nrow=len(rows[0]), padding=4, pad_value=0.5)
     return grid.mul(255).round().byte().permute(1, 2, 0).numpy()
 
 
-def panels(pair: PairMasks) -> dict[str, Tensor]:
-    """Images (3, S, S) in [0, 1] by title; out-of-domain there is no perceptual difference.
+def mask_panels(pair: PairMasks) -> dict[str, Tensor]:
+    """Return images (3, S, S) in [0, 1] by title. Out-of-domain there is no perceptual difference mask.
 
-    A flow's hue is its direction, its saturation the length relative to the frame's longest.
+    The hue of the flow shows its direction, and the saturation its magnitude relative to the frame's maximum.
     """
-    found = {"frame": (pair.image.clamp(-1, 1) + 1) / 2, "flow to the anchor": flow_to_image(pair.flow) / 255}
-    masks = {"visible": pair.visible, "difference": pair.difference, "counts": pair.fused}
-    return found | {title: mask.expand(3, -1, -1) for title, mask in masks.items() if mask is not None}
+    images = {"frame": (pair.image.clamp(-1, 1) + 1) / 2, "flow to the anchor": flow_to_image(pair.flow) / 255}
+    masks = {"visibility": pair.visible, "perceptual difference": pair.difference, "fused mask": pair.fused}
+    return images | {title: mask.expand(3, -1, -1) for title, mask in masks.items() if mask is not None}
 
 
 def to_yaml(value: Mapping[str, Any]) -> str:
-    """Nested settings as text."""
+    """Format nested settings as YAML."""
     return yaml.safe_dump(json.loads(json.dumps(value, default=str)), sort_keys=False, allow_unicode=True)
 
 
 def table(rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baseline: str) -> dict[str, dict[str, str]]:
-    """Metrics as text, by title and column."""
+    """Format metrics as text, by display name and column."""
     return {title_of(name): texts for name, texts in cells(rows, columns, baseline).items()}
 
 
-def draw_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
-    """A line for each variant's rows of metrics, one row a frame, from 100 at the bottom to 0 at the highest value."""
+def build_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
+    """Return a chart with one SVG polyline per variant. x is the frame; y runs from 100 (value 0) to 0 (top)."""
     lines = [[(t, row[key]) for t, row in enumerate(rows) if row.get(key) is not None] for rows in variants]
     top = 1.05 * max((value for line in lines for _, value in line), default=0) or 1
     points = [" ".join(f"{t},{100 - 100 * value / top:.2f}" for t, value in line) for line in lines]

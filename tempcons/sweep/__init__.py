@@ -1,1 +1,1 @@
-"""Many runs: ``python train.py -m lambda_r=50,100`` runs a sweep, ``python -m tempcons.sweep`` reads it."""
+"""Sweeps: ``python train.py -m lambda_r=50,100`` runs one, and ``tempcons sweep`` reads its results."""

@@ -11,35 +11,35 @@ from omegaconf import DictConfig
 
 from tempcons.errors import ConfigError, InputError
 from tempcons.settings.cli import report_errors
-from tempcons.sweep.gpu import FOR_JOBS, visible_gpus
+from tempcons.sweep.gpu import JOB_GPUS_ENV, visible_gpus
 
 
 class SweepCallback(Callback):
-    """Checks a sweep before it starts; afterwards says how it ended and writes its page.
+    """Checks a sweep before it starts. Afterwards, prints a summary and writes the sweep's report.
 
-    Hydra turns errors of callbacks into warnings, so those that end a sweep leave as exit codes.
+    Hydra turns exceptions in callbacks into warnings, so fatal errors are raised as ``SystemExit``.
     """
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
-        """Refuse a launcher or sweeper that isn't installed."""
+        """Exit with an error if the launcher or sweeper isn't installed."""
         with report_errors():
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
         if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
-            os.environ[FOR_JOBS] = visible_gpus()
+            os.environ[JOB_GPUS_ENV] = visible_gpus()
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
         """Print which jobs failed and write the sweep's page; exit code 1 unless all jobs are done."""
-        # Not at the top: they bring pandas and torch, which --help does without.
+        # Imported here because they load pandas and torch, which --help doesn't need.
         from tempcons.sweep.page import write_sweep_page
-        from tempcons.sweep.results import count, describe, read_jobs
+        from tempcons.sweep.results import count, describe_job, read_jobs
 
         folder = Path(config.hydra.sweep.dir)
         with report_errors():
             jobs = read_jobs(folder, latest=True)
         for _, job in jobs[jobs.state == "failed"].iterrows():
-            print(f"failed: {describe(job)}: {job.error}", file=sys.stderr)
+            print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
         print(f"sweep {folder}: {count(jobs)}", file=sys.stderr)
         try:
             print(f"report: {write_sweep_page(folder)}", flush=True)
@@ -47,7 +47,7 @@ class SweepCallback(Callback):
             print(f"no report: {error}", file=sys.stderr)
         finally:
             if any(jobs.state != "done"):
-                print("the same command runs only what is missing", file=sys.stderr)
+                print("repeat the command to run only the unfinished jobs", file=sys.stderr)
                 sys.exit(1)
 
 

@@ -1,4 +1,4 @@
-"""One GPU for each job of a sweep, never two jobs on one."""
+"""Gives each job of a sweep exclusive use of one GPU."""
 
 import os
 import tempfile
@@ -9,19 +9,19 @@ from pathlib import Path
 
 from filelock import FileLock, Timeout
 
-VISIBLE = "CUDA_VISIBLE_DEVICES"
-# The same, for launchers that overwrite CUDA_VISIBLE_DEVICES in their jobs.
-FOR_JOBS = "TEMPCONS_GPUS"
-WAIT_S = 1.0
-# Parts of a cluster's work that may each call their own GPU 0.
-SLURM = ("SLURM_JOB_ID", "SLURM_STEP_ID", "SLURM_PROCID")
+VISIBLE_GPUS_ENV = "CUDA_VISIBLE_DEVICES"
+# A copy of it, for launchers that overwrite CUDA_VISIBLE_DEVICES in their jobs.
+JOB_GPUS_ENV = "TEMPCONS_GPUS"
+POLL_INTERVAL_S = 1.0
+# Each Slurm job, step and task may number its GPUs from 0, so these ids are part of a lock's name.
+SLURM_ID_VARIABLES = ("SLURM_JOB_ID", "SLURM_STEP_ID", "SLURM_PROCID")
 
 
 @contextmanager
-def one_gpu(accelerator: str = "auto") -> Iterator[None]:
-    """Reserve a GPU of this machine while a job runs, and hide the others from it; waits while all are taken.
+def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
+    """Reserve one of this machine's GPUs for a job and hide the others. Waits while all are in use.
 
-    A process keeps its first GPU, since CUDA can't switch. Does nothing without GPUs.
+    A process keeps its first GPU, because CUDA can't switch after initialisation. Does nothing without GPUs.
     """
     import torch
 
@@ -29,7 +29,7 @@ def one_gpu(accelerator: str = "auto") -> Iterator[None]:
     if accelerator == "cpu" or not gpus:
         yield
         return
-    os.environ[VISIBLE], lock = wait_for_one(gpus.split(","))
+    os.environ[VISIBLE_GPUS_ENV], lock = wait_for_free_gpu(gpus.split(","))
     try:
         yield
     finally:
@@ -38,17 +38,17 @@ def one_gpu(accelerator: str = "auto") -> Iterator[None]:
 
 
 def visible_gpus() -> str:
-    """The GPUs that this process may use, as ``CUDA_VISIBLE_DEVICES`` names them: "0,1"."""
+    """Return the GPUs that this process may use, in the format of ``CUDA_VISIBLE_DEVICES``: "0,1"."""
     import torch
 
-    # Asking for the number doesn't start CUDA.
-    every = ",".join(map(str, range(torch.cuda.device_count())))
-    return os.environ.get(FOR_JOBS, os.environ.get(VISIBLE, every))
+    # Counting devices doesn't initialise CUDA.
+    all_gpus = ",".join(map(str, range(torch.cuda.device_count())))
+    return os.environ.get(JOB_GPUS_ENV, os.environ.get(VISIBLE_GPUS_ENV, all_gpus))
 
 
-def wait_for_one(gpus: list[str]) -> tuple[str, FileLock]:
-    """The first GPU that no other process has locked, and its lock."""
-    owner = "".join(f"{os.environ[name]}-" for name in SLURM if name in os.environ)
+def wait_for_free_gpu(gpus: list[str]) -> tuple[str, FileLock]:
+    """Wait for a GPU that no other process has locked, and return it with its lock."""
+    owner = "".join(f"{os.environ[name]}-" for name in SLURM_ID_VARIABLES if name in os.environ)
     while True:
         for name in gpus:
             file = f"tempcons-gpu-{owner}{name.replace('/', '_')}.lock"
@@ -58,4 +58,4 @@ def wait_for_one(gpus: list[str]) -> tuple[str, FileLock]:
                 return name, lock
             except Timeout:
                 continue
-        time.sleep(WAIT_S)
+        time.sleep(POLL_INTERVAL_S)

@@ -1,4 +1,4 @@
-"""One job of a sweep."""
+"""Runs one job of a sweep and records its status."""
 
 import json
 import logging
@@ -15,7 +15,7 @@ from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.settings.cli import CONF
 from tempcons.settings.old_names import ENDS
 from tempcons.sweep import names  # noqa: F401  registers the resolvers that conf/ uses
-from tempcons.sweep.gpu import one_gpu
+from tempcons.sweep.gpu import reserve_gpu
 
 log = logging.getLogger(__name__)
 
@@ -24,9 +24,9 @@ Objectives = float | tuple[float, ...]
 
 
 def run_job(config: DictConfig, folder: Path) -> Objectives | None:
-    """Run the pipeline, unless the job is finished; one that fails leaves the others alone, and returns None.
+    """Run a job unless it is finished, and return the metrics named in ``sweep.objectives`` for the sweeper.
 
-    Sweepers that search get the metrics that ``sweep.objectives`` names.
+    A job that fails records its error and returns None, so that the other jobs continue.
     """
     try:
         metrics = run_once(config, folder)
@@ -36,12 +36,12 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
         log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
         write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
         return None
-    return objectives(metrics, config.sweep.objectives)
+    return select_objectives(metrics, config.sweep.objectives)
 
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
     """Check the configuration, then run the pipeline."""
-    # Not at the top: what is wrong with the settings is said before the seconds that the steps take to load.
+    # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
     from tempcons.config import parse
 
     settings = parse(config)
@@ -51,12 +51,12 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
 
 
 def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Metrics of the job in ``folder``, which is run unless it is finished.
+    """Run the job in ``folder`` unless it is finished, and return its metrics.
 
-    The lock is for jobs that outlive the command that started them, as a cluster's do.
+    The folder is locked because a job on a cluster may outlive the command that started it.
 
     Raises:
-        ConfigError: the job wants several devices; in a sweep each has a job of its own.
+        ConfigError: the job asks for several devices; a sweep runs one job per device.
     """
     if config.trainer.devices != 1:
         raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
@@ -64,28 +64,28 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
         status, code = read_status(folder), code_key()
         if status["state"] == "done":
             if status.get("code") == code:
-                log.info("%s is finished, not run again", folder.name)
+                log.info("%s is already finished, skipping it", folder.name)
                 return status["metrics"]
-            log.info("%s was finished by another version of the code, run again", folder.name)
+            log.info("%s was finished by another version of the code, running it again", folder.name)
         (folder / STATUS).unlink(missing_ok=True)
         if config.logger.group is None:
             OmegaConf.update(config, "logger.group", folder.parent.name)
-        with one_gpu(config.trainer.accelerator):
+        with reserve_gpu(config.trainer.accelerator):
             metrics = run(config, folder)
         write_json(folder / STATUS, {"state": "done", "code": code, "metrics": metrics})
         return metrics
 
 
 def code_key() -> str:
-    """16 hex digits of the package's code and networks, and of the edits, which ``edit.stack`` names only."""
+    """Hash the package's code and weights, and the edit files (``edit.stack`` only names them), to 16 hex digits."""
     package = Path(__file__).parent.parent
-    files = [path for kind in ("*.py", "*.yaml", "*.safetensors") for path in sorted(package.rglob(kind))]
+    files = [path for pattern in ("*.py", "*.yaml", "*.safetensors") for path in sorted(package.rglob(pattern))]
     files += sorted((CONF / "edit").glob("*.yaml"))
     return make_key("code", {str(path.relative_to(package.parent)): hash_file(path) for path in files})
 
 
 def read_status(folder: Path) -> dict[str, Any]:
-    """How a job ended; ``state`` is "missing" where it didn't end or its files are damaged."""
+    """Read a job's status. ``state`` is "missing" if the job didn't end or its files are damaged."""
     try:
         name = next((name for name in (STATUS, *ENDS) if (folder / name).exists()), STATUS)
         status = json.loads((folder / name).read_text(encoding="utf-8"))
@@ -97,11 +97,11 @@ def read_status(folder: Path) -> dict[str, Any]:
         return {"state": "missing"}
 
 
-def objectives(metrics: dict[str, float], searched: Sequence[str]) -> Objectives | None:
-    """The metrics that a sweeper searches by, one or several; None if the job hasn't measured one of them."""
-    for name in searched:
+def select_objectives(metrics: dict[str, float], objective_names: Sequence[str]) -> Objectives | None:
+    """Return the metric or metrics that a sweeper optimises; None if one of them wasn't measured."""
+    for name in objective_names:
         if name not in metrics:
             log.warning("sweep.objectives: no metric %r; %s", name, near_names(name, metrics))
             return None
-    found = tuple(metrics[name] for name in searched)
-    return found[0] if len(found) == 1 else found
+    values = tuple(metrics[name] for name in objective_names)
+    return values[0] if len(values) == 1 else values

@@ -1,4 +1,4 @@
-"""Names of runs, sweeps and jobs. A sweep's depends on its settings alone, so that a restart finds its results."""
+"""Folder names of runs, sweeps and jobs. A sweep's depends only on its settings, so a restart finds its results."""
 
 import secrets
 import warnings
@@ -14,53 +14,54 @@ from tempcons.cache import hash_file, make_key
 from tempcons.settings.cli import edits, program
 from tempcons.settings.quoting import FILES
 
-# Groups of settings that change no result.
+# Groups of settings that don't affect results.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
 
 
 def job_key(config: DictConfig) -> str:
-    """16 hex digits of every setting that can change a job's result, and of what is in the files that settings name."""
-    kept = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
+    """Hash all settings that affect a job's result, and the contents of the files they name, to 16 hex digits."""
+    relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
     paths = [OmegaConf.select(config, name) for name in FILES]
     paths += [value for value in (config.get("baselines") or {}).values() if isinstance(value, str)]
     files = [hash_files(Path(path)) for path in paths if path]
-    return make_key("job", {"settings": OmegaConf.to_container(kept, resolve=True), "files": files})
+    return make_key("job", {"settings": OmegaConf.to_container(relevant, resolve=True), "files": files})
 
 
 def hash_files(path: Path) -> dict[str, str]:
-    """SHA-256 by name: of a file, or of the files in a folder."""
+    """Return the SHA-256 of a file, or of each file in a folder, by file name."""
     path = path.expanduser()
     files = path.iterdir() if path.is_dir() else [path]
     return {file.name: hash_file(file) for file in files if file.is_file()}
 
 
 def jobs_of(arguments: Sequence[str]) -> list[tuple[str, ...]]:
-    """The jobs that Hydra makes of a multirun's arguments, each as its ``setting=value``."""
+    """Expand a multirun's arguments into jobs as Hydra does. Each job is a tuple of ``setting=value``."""
     [jobs] = BasicSweeper.split_arguments(OverridesParser.create().parse_overrides(list(arguments)), None)
     return [tuple(job) for job in jobs]
 
 
 def combine(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
-    """``setting=values`` of a sweeper's grid, then of the command line."""
+    """Return the ``setting=values`` arguments of a sweeper's grid, followed by those of the command line."""
     return [*(f"{key}={value}" for key, value in (grid or {}).items()), *task]
 
 
 def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, task: Sequence[str]) -> str:
-    """``ROOT/sweeps/NAME``; without a name, one made of the swept settings and a hash of all."""
+    """Return ``ROOT/sweeps/NAME``. The default name lists the swept settings and a hash of the arguments."""
     if name is None:
         arguments = combine(grid, task)
-        kept = sorted(a for a in arguments if not a.lstrip("+").startswith(("output.", "sweep.", "logger.")))
+        relevant = sorted(a for a in arguments if not a.lstrip("+").startswith(("output.", "sweep.", "logger.")))
         parsed = OverridesParser.create().parse_overrides(arguments)
         swept = sorted({override.key_or_group for override in parsed if override.is_sweep_override()})
-        name = "-".join([*swept[:3], make_key("sweep", {"arguments": kept})[:8]]).replace("/", ".")
+        name = "-".join([*swept[:3], make_key("sweep", {"arguments": relevant})[:8]]).replace("/", ".")
     return f"{root}/sweeps/{name}"
 
 
-# What conf/ refers to. Cached: a run has one id, and Hydra hands the folder on to jobs, whose own arguments differ.
+# Resolvers used in conf/. The first two are cached: a run must keep one id, and all jobs must resolve to the same sweep
+# folder although their arguments differ.
 OmegaConf.register_new_resolver("run_id", lambda: secrets.token_hex(3), use_cache=True, replace=True)
 OmegaConf.register_new_resolver("sweep_folder", sweep_folder, use_cache=True, replace=True)
 OmegaConf.register_new_resolver("job_key", lambda *, _root_: job_key(_root_), replace=True)
 OmegaConf.register_new_resolver("program", program, replace=True)
 OmegaConf.register_new_resolver("edits", edits, replace=True)
-# conf/hydra/launcher holds settings for launchers of the same names.
+# Hydra warns because the files in conf/hydra/launcher have the same names as the launchers that they configure.
 warnings.filterwarnings("ignore", message=r"\s*'hydra/launcher/\w+' is validated against ConfigStore")

@@ -1,4 +1,4 @@
-"""What notebooks of an earlier release call, by its names; importing one of ``old_names.MODULES`` runs this file."""
+"""The API that notebooks of an earlier release use. Importing one of ``old_names.MODULES`` executes this file."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from omegaconf import DictConfig
 from tempcons import config
 from tempcons.settings.old_names import renew
 from tempcons.sweep import results
-from tempcons.sweep.page import draw_pareto, front
+from tempcons.sweep.page import draw_pareto, pareto_front
 from tempcons.sweep.tables import format_cells, jobs_table, to_text
 
-if __name__ == "tempcons.schema":  # the notebook that imports it gives old settings to Hydra itself
+if __name__ == "tempcons.schema":  # the notebook that imports it passes old setting names directly to Hydra
     compose = hydra.compose
     hydra.compose = lambda config_name, overrides=(), **options: compose(config_name, renew(overrides), **options)
 
 
 def parse(composed: DictConfig) -> config.Config:
-    composed.metrics.controls = True  # always measured then
-    found = config.parse(composed)
-    object.__setattr__(found, "hyper", found.recipe)
-    return found
+    composed.metrics.controls = True  # that release always measured the controls
+    parsed = config.parse(composed)
+    object.__setattr__(parsed, "hyper", parsed.recipe)
+    return parsed
 
 
 @dataclass(frozen=True)
@@ -38,7 +38,7 @@ class Job:
     row: pd.Series
 
     def label(self, names: Sequence[str]) -> str:
-        return results.describe(self.row.reindex(["state", "error", *names]))
+        return results.describe_job(self.row.reindex(["state", "error", *names]))
 
 
 def read_sweep(folder: Path) -> list[Job]:
@@ -58,7 +58,7 @@ def swept(jobs: Sequence[Job]) -> list[str]:
 
 
 def require_whole(jobs: Sequence[Job]) -> list[Job]:
-    results.read_metrics(jobs[0].folder)  # says so where none is finished
+    results.read_metrics(jobs[0].folder)  # raises if no job is finished
     return [job for job in jobs if job.state == "done"]
 
 
@@ -71,6 +71,6 @@ def draw(finished: Sequence[Job], path: Path) -> list[tuple]:
     metrics = results.read_metrics(finished[0].folder)
     metrics = metrics[metrics.job.isin([job.key for job in finished])]
     draw_pareto(metrics).savefig(path)
-    fronts = [front(jobs) for _, jobs in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
+    fronts = [pareto_front(jobs) for _, jobs in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
     columns = ["edit", "settings", "e_warp", "distance", "sharpness"]
     return list(format_cells(pd.concat(fronts)[columns]).itertuples(index=False, name="Point"))

@@ -1,4 +1,4 @@
-"""A sweep as one page: the trade-off between its jobs' metrics, and their videos."""
+"""The HTML report of a sweep: the trade-off between its jobs' metrics, and their videos."""
 
 import io
 from math import inf
@@ -9,20 +9,20 @@ from matplotlib import style
 from matplotlib.figure import Figure
 
 from tempcons.report.page import Video, data_url, templates, title_of
-from tempcons.sweep.results import command_line, count, describe, read_jobs, read_metrics
+from tempcons.sweep.results import command_line, count, describe_job, read_jobs, read_metrics
 from tempcons.sweep.tables import format_cells, jobs_table
 
-# Below this share of the direct edit's sharpness, a low e_warp is bought with blur.
-SHARP = 0.9
-MOST_RESULTS = 24
+# Below this fraction of the direct edit's sharpness, a low e_warp is attributed to blur.
+MIN_SHARPNESS = 0.9
+MAX_VIDEOS = 24
 MARKERS = "x+*dsv^<>ph"
 
 
 def write_sweep_page(folder: Path) -> Path:
-    """Write ``DIR/report.html``, one file like a run's page.
+    """Write ``DIR/report.html``, a self-contained page like a run's report.
 
     Raises:
-        InputError: no sweep, or nothing finished.
+        InputError: ``folder`` has no sweep, or no job is finished.
     """
     jobs, metrics = read_jobs(folder), read_metrics(folder)
     table = jobs_table(jobs, metrics)
@@ -33,9 +33,11 @@ def write_sweep_page(folder: Path) -> Path:
         clock=videos[0] if videos else None,
         light=plot_url(metrics, "default"),
         dark=plot_url(metrics, "dark_background"),
-        sharp=SHARP,
+        sharp=MIN_SHARPNESS,
         jobs=dict(enumerate(format_cells(table).to_dict("records"), 1)),
-        unfinished=[f"{job.state}: {describe(job)} {job.error}" for _, job in jobs[jobs.state != "done"].iterrows()],
+        unfinished=[
+            f"{job.state}: {describe_job(job)} {job.error}" for _, job in jobs[jobs.state != "done"].iterrows()
+        ],
         videos=videos,
         command=command_line(folder),
     )
@@ -45,19 +47,19 @@ def write_sweep_page(folder: Path) -> Path:
 
 
 def draw_pareto(metrics: pd.DataFrame) -> Figure:
-    """e_warp against the distance to the direct edit: jobs, the Pareto front of each edit, other methods."""
+    """Plot e_warp against the distance to the direct edit: jobs, each edit's Pareto front, and other methods."""
     figure = Figure(figsize=(8, 5), layout="constrained")
     axes = figure.subplots()
     axes.set(xlabel="distance to the direct edit", ylabel="e_warp")
     results = metrics[metrics.is_result].reset_index()
     for (edit, clip), jobs in results.groupby(["edit", "clip"], sort=False):
-        best = front(jobs)
-        (line,) = axes.plot(best.distance, best.e_warp, label=f"{edit}, {Path(clip).name}")
+        front = pareto_front(jobs)
+        (line,) = axes.plot(front.distance, front.e_warp, label=f"{edit}, {Path(clip).name}")
         colour = line.get_color()
-        faces = ["none" if sharpness < SHARP else colour for sharpness in jobs.sharpness]
-        axes.scatter(jobs.distance, jobs.e_warp, facecolors=faces, edgecolors=colour, zorder=2)
-        for at, job in jobs.iterrows():
-            axes.annotate(f"{at + 1}", (job.distance, job.e_warp), (5, 5), textcoords="offset points")
+        fill_colours = ["none" if sharpness < MIN_SHARPNESS else colour for sharpness in jobs.sharpness]
+        axes.scatter(jobs.distance, jobs.e_warp, facecolors=fill_colours, edgecolors=colour, zorder=2)
+        for index, job in jobs.iterrows():
+            axes.annotate(f"{index + 1}", (job.distance, job.e_warp), (5, 5), textcoords="offset points")
     others = metrics[~metrics.is_result & (metrics.method != "phase1")].drop_duplicates(["distance", "e_warp"])
     for marker, (method, rows) in zip(MARKERS, others.groupby("method", sort=False), strict=False):
         axes.scatter(rows.distance, rows.e_warp, color="gray", marker=marker, label=title_of(str(method)))
@@ -66,27 +68,30 @@ def draw_pareto(metrics: pd.DataFrame) -> Figure:
     return figure
 
 
-def front(jobs: pd.DataFrame) -> pd.DataFrame:
-    """Jobs that no other one beats in e_warp or distance without losing in the other, by distance."""
+def pareto_front(jobs: pd.DataFrame) -> pd.DataFrame:
+    """Return the jobs that are Pareto-optimal in e_warp and distance, sorted by distance."""
     ordered = jobs.sort_values(["distance", "e_warp"])
     return ordered[ordered.e_warp < ordered.e_warp.cummin().shift(fill_value=inf)]
 
 
-def plot_url(metrics: pd.DataFrame, look: str) -> str:
-    """The plot in one of matplotlib's styles, for a page."""
+def plot_url(metrics: pd.DataFrame, style_name: str) -> str:
+    """Render the Pareto plot in a matplotlib style, and return it as a data URL."""
     file = io.BytesIO()
-    with style.context(look):
+    with style.context(style_name):
         draw_pareto(metrics).savefig(file, format="png", dpi=160)
     return data_url("image/png", file.getvalue())
 
 
 def read_videos(folder: Path, jobs: pd.DataFrame, results: pd.DataFrame) -> list[Video]:
-    """The first job's direct edit and every job's result; those of another length than the first can't play with it."""
-    shown = list(zip(results.job, results.method, strict=True))[:MOST_RESULTS]
-    direct = folder / shown[0][0] / "direct.mp4"
+    """Read the first job's direct edit and each job's result.
+
+    Videos whose length differs from the first one's are left out, because they can't play in sync with it.
+    """
+    selected = list(zip(results.job, results.method, strict=True))[:MAX_VIDEOS]
+    direct = folder / selected[0][0] / "direct.mp4"
     videos = [Video.read(direct)] if direct.exists() else []
-    for number, (job, method) in enumerate(shown, 1):
+    for number, (job, method) in enumerate(selected, 1):
         if (path := folder / job / f"{method}.mp4").exists():
-            title = f"{number}: {describe(jobs.loc[job])}"
+            title = f"{number}: {describe_job(jobs.loc[job])}"
             videos.append(Video.read(path, name=job, title=title, link=f"{job}/report.html"))
     return [video for video in videos if len(video.info) == len(videos[0].info)]

@@ -1,4 +1,4 @@
-"""A sweep's metrics over its settings, as one image."""
+"""Plots a sweep's metrics against its settings."""
 
 from pathlib import Path
 
@@ -7,10 +7,10 @@ from matplotlib.figure import Figure
 from matplotlib.ticker import PercentFormatter
 
 from tempcons.errors import InputError
-from tempcons.sweep.results import VALUES
+from tempcons.sweep.results import METRIC_COLUMNS
 
 PANELS = {
-    "change": "E_warp against the direct edit",
+    "change": "E_warp relative to the direct edit",
     "distance": "LPIPS to the direct edit",
     "sharpness": "sharpness (direct edit: 1)",
     "motion": "motion (direct edit: 1)",
@@ -18,15 +18,15 @@ PANELS = {
 
 
 def plot_settings(table: pd.DataFrame) -> Figure:
-    """One panel for each metric over the first swept setting, with a line for each combination of the others.
+    """Plot each metric against the first swept setting, with one line per combination of the other settings.
 
     Args:
-        table: of :func:`~tempcons.sweep.tables.jobs_table`.
+        table: the result of :func:`~tempcons.sweep.tables.jobs_table`.
 
     Raises:
         InputError: no setting differs between the jobs.
     """
-    settings = [name for name in table if name not in ("job", *VALUES)]
+    settings = [name for name in table if name not in ("job", *METRIC_COLUMNS)]
     if not settings:
         raise InputError("sweep", "no setting differs between the jobs", "sweep one, such as lambda_r=50,100,200")
     first, *others = settings
@@ -38,8 +38,8 @@ def plot_settings(table: pd.DataFrame) -> Figure:
     for axes, (metric, title) in zip(figure.subplots(1, len(PANELS)), PANELS.items(), strict=True):
         for key, jobs in lines:
             label = " ".join(f"{name}={value}" for name, value in zip(others, key, strict=True))
-            axes.plot(jobs[first].map(values.index), jobs[metric], marker="o", label=_literal(label))
-        axes.set_xticks(range(len(values)), map(_literal, values))
+            axes.plot(jobs[first].map(values.index), jobs[metric], marker="o", label=_escape_math(label))
+        axes.set_xticks(range(len(values)), map(_escape_math, values))
         axes.set(xlabel=first, title=title)
         axes.grid(alpha=0.3)
     figure.axes[0].yaxis.set_major_formatter(PercentFormatter(1, decimals=0))
@@ -49,13 +49,13 @@ def plot_settings(table: pd.DataFrame) -> Figure:
 
 
 def write_plot(table: pd.DataFrame, path: Path) -> Path:
-    """Write :func:`plot_settings` to an image file; raises as it does."""
+    """Save :func:`plot_settings` as an image file. Raises the same errors."""
     figure = plot_settings(table)
     path.parent.mkdir(parents=True, exist_ok=True)
     figure.savefig(path, dpi=90)
     return path
 
 
-def _literal(text: str) -> str:
-    """Matplotlib reads what stands between dollar signs as a formula."""
+def _escape_math(text: str) -> str:
+    """Escape dollar signs, which matplotlib treats as delimiters of a formula."""
     return text.replace("$", r"\$")

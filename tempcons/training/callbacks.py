@@ -1,4 +1,4 @@
-"""Callbacks for training: checkpoints, stopping after some steps, a log line and metrics for each epoch."""
+"""Training callbacks: checkpoints, a step limit, and a log line and metrics for each epoch."""
 
 import json
 import logging
@@ -12,11 +12,11 @@ from tempcons.errors import ConfigError
 
 log = logging.getLogger(__name__)
 
-EPOCHS = "epochs.jsonl"
+EPOCHS_FILE = "epochs.jsonl"
 
 
 class SaveEpoch(pl.Callback):
-    """Writes a checkpoint after each epoch; not ``ModelCheckpoint``, which Lightning always calls last."""
+    """Saves a checkpoint after each epoch. Unlike ``ModelCheckpoint``, it can run before other callbacks."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -26,10 +26,10 @@ class SaveEpoch(pl.Callback):
 
 
 class StopAfter(pl.Callback):
-    """Ends a fit after ``steps`` steps; -1: never.
+    """Stops training after ``steps`` steps; -1 means no limit.
 
-    Not ``max_steps``: with it Lightning takes a checkpoint of a whole epoch for one within the epoch, and a resumed fit
-    sees one batch of the finished epoch again.
+    This replaces ``max_steps``, with which Lightning treats an end-of-epoch checkpoint as a mid-epoch one, so that a
+    resumed fit repeats one batch of the finished epoch.
     """
 
     def __init__(self, steps: int) -> None:
@@ -44,7 +44,7 @@ class StopAfter(pl.Callback):
 
 
 class EpochLog(pl.Callback):
-    """One line of log after each epoch, with a metric."""
+    """Logs one metric after each epoch, and raises ConfigError if training has diverged."""
 
     def __init__(self, name: str, metric: str) -> None:
         self.name, self.metric = name, metric
@@ -53,23 +53,28 @@ class EpochLog(pl.Callback):
         value = trainer.callback_metrics.get(self.metric)
         if trainer.is_global_zero and value is not None:
             # The loss was measured before the last step, which may have made the weights infinite.
-            size = torch.stack([p.detach().square().sum() for p in pl_module.parameters() if p.requires_grad]).sum()
-            if not torch.isfinite(value) or not torch.isfinite(size):
-                found = f"{self.metric} is {value:g}, the weights' squares add up to {size:g}"
-                what = f"training diverged in epoch {trainer.current_epoch + 1}: {found}"
+            squared_norm = torch.stack(
+                [p.detach().square().sum() for p in pl_module.parameters() if p.requires_grad]
+            ).sum()
+            if not torch.isfinite(value) or not torch.isfinite(squared_norm):
+                details = f"{self.metric} is {value:g}, the squared norm of the weights is {squared_norm:g}"
+                what = f"training diverged in epoch {trainer.current_epoch + 1}: {details}"
                 raise ConfigError(self.name, what, "set a lower learning rate")
-            at = f"{trainer.current_epoch + 1} of {trainer.max_epochs}"
-            log.info("%s: epoch %s, %s %.4g", self.name, at, self.metric, value)
+            progress = f"{trainer.current_epoch + 1} of {trainer.max_epochs}"
+            log.info("%s: epoch %s, %s %.4g", self.name, progress, self.metric, value)
 
 
 class EpochRecord(pl.Callback):
-    """Writes a line of ``epochs.jsonl`` after each epoch, for runs that reuse the result; comes after what measures."""
+    """Appends each epoch's metrics to ``epochs.jsonl``, for runs that reuse the cached result.
+
+    It must come after the callbacks that compute the metrics.
+    """
 
     def __init__(self, folder: Path) -> None:
-        self.path = folder / EPOCHS
+        self.path = folder / EPOCHS_FILE
 
     def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
-        trainer.callback_metrics.clear()  # else an epoch that isn't measured has the values of the one before
+        trainer.callback_metrics.clear()  # otherwise an unmeasured epoch repeats the previous epoch's values
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if trainer.is_global_zero:
@@ -79,6 +84,6 @@ class EpochRecord(pl.Callback):
 
 
 def load_epochs(folder: Path) -> list[dict[str, float]]:
-    """A phase's losses and metrics by name, for each epoch that wasn't stopped while it was measured."""
-    path = folder / EPOCHS
+    """Load a phase's losses and metrics per epoch. An epoch interrupted during measurement is missing."""
+    path = folder / EPOCHS_FILE
     return [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()] if path.exists() else []

@@ -1,4 +1,4 @@
-"""One ``Trainer.fit`` for everything that is trained; stopped runs resume."""
+"""A single ``Trainer.fit`` wrapper for everything that is trained. Interrupted runs resume."""
 
 import logging
 import math
@@ -26,8 +26,8 @@ from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
 
-LAST = Path(CHECKPOINT, "last.ckpt")  # in the folder of a fit
-IGNORED = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")  # warnings
+LAST = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a fit
+IGNORED_WARNINGS = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")
 
 
 def fit(
@@ -43,34 +43,34 @@ def fit(
     logger: Logger | Sequence[Logger] | bool = False,
     metric: str = "loss",
 ) -> None:
-    """Fit ``module``, which ends on the CPU; resumes from the checkpoint that a stopped run left in ``folder``.
+    """Train ``module`` and leave it on the CPU. Resumes from a checkpoint in ``folder`` if there is one.
 
     Args:
         data: data module or loader.
-        folder: for the checkpoint, which the cache removes once the step is done.
-        name, metric: shown with the progress.
-        epochs, steps: the fit's length; -1 for no limit.
-        epoch_steps: most steps in an epoch; None: one pass over the data.
+        folder: where the checkpoint is written. The cache deletes it when the stage is done.
+        name, metric: label and metric shown in the progress log.
+        epochs, steps: length of training; -1 for no limit.
+        epoch_steps: maximum number of steps per epoch; None for one pass over the data.
 
     Raises:
-        KeyboardInterrupt: stopped by the user; the checkpoint stays.
+        KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
     checkpoint = folder / LAST
     progress: list[pl.Callback] = [RichProgressBar(leave=False)] if sys.stderr.isatty() else []
     with warnings.catch_warnings():
-        for message in IGNORED:
+        for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
         runner = pl.Trainer(
-            # As tempcons.runtime chooses for the other steps; Lightning's own choice is Apple's MPS on a Mac.
+            # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
             accelerator="cuda" if trainer.uses_gpu else "cpu",
-            plugins=[LightningEnvironment()],  # else it waits for the other tasks of a Slurm job
+            plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
             devices=trainer.devices,
             strategy=_strategy(trainer),
             use_distributed_sampler=False,
             precision=trainer.used_precision,
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
-            # Measuring may fail, and what was trained stays: it comes after the checkpoint.
+            # The checkpoint is saved before ``callbacks`` run, so a failed measurement doesn't lose the epoch.
             callbacks=[StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks, *progress],
             logger=logger,
             log_every_n_steps=1,
@@ -85,25 +85,25 @@ def fit(
         for network in module.modules():
             if isinstance(network, FaceGenerator):
                 network.checkpointing = trainer.checkpointing
-        with relay_messages(runner.strategy), _stoppable(runner):
+        with relay_messages(runner.strategy), _raise_on_interrupt(runner):
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
 
 
 def _strategy(config: TrainerConfig) -> Strategy | str:
-    """One process for each device."""
+    """Return the Lightning strategy: one process per device."""
     if config.devices == 1:
         return "auto"
     gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
     if gpus and config.devices > gpus:
         raise ConfigError("config", f"trainer.devices = {config.devices}, but {gpus} GPUs", "set it lower")
-    return SpawnedDDP(IGNORED)
+    return SpawnedDDP(IGNORED_WARNINGS)
 
 
 @contextmanager
-def _stoppable(trainer: pl.Trainer) -> Iterator[None]:
-    """Raise KeyboardInterrupt on Ctrl-C; Lightning turns it into SystemExit and ignores the next one."""
-    before = signal.getsignal(signal.SIGINT)
+def _raise_on_interrupt(trainer: pl.Trainer) -> Iterator[None]:
+    """Raise KeyboardInterrupt on Ctrl-C. Lightning turns it into SystemExit and ignores the next Ctrl-C."""
+    previous_handler = signal.getsignal(signal.SIGINT)
     try:
         yield
     except SystemExit as stop:
@@ -111,5 +111,5 @@ def _stoppable(trainer: pl.Trainer) -> Iterator[None]:
             raise KeyboardInterrupt from stop
         raise
     finally:
-        if before is not None and threading.current_thread() is threading.main_thread():
-            signal.signal(signal.SIGINT, before)
+        if previous_handler is not None and threading.current_thread() is threading.main_thread():
+            signal.signal(signal.SIGINT, previous_handler)

@@ -1,4 +1,4 @@
-"""Whether PyTorch can compute on this machine's GPU: ``torch.cuda`` also counts unsupported ones."""
+"""Checks whether PyTorch can use this machine's GPU; ``torch.cuda`` also counts GPUs that it doesn't support."""
 
 import re
 import warnings
@@ -7,28 +7,28 @@ import torch
 
 
 def gpu_problem() -> str | None:
-    """Why nothing can be computed on the first GPU; None where it can."""
-    with warnings.catch_warnings():  # PyTorch says the same over many lines
+    """Return the reason why the first GPU can't be used, or None if it can."""
+    with warnings.catch_warnings():  # PyTorch warns of the same problems at length
         warnings.simplefilter("ignore")
         if not torch.cuda.is_available():
             if torch.cuda.device_count():
                 return f"the GPU's driver can't run CUDA {torch.version.cuda}; a newer one may"
-            return f"PyTorch {torch.__version__} finds none (does nvidia-smi?)"
+            return f"PyTorch {torch.__version__} finds none (check nvidia-smi)"
         card = torch.cuda.get_device_properties(0)
-    codes = torch.cuda.get_arch_list()
-    if torch.version.cuda is None or not codes or any(runs_on(code, card.major, card.minor) for code in codes):
+    archs = torch.cuda.get_arch_list()
+    if torch.version.cuda is None or not archs or any(supports_arch(arch, card.major, card.minor) for arch in archs):
         return None
     return f"PyTorch {torch.__version__} has no code for {card.name} (sm_{card.major}{card.minor})"
 
 
-def runs_on(code: str, major: int, minor: int) -> bool:
-    """Whether a card of compute capability MAJOR.MINOR runs "sm_86", made for one generation, or "compute_86"."""
-    version = int(re.sub(r"\D", "", code))
-    return version <= 10 * major + minor and (code.startswith("compute") or version // 10 == major)
+def supports_arch(arch: str, major: int, minor: int) -> bool:
+    """Return whether compute capability MAJOR.MINOR runs ``arch``: "sm_86" (one generation) or "compute_86" (PTX)."""
+    version = int(re.sub(r"\D", "", arch))
+    return version <= 10 * major + minor and (arch.startswith("compute") or version // 10 == major)
 
 
 def describe_gpus() -> list[str]:
-    """Lines for a bug report: PyTorch's CUDA build, and each GPU or why there is none."""
+    """Return lines for a bug report: PyTorch's CUDA build, and each GPU or the reason why none is usable."""
     build = f"CUDA {torch.version.cuda}" if torch.version.cuda else "no CUDA in this PyTorch"
     if problem := gpu_problem():
         return [f"GPU: {problem}; {build}"]

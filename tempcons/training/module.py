@@ -1,4 +1,4 @@
-"""What trained modules share: checkpoints without frozen networks, and learning rate schedules."""
+"""Shared by all trained modules: checkpoints without frozen networks, and learning rate schedules."""
 
 import math
 from typing import Any
@@ -11,12 +11,12 @@ from tempcons.training.settings import Schedule
 
 
 class PartialCheckpointModule(pl.LightningModule):
-    """A module whose checkpoints hold ``trained`` alone: frozen networks are in the cache already."""
+    """A module that checkpoints only the submodules named in ``trained``; frozen networks are cached already."""
 
     trained: tuple[str, ...]
 
     def trained_state(self) -> dict[str, torch.Tensor]:
-        """The part of the state that changes."""
+        """Return the entries of the state dict that belong to the trained submodules."""
         return {name: value for name, value in self.state_dict().items() if name.split(".")[0] in self.trained}
 
     def on_save_checkpoint(self, checkpoint: dict[str, Any]) -> None:
@@ -27,12 +27,12 @@ class PartialCheckpointModule(pl.LightningModule):
 
 
 def rate_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> float:
-    """Share of the peak learning rate: a linear rise of ``rise`` steps or more, then constant or a cosine to 0."""
-    risen = min(1.0, (step + 1) / max(rise, steps // 20))
-    return risen if schedule == "constant" else risen * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
+    """Return the learning rate's factor: linear warm-up over at least ``rise`` steps, then constant or cosine."""
+    warm_up = min(1.0, (step + 1) / max(rise, steps // 20))
+    return warm_up if schedule == "constant" else warm_up * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
 
 
 def scheduled(optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule, rise: int = 1) -> OptimizerLRScheduler:
-    """What ``configure_optimizers`` returns for a learning rate that changes at every step."""
-    rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, steps, schedule, rise))
-    return {"optimizer": optimiser, "lr_scheduler": {"scheduler": rates, "interval": "step"}}
+    """Return the result of ``configure_optimizers`` for a learning rate that is updated at every step."""
+    scheduler = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, steps, schedule, rise))
+    return {"optimizer": optimiser, "lr_scheduler": {"scheduler": scheduler, "interval": "step"}}

@@ -1,10 +1,10 @@
-"""Preconditioned gradients of codes.
+"""Gradient preconditioning for latent codes.
 
-A few directions of the codes, light and pose, change an image far more than lids and lips do. They are most of every
-gradient, and a learning rate that suits them hardly moves the rest. So gradients are divided by their own second
-moment, as a natural gradient is: g' = (M^T M + damping I)^-1 g, with the latest gradients as the rows of M.
+A few latent directions, such as lighting and pose, change an image far more than eyelids and lips do. They dominate
+every gradient, and a learning rate that suits them hardly moves the rest. Gradients are therefore divided by their
+second moment, like a natural gradient: g' = (M^T M + damping I)^-1 g, where the rows of M are the latest gradients.
 
-Source: the window of gradients is that of Agarwal et al., "Efficient Full-Matrix Adaptive Regularization", ICML 2019.
+Source: the window of gradients follows Agarwal et al., "Efficient Full-Matrix Adaptive Regularization", ICML 2019.
 """
 
 import torch
@@ -13,16 +13,18 @@ from torch import Tensor, nn
 
 from tempcons.training.typical_codes import TypicalCodes
 
-DAMPING = 1e-3  # for each remembered gradient, which has length 1
+DAMPING = 1e-3  # per stored gradient; stored gradients have unit length
 
 
 class Preconditioner(nn.Module):
-    """The identity on (B, L, D) coordinates, whose gradients are preconditioned, and as long as those of a mean.
+    """The identity on (B, L, D) whitened coordinates, with a preconditioned backward pass.
+
+    Gradients are normalised to the magnitude that the gradient of a mean has.
 
     Args:
-        typical: whose coordinates they are; those along its long axes have the largest gradients.
+        typical: the whitened latent space. Coordinates along its high-variance axes have the largest gradients.
         rows: L.
-        memory: gradients that are remembered.
+        memory: number of gradients to store.
     """
 
     scale: Tensor
@@ -38,17 +40,17 @@ class Preconditioner(nn.Module):
         self.register_buffer("seen", torch.tensor(0))
 
     def forward(self, coordinates: Tensor) -> Tensor:
-        same = coordinates.clone()
-        if same.requires_grad:
-            same.register_hook(lambda batch: torch.stack([self.precondition(one) for one in batch]) / len(batch))
-        return same
+        output = coordinates.clone()
+        if output.requires_grad:
+            output.register_hook(lambda batch: torch.stack([self.precondition(row) for row in batch]) / len(batch))
+        return output
 
     def precondition(self, gradient: Tensor) -> Tensor:
-        """g' of one gradient (L, D), which is remembered in place of the oldest; by Woodbury's identity."""
+        """Store a gradient (L, D) in place of the oldest, and return g', computed with the Woodbury identity."""
         memory, g = len(self.gradients), F.normalize((gradient * self.scale).flatten(), dim=0)
         oldest = int(self.seen.add_(1)) % memory
         self.gradients[oldest] = g
         self.products[oldest] = self.products[:, oldest] = self.gradients @ g
         damped = self.products + g.new_full([memory], DAMPING * memory).diag()
-        left = g - torch.linalg.solve(damped, self.products[oldest]) @ self.gradients
-        return F.normalize((left.view_as(gradient) * self.scale).flatten(), dim=0).view_as(gradient) / len(g) ** 0.5
+        solved = g - torch.linalg.solve(damped, self.products[oldest]) @ self.gradients
+        return F.normalize((solved.view_as(gradient) * self.scale).flatten(), dim=0).view_as(gradient) / len(g) ** 0.5

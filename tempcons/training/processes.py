@@ -1,4 +1,4 @@
-"""A fit in several processes (``trainer.devices``), whose log and errors reach the user as those of one process do."""
+"""Training in several processes (``trainer.devices``), with their logs and errors forwarded to the parent."""
 
 import logging
 import warnings
@@ -17,8 +17,8 @@ from torch.multiprocessing.spawn import ProcessException
 from tempcons.errors import TempconsError
 
 PACKAGE_LOG = logging.getLogger("tempcons")
-# Metrics are logged by the first process alone; depthwise kernels have strides that mean nothing.
-HARMLESS = (".*sync_dist=True.*", "Grad strides do not match.*")
+# Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
+HARMLESS_WARNINGS = (".*sync_dist=True.*", "Grad strides do not match.*")
 
 
 class _PipeHandler(logging.Handler):
@@ -31,20 +31,20 @@ class _PipeHandler(logging.Handler):
 
 
 class SpawnedDDP(DDPStrategy):
-    """DDP in processes started for the fit alone: Lightning's own choice would run the whole program again.
+    """DDP in processes that are spawned just for the fit. Lightning's default would rerun the whole program.
 
     Args:
-        ignored: patterns of warnings; a new process knows nothing of its parent's filters or log handlers.
+        ignored: patterns of warnings to ignore; a spawned process inherits no warning filters or log handlers.
     """
 
-    pipe: Connection  # to the parent, within :func:`relay_messages`
+    pipe: Connection  # to the parent process; set by :func:`relay_messages`
 
     def __init__(self, ignored: Sequence[str]) -> None:
         super().__init__(start_method="spawn")
         self.ignored = ignored
 
     def setup_environment(self) -> None:
-        for message in (*self.ignored, *HARMLESS):
+        for message in (*self.ignored, *HARMLESS_WARNINGS):
             warnings.filterwarnings("ignore", message=message)
         for name in ("pytorch_lightning", "lightning_fabric"):
             logging.getLogger(name).setLevel(logging.WARNING)
@@ -57,7 +57,7 @@ class SpawnedDDP(DDPStrategy):
 
 
 class _Launcher(_MultiProcessingLauncher):
-    """Sends errors to the parent. Lightning has no hook for them, and PyTorch passes on the first one's text."""
+    """Sends exceptions to the parent. Lightning has no hook for this, and PyTorch forwards only the first's text."""
 
     _strategy: SpawnedDDP
 
@@ -71,11 +71,11 @@ class _Launcher(_MultiProcessingLauncher):
 
 @contextmanager
 def relay_messages(strategy: Strategy) -> Iterator[None]:
-    """Log here what the processes of a :class:`SpawnedDDP` log, and raise the errors that users can fix as they are."""
+    """Forward the logs of a :class:`SpawnedDDP`'s processes, and re-raise user errors with their original type."""
     if not isinstance(strategy, SpawnedDDP):
         yield
         return
-    # No queue: a process that is ended while it holds the queue's lock would block this one.
+    # A pipe rather than a queue: a process that is killed while holding the queue's lock would block this one.
     reader, strategy.pipe = Pipe(duplex=False)
     errors: list[BaseException] = []
 

@@ -1,4 +1,4 @@
-"""One W&B run and CSV files for both phases, closed even when the run fails."""
+"""Logging of a run: one W&B run and one CSV file for both phases."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from typing import TYPE_CHECKING, Any, Literal
 from tempcons.cache import make_key
 from tempcons.errors import ConfigError
 
-if TYPE_CHECKING:  # settings are checked before the seconds that Lightning takes to load
+if TYPE_CHECKING:  # Lightning takes seconds to import, and settings are checked before that
     from pytorch_lightning.loggers import Logger
 
-STOPPED = 130
-# What W&B says of a key that it doesn't know; there is no error of its own for it.
-WRONG_KEY = r"\b401\b|unauthorized|not logged in"
+INTERRUPTED_EXIT_CODE = 130
+# W&B's messages for an invalid API key, which doesn't always have its own exception type.
+WRONG_KEY_PATTERN = r"\b401\b|unauthorized|not logged in"
 
 
 @dataclass(frozen=True)
 class LoggerConfig:
-    """Where metrics go, next to the CSV files."""
+    """W&B settings. CSV files are always written."""
 
     wandb: Literal["offline", "online", "disabled"]  # "offline" (no account, no network), "online" or "disabled"
     project: str
@@ -32,7 +32,7 @@ class LoggerConfig:
 
 
 class RunLog:
-    """Where the curves and results of one run go; closed even when the run fails, and then marked as failed."""
+    """Logs the curves and results of one run. If the run fails, the W&B run is still closed, and marked as failed."""
 
     def __init__(self, config: LoggerConfig, folder: Path, settings: dict[str, Any]) -> None:
         self.folder = folder
@@ -43,10 +43,10 @@ class RunLog:
 
     def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
         if self.wandb is not None:
-            self.wandb.finish(exit_code=STOPPED if kind is KeyboardInterrupt else int(kind is not None))
+            self.wandb.finish(exit_code=INTERRUPTED_EXIT_CODE if kind is KeyboardInterrupt else int(kind is not None))
 
     def loggers(self, phase: str) -> list[Logger]:
-        """Lightning loggers of "phase1" or "phase2", for curves while it learns."""
+        """Return the Lightning loggers for the training curves of "phase1" or "phase2"."""
         if self.wandb is None:
             return []
         from pytorch_lightning.loggers import WandbLogger
@@ -54,7 +54,7 @@ class RunLog:
         return [WandbLogger(experiment=self.wandb, prefix=phase)]
 
     def log_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
-        """Write the losses and metrics of all phases to ``epochs.csv``; those of reused folders to W&B too."""
+        """Write all phases' losses and metrics to ``epochs.csv``, and send those of cached phases to W&B too."""
         import pandas as pd
 
         from tempcons.training.callbacks import load_epochs
@@ -68,7 +68,7 @@ class RunLog:
                 self.wandb.log({f"{phase}-{name}": value for name, value in epoch.items()})
 
     def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
-        """Final metrics, videos and images."""
+        """Send the final metrics, videos and images to W&B."""
         if self.wandb is None:
             return
         import wandb
@@ -79,16 +79,16 @@ class RunLog:
 
 
 def start_wandb(config: LoggerConfig, folder: Path, settings: dict[str, Any], deleted: int = 0) -> Any:
-    """A W&B run; a job of a sweep that is started again resumes its own.
+    """Start a W&B run. A restarted job of a sweep resumes its previous run.
 
     Args:
-        deleted: how many runs of this job were deleted on W&B, which takes none of their ids again.
+        deleted: number of this job's runs that were deleted on W&B, whose ids can't be reused.
 
     Raises:
-        ConfigError: online without an account or with a wrong key, or W&B can't be reached.
+        ConfigError: in online mode, if there is no account, the API key is wrong, or W&B is unreachable.
     """
     if config.wandb == "offline":
-        # Error reporting would look a host up.
+        # Error reporting would make a DNS request.
         os.environ["WANDB_ERROR_REPORTING"] = "false"
     os.environ.setdefault("WANDB_SILENT", "true")
     import wandb
@@ -114,11 +114,13 @@ def start_wandb(config: LoggerConfig, folder: Path, settings: dict[str, Any], de
     except wandb.errors.CommError as error:
         if in_sweep and "previously created and deleted" in str(error):
             return start_wandb(config, folder, settings, deleted + 1)
-        said = str(error).splitlines()[0]
-        if isinstance(error, wandb.errors.AuthenticationError) or re.search(WRONG_KEY, said, re.IGNORECASE):
-            what = f"W&B doesn't accept the key ({said})"
+        reason = str(error).splitlines()[0]
+        if isinstance(error, wandb.errors.AuthenticationError) or re.search(WRONG_KEY_PATTERN, reason, re.IGNORECASE):
+            what = f"W&B doesn't accept the key ({reason})"
             raise ConfigError("logger", what, "wandb login --relogin, or logger.wandb=offline") from error
-        raise ConfigError("logger", f"no run on W&B ({said})", "logger.wandb=offline, then wandb sync") from error
+        raise ConfigError(
+            "logger", f"can't start a W&B run ({reason})", "logger.wandb=offline, then wandb sync"
+        ) from error
     for phase in ("phase1", "phase2"):
         run.define_metric(f"{phase}-*", step_metric=f"{phase}-epoch")
     return run

@@ -1,4 +1,4 @@
-"""Settings of every fit, in a module that loads without Lightning."""
+"""Trainer settings. This module can be imported without Lightning."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ Precision = Literal["32-true", "bf16-mixed"]
 
 
 def autocast(device: torch.device, precision: Precision) -> torch.autocast:
-    """Networks compute with this precision outside a fit too."""
+    """Return an autocast context, to use the trainer's precision outside of training."""
     return torch.autocast(device.type, torch.bfloat16, enabled=precision == "bf16-mixed")
 
 
 @dataclass(frozen=True)
 class TrainerConfig:
-    """How Lightning runs a fit."""
+    """Devices, precision and memory settings of the Lightning trainer."""
 
-    name: str  # of the preset (conf/trainer)
+    name: str  # name of the preset (conf/trainer)
     accelerator: Literal["auto", "cpu", "gpu"]  # "auto" takes a GPU if there is one
-    devices: int  # that share the pairs of one clip
+    devices: int  # number of devices among which one clip's frame pairs are split
     precision: Literal["32-true", "bf16-mixed", "auto"]
     num_threads: int | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
-    checkpointing: bool  # the generator's blocks are computed again in the backward pass instead of kept
-    workers: int  # processes that read pairs ahead; 0 reads them in this one
+    checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
+    workers: int  # data loader processes; 0 loads in the main process
 
     def __post_init__(self) -> None:
         check_number("trainer.devices", self.devices, 1)
@@ -43,15 +43,15 @@ class TrainerConfig:
 
     @property
     def used_precision(self) -> Precision:
-        """For "auto" bfloat16 on a CPU that has instructions for it; other CPUs take many times as long with it."""
+        """The precision in effect. "auto" is bfloat16 only on CPUs with native support; others are far slower."""
         if self.precision != "auto":
             return self.precision
         return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"
 
     def alone(self) -> TrainerConfig:
-        """The same on one device, for fits that several can't share."""
+        """Return these settings with one device, for fits that can't be distributed."""
         return replace(self, devices=1)
 
     def cache_key(self) -> dict[str, str | int]:
-        """What results depend on beyond rounding."""
+        """Return the settings that change results by more than rounding."""
         return {"precision": self.used_precision, "devices": self.devices}

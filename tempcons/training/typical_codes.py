@@ -1,7 +1,7 @@
-"""Coordinates in which the generator's own codes are a unit ball.
+"""A whitened latent space, in which the generator's own codes have zero mean and unit covariance.
 
-Before the last leaky ReLU of the mapping network, its codes are nearly normally distributed. There they are whitened,
-so that a code's length says how typical it is.
+Before the mapping network's last leaky ReLU, codes are nearly normally distributed. They are whitened there, so that
+the norm of a code's coordinates measures how atypical it is.
 
 Source: Zhu et al., "Improved StyleGAN Embedding: Where are the Good Latents?", arXiv:2012.09036 (P_N space).
 """
@@ -15,14 +15,14 @@ from torch import Tensor, nn
 from tempcons.networks.generator import LEAKY_SLOPE, FaceGenerator
 
 SAMPLES = 10_000
-SMALLEST = 1e-4  # of the largest variance: a direction that codes hardly take is not stretched further
+MIN_VARIANCE = 1e-4  # relative to the largest variance; limits how far rare directions are stretched
 
 
 class TypicalCodes(nn.Module):
-    """Codes (..., D) to whitened coordinates (..., D), and back.
+    """Converts between codes (..., D) and whitened coordinates (..., D).
 
     Args:
-        samples: (N, D) codes of the mapping network.
+        samples: (N, D) codes sampled from the mapping network.
     """
 
     mean: Tensor
@@ -30,35 +30,38 @@ class TypicalCodes(nn.Module):
 
     def __init__(self, samples: Tensor) -> None:
         super().__init__()
-        before = F.leaky_relu(samples, 1 / LEAKY_SLOPE)
-        variances, axes = torch.linalg.eigh(torch.cov(before.T))
-        self.register_buffer("mean", before.mean(0))
-        self.register_buffer("axes", axes * variances.clamp_min(SMALLEST * variances.max()).sqrt())
+        pre_activation = F.leaky_relu(samples, 1 / LEAKY_SLOPE)
+        variances, axes = torch.linalg.eigh(torch.cov(pre_activation.T))
+        self.register_buffer("mean", pre_activation.mean(0))
+        self.register_buffer("axes", axes * variances.clamp_min(MIN_VARIANCE * variances.max()).sqrt())
 
     def whiten(self, codes: Tensor) -> Tensor:
-        """Coordinates of codes."""
-        lengths = self.axes.square().sum(0)
-        return (F.leaky_relu(codes, 1 / LEAKY_SLOPE) - self.mean) @ (self.axes / lengths)
+        """Convert codes to whitened coordinates."""
+        variances = self.axes.square().sum(0)
+        return (F.leaky_relu(codes, 1 / LEAKY_SLOPE) - self.mean) @ (self.axes / variances)
 
     def forward(self, coordinates: Tensor) -> Tensor:
-        """Codes at coordinates."""
+        """Convert whitened coordinates to codes."""
         with torch.autocast(coordinates.device.type, enabled=False):
             return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
 
 
-_known: dict[int, TypicalCodes] = {}  # by the weights of the mapping network
+_cache: dict[int, TypicalCodes] = {}  # keyed by a hash of the mapping network's weights
 
 
 @torch.no_grad()
 def typical_codes(generator: FaceGenerator) -> TypicalCodes:
-    """The coordinates of a generator's codes, on the CPU; the same each time."""
+    """Return the whitened latent space of a generator, on the CPU. The result is deterministic."""
     mapping = b"".join(weight.cpu().numpy().tobytes() for weight in generator.style.parameters())
-    if (key := hash(mapping)) not in _known:  # each step has another copy of the generator
+    if (key := hash(mapping)) not in _cache:  # each stage has its own copy of the generator
         noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
-        _known[key] = TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
-    return copy.deepcopy(_known[key])
+        _cache[key] = TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
+    return copy.deepcopy(_cache[key])
 
 
 def atypicality(coordinates: Tensor) -> Tensor:
-    """Mean square of coordinates (B, L, D), and of the differences between their rows, which samples don't have."""
+    """Return the mean square of coordinates (B, L, D) plus their variance across the L rows.
+
+    The second term is 0 for sampled codes, whose rows are all equal.
+    """
     return coordinates.square().mean() + (coordinates - coordinates.mean(1, keepdim=True)).square().mean()

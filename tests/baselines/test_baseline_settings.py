@@ -1,4 +1,4 @@
-"""Baselines as they are asked for on the command line."""
+"""Selecting baselines on the command line."""
 
 from composed import parsed
 
@@ -7,8 +7,8 @@ from tempcons.baselines.methods import DeepVideoPriorBaseline, ExternalBaseline
 
 def test_baselines_are_named_in_a_list(tmp_path):
     assert parsed().baselines == {}
-    found = parsed("baselines=[dvp,wplus]", "baselines.dvp.epochs=3", f"+baselines.theirs={tmp_path}").baselines
-    assert isinstance(found["dvp"], DeepVideoPriorBaseline) and found["dvp"].epochs == 3
-    assert found["theirs"] == ExternalBaseline(str(tmp_path))
+    baselines = parsed("baselines=[dvp,wplus]", "baselines.dvp.epochs=3", f"+baselines.theirs={tmp_path}").baselines
+    assert isinstance(baselines["dvp"], DeepVideoPriorBaseline) and baselines["dvp"].epochs == 3
+    assert baselines["theirs"] == ExternalBaseline(str(tmp_path))
     paper = parsed("family=ffhq", "edit=eyeglasses", "baselines=[latent_transformer]")
     assert "latent-transformer-eyeglasses" in paper.official_weights()

@@ -1,4 +1,4 @@
-"""The two controls: they win the warping error the trivial way, and leave still things alone."""
+"""The two controls lower the warping error in trivial ways, and leave static content unchanged."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from tempcons.networks.flow import DISFlow
 
 
 class PairFlow:
-    """Everything moves by one pixel from frame to frame; the corner pixel tells the time."""
+    """Everything moves by one pixel from frame to frame; the corner pixel encodes the frame index."""
 
     name = "pairs"
 
@@ -38,7 +38,7 @@ def test_smoothing_is_a_gaussian_over_time_only():
 
 
 def test_mean_by_hand():
-    # A gray ramp with a clock in the corner; the ramp moves one pixel right per frame and brightens by 3.
+    # A gray ramp with the frame index in the corner; the ramp moves one pixel right per frame and brightens by 3.
     values = np.zeros((3, 4, 16), np.uint8)
     for t in range(3):
         values[t] = 10 * np.arange(16)[None] - 10 * t + 60 + 3 * t
@@ -60,7 +60,7 @@ def test_mean_reduces_noise():
     assert (mean - clean).square().mean() < 0.6 * (frames.images() - clean).square().mean()
 
 
-def test_no_scene_sees_another(tmp_path):
+def test_scenes_are_processed_separately(tmp_path):
     one = tiny_edited()
     two = replace(one, scenes=(range(2), range(2, FRAMES)), folder=tmp_path / "two")
     together, apart = (controls(edited, small_context(tmp_path)) for edited in (one, two))

@@ -1,4 +1,4 @@
-"""Other methods for the same edit, small and random."""
+"""The baselines, run with small random networks."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -30,7 +30,7 @@ def run(baseline: Baseline, cache: Path, edited: Edited | None = None, seed: int
 
 @pytest.fixture(scope="module")
 def flickering() -> tuple[Edited, torch.Tensor]:
-    """The input inverted with jumping brightness, and the same without the jumps."""
+    """Return an edit that inverts the input's colours and flickers in brightness, and the same without flicker."""
     coarse = torch.rand(1, 3, 6, 8, generator=torch.Generator().manual_seed(0)) - 0.5
     wide = torch.nn.functional.interpolate(coarse, size=(18, 24), mode="bicubic")
     original = torch.cat([wide[..., t : t + 20] for t in range(4)])
@@ -58,7 +58,7 @@ def test_a_video_prior_depends_on_settings_and_seed(tmp_path):
         assert not np.array_equal(other.array, first.array)
 
 
-def test_explicit_optimisation_moves_every_code_by_itself(tmp_path):
+def test_explicit_optimisation_updates_each_code_separately(tmp_path):
     edited = tiny_edited()
     residuals = FreeResiduals(edited.codes)
     residuals.residuals.data += torch.arange(FRAMES).view(-1, 1, 1)

@@ -21,7 +21,7 @@ FRAMES, DROPPED_OUT = 10, 6
 
 
 def save(folder: Path, frames: np.ndarray | list[np.ndarray]) -> None:
-    """As images, which lose nothing."""
+    """Save frames as lossless images."""
     folder.mkdir()
     for index, frame in enumerate(frames):
         Image.fromarray(frame).save(folder / f"{index:03}.png")
@@ -59,8 +59,8 @@ def results(root: Path) -> tuple[Path, dict]:
 
 
 def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
-    ended = compare("--names", "<b>ours</b>", "[theirs]", "--", "talk", "steady", "flickering")
-    assert ended.code == 0, ended.err
+    outcome = compare("--names", "<b>ours</b>", "[theirs]", "--", "talk", "steady", "flickering")
+    assert outcome.code == 0, outcome.err
     folder, metrics = results(tmp_path)
     source, ours, theirs = (metrics["videos"][name] for name in ("source", "<b>ours</b>", "[theirs]"))
     assert ours["flicker_1"] < source["flicker_1"] == 1 < theirs["flicker_1"]
@@ -70,10 +70,10 @@ def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
     assert rows["change"].idxmin() == DROPPED_OUT
     page = (folder / "report.html").read_text(encoding="utf-8")
     assert page.count("<video ") == 3 and 'class="wipe"' in page
-    assert "&lt;b&gt;ours" in page and "<b>ours" not in page and "[theirs]" in ended.out
+    assert "&lt;b&gt;ours" in page and "<b>ours" not in page and "[theirs]" in outcome.out
 
 
-def test_a_frame_apart_or_another_size_gives_the_same_scores(compare, tmp_path):
+def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
     assert compare("talk", "steady", "early", "larger").code == 0
     folder, metrics = results(tmp_path)
     assert metrics["videos"]["early"] == metrics["videos"]["steady"] == metrics["videos"]["larger"]
@@ -82,7 +82,7 @@ def test_a_frame_apart_or_another_size_gives_the_same_scores(compare, tmp_path):
     assert "larger 128x96" in sizes and sizes in (folder / "report.html").read_text(encoding="utf-8")
 
 
-def test_identity_is_scored_where_its_network_is_there(compare, tmp_path, monkeypatch):
+def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch):
     monkeypatch.setenv("TORCH_HOME", str(tmp_path))
     (tmp_path / "checkpoints").mkdir()
     (tmp_path / "checkpoints" / identity.FACENET_FILE).touch()
@@ -106,13 +106,13 @@ def test_identity_is_scored_where_its_network_is_there(compare, tmp_path, monkey
         (["--names", "source", "--", "talk", "steady"], "other than 'source'"),
     ],
 )
-def test_what_is_wrong_is_one_error_and_leaves_nothing(compare, tmp_path, arguments, message):
-    ended = compare(*arguments)
-    assert ended.code == 1 and len(ended.errors) == 1 and message in ended.errors[0]
+def test_bad_input_gives_one_error_and_no_output(compare, tmp_path, arguments, message):
+    outcome = compare(*arguments)
+    assert outcome.code == 1 and len(outcome.errors) == 1 and message in outcome.errors[0]
     assert not list(tmp_path.iterdir())
 
 
-def test_files_of_one_name_are_told_apart_by_their_folders():
+def test_equal_file_names_are_distinguished_by_folder():
     assert names_of(["a.mp4", "x/b.mp4"]) == ["a", "b"]
     assert names_of(["runs/1/full.mp4", "runs/2/full.mp4"]) == ["1/full.mp4", "2/full.mp4"]
     assert names_of(["edits/source.mp4"]) == ["source.mp4"]

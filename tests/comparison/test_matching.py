@@ -27,7 +27,7 @@ def scene(seed: int = 0) -> np.ndarray:
 
 
 def edited(frames: np.ndarray) -> np.ndarray:
-    """With a dark bar in the patch."""
+    """Add a dark bar to the patch."""
     frames = frames.copy()
     frames[:, 30:36, 50:78] //= 3
     return frames
@@ -51,10 +51,10 @@ def clip(frames: np.ndarray, fps: float = 30.0) -> Clip:
     ],
     ids=["same", "shorter", "early", "excerpt", "dropped", "half rate", "24 of 30"],
 )
-def test_each_frame_finds_its_own(shown, fps, note):
+def test_each_frame_is_matched_exactly(shown, fps, note):
     source = scene()
     frames = match_frames(clip(edited(source[list(shown)]), fps), clip(source))
-    assert frames == {frame_id: own for own, frame_id in enumerate(shown)}
+    assert frames == {frame_id: index for index, frame_id in enumerate(shown)}
     assert describe_match(frames) is None if note is None else note in describe_match(frames)
 
 
@@ -63,7 +63,7 @@ def test_frames_beyond_the_source_are_left_out():
     assert match_frames(clip(edited(frames)), clip(frames[1:30])) == {index: index + 1 for index in range(29)}
 
 
-def test_a_video_in_which_nothing_moves_is_matched_frame_for_frame():
+def test_static_video_is_matched_one_to_one():
     still = np.repeat(scene()[:1], 8, 0)
     assert match_frames(clip(edited(still)), clip(still)) == {index: index for index in range(8)}
 

@@ -1,4 +1,4 @@
-"""Whole fits: reproducible, resumed after a stop, shared by processes, and set up for less memory."""
+"""Complete fits: reproducibility, resuming after an interruption, several processes, gradient checkpointing."""
 
 import logging
 from dataclasses import replace
@@ -27,8 +27,8 @@ from tempcons.training.settings import TrainerConfig
 PHASES = pytest.mark.parametrize("phase", ["phase1", "phase2"])
 
 
-def fitted(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Domain = "in", **changes: Any) -> Rendering:
-    """Three epochs of a phase, the second one with Muon."""
+def run_phase(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Domain = "in", **changes: Any) -> Rendering:
+    """Run three epochs of a phase; phase 2 uses Muon."""
     kernels = PhaseSettings(1e-3, 3, "cosine", kernel_lr=1e-2)
     recipe = tiny_recipe(**{"phase1": PhaseSettings(0.02, 3), "phase2": kernels} | changes)
     edited, context = tiny_edited(domain), small_context(root / "cache", trainer=trainer, seed=4, metrics_every=1)
@@ -37,8 +37,8 @@ def fitted(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Domain 
     return tune_generator(edited, edited.codes, None, recipe, context)
 
 
-def learnt(result: Rendering) -> dict[str, Tensor]:
-    """Codes, which phase 1 changes, and weights, which phase 2 does."""
+def trained_state(result: Rendering) -> dict[str, Tensor]:
+    """Return the codes, which phase 1 changes, and the weights, which phase 2 changes."""
     return {"codes": result.codes, **result.generator.state_dict()}
 
 
@@ -46,13 +46,13 @@ def logged(result: Rendering, name: str) -> list[float]:
     return [epoch[name] for epoch in load_epochs(result.folder)]
 
 
-def check_equal(one: Rendering, other: Rendering) -> None:
-    torch.testing.assert_close(learnt(one), learnt(other), rtol=0, atol=0)
+def check_equal(first: Rendering, second: Rendering) -> None:
+    torch.testing.assert_close(trained_state(first), trained_state(second), rtol=0, atol=0)
 
 
 @pytest.mark.parametrize(("phase", "error"), [("phase1", RuntimeError), ("phase2", KeyboardInterrupt)])
-def test_a_stopped_phase_resumes_and_ends_like_an_unbroken_one(tmp_path, monkeypatch, phase, error):
-    """What fails after an epoch, such as measuring it, doesn't lose the epoch."""
+def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, phase, error):
+    """A failure after an epoch, such as in its measurement, doesn't lose the epoch."""
     epochs, measure = [], EpochMetrics.measure
 
     def stop_in_the_second(self: EpochMetrics, module: Any) -> dict[str, Tensor]:
@@ -64,32 +64,32 @@ def test_a_stopped_phase_resumes_and_ends_like_an_unbroken_one(tmp_path, monkeyp
     with monkeypatch.context() as patch:
         patch.setattr(EpochMetrics, "measure", stop_in_the_second)
         with pytest.raises(error):
-            fitted(phase, tmp_path / "stopped")
+            run_phase(phase, tmp_path / "stopped")
         torch.rand(3)  # another process has other random numbers
-        resumed = fitted(phase, tmp_path / "stopped")
+        resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == [0, 1, 2] and logged(resumed, "epoch") == [0, 2]
-    check_equal(resumed, fitted(phase, tmp_path / "unbroken"))
+    check_equal(resumed, run_phase(phase, tmp_path / "unbroken"))
     assert not list(tmp_path.rglob("*.ckpt"))
 
 
 @PHASES
-def test_a_phase_stopped_after_its_last_epoch_is_not_learned_again(tmp_path, monkeypatch, phase):
+def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
     epochs, module = [], latent_phase if phase == "phase1" else generator_phase
     monkeypatch.setattr(EpochMetrics, "measure", lambda self, module: epochs.append(module.current_epoch) or {})
     with monkeypatch.context() as patch:
         patch.setattr(module, "render_frames", Mock(side_effect=KeyboardInterrupt))
         with pytest.raises(KeyboardInterrupt):
-            fitted(phase, tmp_path / "stopped")
-    resumed = fitted(phase, tmp_path / "stopped")
+            run_phase(phase, tmp_path / "stopped")
+    resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == logged(resumed, "epoch") == [0, 1, 2]
-    check_equal(resumed, fitted(phase, tmp_path / "unbroken"))
+    check_equal(resumed, run_phase(phase, tmp_path / "unbroken"))
 
 
 @PHASES
-def test_a_phase_learns_and_leaves_the_direct_edit(tmp_path, phase):
-    result, edited = fitted(phase, tmp_path), tiny_edited()
-    before = learnt(edited)
-    assert any(not torch.equal(value, before[name]) for name, value in learnt(result).items())
+def test_phase_changes_the_result_and_lowers_the_loss(tmp_path, phase):
+    result, edited = run_phase(phase, tmp_path), tiny_edited()
+    before = trained_state(edited)
+    assert any(not torch.equal(value, before[name]) for name, value in trained_state(result).items())
     losses = logged(result, "loss")
     assert len(losses) == 3 and losses[-1] < losses[0]
     assert len(result.frames) == FRAMES
@@ -98,15 +98,15 @@ def test_a_phase_learns_and_leaves_the_direct_edit(tmp_path, phase):
 
 
 @pytest.mark.parametrize("domain", ["in", "out"])
-def test_masks_of_a_few_frames_are_kept_for_people_to_see(tmp_path, domain):
-    masks = load_masks(fitted("phase2", tmp_path, domain=domain, phase2=PhaseSettings(1e-3, 1)).folder)
+def test_masks_of_a_few_frames_are_saved(tmp_path, domain):
+    masks = load_masks(run_phase("phase2", tmp_path, domain=domain, phase2=PhaseSettings(1e-3, 1)).folder)
     assert list(masks) == [40, 48]
     for mask in masks.values():
         assert (mask.difference is None) == (domain == "out")
         assert (mask.visible == 1).all() and 0 <= mask.fused.min() <= mask.fused.max() <= 1
 
 
-def test_a_result_depends_on_what_its_phase_reads(tmp_path):
+def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     """A sweep over lambda_r runs phase 1 once."""
     plain, recipe = small_context(tmp_path), tiny_recipe()
     keys = {
@@ -124,17 +124,17 @@ def test_a_result_depends_on_what_its_phase_reads(tmp_path):
     assert same == {("lambda_r", "phase1"), ("alpha", "phase2"), ("workers", "phase1"), ("workers", "phase2")}
 
 
-def test_a_diverging_fit_says_so(tmp_path):
+def test_diverging_fit_raises(tmp_path):
     with pytest.raises(ConfigError, match=r"phase1 \(tiny\): training diverged in epoch \d: loss is .*learning rate"):
-        fitted("phase1", tmp_path, phase1=PhaseSettings(1e30, 3))
+        run_phase("phase1", tmp_path, phase1=PhaseSettings(1e30, 3))
 
 
 def test_checkpointing_changes_no_result(tmp_path):
-    results = (fitted("phase2", tmp_path / str(on), replace(CPU, checkpointing=on)) for on in (False, True))
-    torch.testing.assert_close(*map(learnt, results))
+    results = (run_phase("phase2", tmp_path / str(on), replace(CPU, checkpointing=on)) for on in (False, True))
+    torch.testing.assert_close(*map(trained_state, results))
 
 
-def test_checkpointing_keeps_less():
+def test_checkpointing_saves_memory():
     def kept_bytes(checkpointing: bool) -> int:
         generator, sizes = tiny_generator().requires_grad_(True), {}
         generator.checkpointing = checkpointing
@@ -154,17 +154,17 @@ def test_more_devices_than_gpus_are_refused(tmp_path, monkeypatch):
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 2)
     monkeypatch.setattr("tempcons.training.settings.gpu_problem", lambda: None)
     with pytest.raises(ConfigError, match=r"trainer\.devices = 3, but 2 GPUs"):
-        fitted("phase1", tmp_path, replace(CPU, accelerator="auto", devices=3))
+        run_phase("phase1", tmp_path, replace(CPU, accelerator="auto", devices=3))
 
 
 @pytest.mark.slow
-def test_two_processes_end_where_one_ends(tmp_path, caplog):
+def test_two_processes_match_one_process(tmp_path, caplog):
     """Two devices with a pair each take the steps of one device with two."""
     caplog.set_level(logging.ERROR)
     once = {"phase2": PhaseSettings(1e-3, 1), "lambda_r": 0.0}
-    one = fitted("phase2", tmp_path / "one", pairs_per_step=2, **once)
-    two = fitted("phase2", tmp_path / "two", replace(CPU, devices=2), **once)
+    one = run_phase("phase2", tmp_path / "one", pairs_per_step=2, **once)
+    two = run_phase("phase2", tmp_path / "two", replace(CPU, devices=2), **once)
     assert not same_state(two.generator, state_copy(tiny_generator()))
-    torch.testing.assert_close(learnt(two), learnt(one), atol=2e-5, rtol=1e-3)
+    torch.testing.assert_close(trained_state(two), trained_state(one), atol=2e-5, rtol=1e-3)
     losses = [logged(result, "loss") for result in (one, two)]
     assert losses[0] == pytest.approx(losses[1], rel=1e-3)

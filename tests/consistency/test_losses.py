@@ -1,4 +1,4 @@
-"""Every mask and loss, by cases computed by hand."""
+"""Every mask and loss, checked on small cases with known results."""
 
 import math
 
@@ -14,15 +14,15 @@ def rows(*values: list[float]) -> Tensor:
     return torch.tensor(values)[:, None, None]
 
 
-def test_masked_mean_is_taken_pair_by_pair():
+def test_masked_mean_is_computed_per_sample():
     values, mask = rows([1, 3], [10, 20]), rows([1, 0], [0.5, 0.5])
     assert losses.masked_mean(values, mask).item() == pytest.approx((1 + 15) / 2)
     assert losses.masked_mean(values, torch.zeros_like(mask)).item() == 0
 
 
 def test_visibility_mask():
-    found = losses.visibility_mask(rows([0, 0.1, 1])).flatten().tolist()
-    assert found == pytest.approx([1, math.exp(-1), math.exp(-10)])
+    visible = losses.visibility_mask(rows([0, 0.1, 1])).flatten().tolist()
+    assert visible == pytest.approx([1, math.exp(-1), math.exp(-10)])
     assert losses.visibility_mask(rows([0.1]), k=5).item() == pytest.approx(math.exp(-0.5))
 
 

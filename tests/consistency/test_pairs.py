@@ -21,7 +21,7 @@ def test_every_scene_has_its_middle_frame_as_anchor():
     assert anchor_pairs(windows) == [(2, 0), (2, 1), (2, 3), (2, 4), (6, 5), (6, 7), (6, 8)]
 
 
-def test_a_named_anchor_is_that_of_its_scene():
+def test_explicit_anchor_applies_only_to_its_scene():
     assert [w.anchor for w in anchor_windows([range(0, 4), range(4, 9)], None, 8)] == [1, 8]
 
 
@@ -68,7 +68,7 @@ def test_the_order_depends_on_seed_and_epoch_alone():
     assert visited("both", epoch=2, seed=3) != first != visited("both", epoch=1, seed=4)
 
 
-def test_a_batch_holds_the_frames_that_its_ids_name():
+def test_batch_contents_match_its_frame_ids():
     edited = tiny_edited()
     data = AnchorPairDataModule(edited, edited.codes, "both", edited.aligned, pairs_per_step=2)
     for batch in data.train_dataloader():

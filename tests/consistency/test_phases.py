@@ -1,4 +1,4 @@
-"""A step of each phase: Eq. 3, 5 and 8 written out, and which weights they reach."""
+"""One step of each phase against reference versions of Eq. 3, 5 and 8, and which weights get gradients."""
 
 from types import SimpleNamespace
 from typing import Any
@@ -33,7 +33,7 @@ LPIPS = tiny_lpips()
 
 
 class ColourFlow:
-    """Follows the colours of the images, so that gradients run through it."""
+    """A fake flow computed from the images' colours, so that gradients pass through it."""
 
     name = "colours"
 
@@ -41,24 +41,24 @@ class ColourFlow:
         return 0.4 * a[:, :2], -0.3 * b[:, :2]
 
 
-def phase_of(kind: str, domain: Domain, recipe: Recipe) -> tuple[Any, Batch]:
-    """A phase that can do steps without a trainer, and a batch for it."""
+def make_phase(kind: str, domain: Domain, recipe: Recipe) -> tuple[Any, Batch]:
+    """Return a phase that can run steps without a trainer, and a batch for it."""
     edited, phase = tiny_edited(domain), None
     torch.manual_seed(2)
     if kind == "latent":
         phase = LatentMLPPhase(edited.generator, LevelsMapper(16, 8, init="random"), LPIPS, recipe)
     else:
-        # At distance 0, L_r looks at the codes themselves.
+        # At distance 0, L_r is evaluated at the codes themselves.
         phase = GeneratorTunePhase(edited.generator, sample_codes, 0.0, LPIPS, recipe, domain == "in")
         phase.generator.conv1.conv.weight.data.mul_(1.5)
     phase.flow_masks = FlowMaskCallback(ColourFlow(), SIZE, recipe)
-    at_step(phase, 0)
+    set_step(phase, 0)
     target = edited.aligned if recipe.lambda_target else None
     return phase, next(iter(AnchorPairDataModule(edited, edited.codes, target=target).train_dataloader()))
 
 
-def at_step(phase: ConsistencyPhase, step: int) -> None:
-    """As a trainer has it at a step; what is logged can be read from ``phase.logged``."""
+def set_step(phase: ConsistencyPhase, step: int) -> None:
+    """Attach a fake trainer at a given step. Logged values are stored in ``phase.logged``."""
     phase.trainer = SimpleNamespace(world_size=1, global_step=step)  # type: ignore[assignment]
     phase.log_dict = lambda values, **_: setattr(phase, "logged", values)  # type: ignore[method-assign, assignment]
 
@@ -72,51 +72,51 @@ def mean_over(values: Tensor, mask: Tensor) -> Tensor:
     return (values * mask).sum() / mask.sum()
 
 
-def written_out(images: Tensor, batch: Batch, k: float) -> dict[str, Tensor]:
-    """L_photo, L_eps and, in-domain, L_M of one pair: one direction after the other."""
+def reference_losses(images: Tensor, batch: Batch, k: float) -> dict[str, Tensor]:
+    """Compute L_photo, L_eps and, in-domain, L_M of one pair, one direction at a time."""
     images = images.clamp(-1, 1)
     forward, backward = ColourFlow().pair(images[:1], images[1:])
     terms = {"photo": torch.zeros(()), "eps": torch.zeros(()), "m": torch.zeros(())}
-    for at, (flow, back) in enumerate(((forward, backward), (backward, forward))):
-        own, other = images[at : at + 1], images[1 - at : 2 - at]
-        error = round_trip_error(flow, back)
+    for i, (flow, reverse_flow) in enumerate(((forward, backward), (backward, forward))):
+        image, other = images[i : i + 1], images[1 - i : 2 - i]
+        error = round_trip_error(flow, reverse_flow)
         warped, inside = warp(other, flow)
         visible = torch.exp(-k * error)
         mask = visible
         if "input" in batch:
-            to_input = distance_map(own, batch["input"][:, at])
+            to_input = distance_map(image, batch["input"][:, i])
             changed = to_input.clamp(0, 1)
             mask = (visible + changed).clamp(0, 1)
             terms["m"] = terms["m"] + mean_over(to_input, 1 - changed)
-        terms["photo"] = terms["photo"] + mean_over(distance_map(own, warped), mask * inside)
+        terms["photo"] = terms["photo"] + mean_over(distance_map(image, warped), mask * inside)
         terms["eps"] = terms["eps"] + mean_over(error, visible * inside)
     return terms
 
 
 @pytest.mark.parametrize("domain", ["in", "out"])
 def test_phase_1_minimises_eq_3(domain):
-    phase, batch = phase_of("latent", domain, tiny_recipe(lambda_photo=1.3, visibility=3.0))
+    phase, batch = make_phase("latent", domain, tiny_recipe(lambda_photo=1.3, visibility=3.0))
     codes = stack_pair(batch["codes"])
     residual = phase.mapper(codes)
-    terms = written_out(phase.generator.synthesis(codes + 0.1 * residual), batch, 3.0)
+    terms = reference_losses(phase.generator.synthesis(codes + 0.1 * residual), batch, 3.0)
     expected = 1.3 * terms["photo"] + 10 * terms["eps"] + 0.1 * 2 * residual.abs().mean()
     assert phase.training_step(batch, 0).item() == pytest.approx(expected.item(), rel=1e-4)
     assert set(phase.logged) == {"loss", "loss/photo", "loss/eps", "loss/rf"}
 
 
-def test_phase_1_may_leave_the_anchor_as_the_direct_edit_has_it():
-    phase, batch = phase_of("latent", "out", tiny_recipe(fixed_anchor=True, lambda_rf=0.0))
+def test_phase_1_with_fixed_anchor_uses_the_direct_edit_as_anchor():
+    phase, batch = make_phase("latent", "out", tiny_recipe(fixed_anchor=True, lambda_rf=0.0))
     codes = stack_pair(batch["codes"])
     frame = phase.generator.synthesis(codes + 0.1 * phase.mapper(codes))[1:]
-    terms = written_out(torch.cat([batch["direct"][:, 0], frame]), batch, 10.0)
+    terms = reference_losses(torch.cat([batch["direct"][:, 0], frame]), batch, 10.0)
     assert phase.training_step(batch, 0).item() == pytest.approx((terms["photo"] + 10 * terms["eps"]).item(), rel=1e-4)
 
 
 @pytest.mark.parametrize("domain", ["in", "out"])
 def test_phase_2_minimises_eq_5_and_8(domain):
-    phase, batch = phase_of("generator", domain, tiny_recipe(lambda_r=200.0, visibility=3.0))
+    phase, batch = make_phase("generator", domain, tiny_recipe(lambda_r=200.0, visibility=3.0))
     codes = stack_pair(batch["codes"])
-    terms = written_out(phase.generator.synthesis(codes), batch, 3.0)
+    terms = reference_losses(phase.generator.synthesis(codes), batch, 3.0)
     new, old = (g.synthesis(codes[:1], "none") for g in (phase.generator, phase.original))
     distance = LPIPS(new.clamp(-1, 1), old.clamp(-1, 1)) + (new.clamp(-1, 1) - old.clamp(-1, 1)).abs().mean()
     r = 0.1 * (distance.mean() + (new - old).square().mean())
@@ -126,9 +126,9 @@ def test_phase_2_minimises_eq_5_and_8(domain):
     assert ("loss/m" in phase.logged) == (domain == "in")
 
 
-def test_what_the_paper_does_not_have_counts_only_with_a_weight():
+def test_added_losses_are_included_when_weighted():
     recipe = tiny_recipe(lambda_target=100.0, lambda_sharp=10.0)
-    phase, batch = phase_of("latent", "in", recipe)
+    phase, batch = make_phase("latent", "in", recipe)
     assert phase.training_step(batch, 0).item() == pytest.approx(phase.logged["loss"].item())
     images = phase.render(stack_pair(batch["codes"])).clamp(-1, 1)
     target = stack_pair(batch["target"])
@@ -137,57 +137,59 @@ def test_what_the_paper_does_not_have_counts_only_with_a_weight():
     assert phase.logged["loss/sharp"] > 0
 
 
-def test_regularisation_every_other_step_weighs_double():
-    phase, batch = phase_of("generator", "out", tiny_recipe())
+def test_lazy_regularisation_is_scaled_by_its_interval():
+    phase, batch = make_phase("generator", "out", tiny_recipe())
     phase.training_step(batch, 0)
     once = phase.logged["loss/r"].item()
     phase.recipe = tiny_recipe(regularise_every=2)
     phase.training_step(batch, 0)
     assert phase.logged["loss/r"].item() == pytest.approx(2 * once)
-    at_step(phase, 1)
+    set_step(phase, 1)
     phase.training_step(batch, 0)
     assert phase.logged["loss/r"] == 0, "the terms add up to the loss, as means over an epoch too"
 
 
-def reached(module: nn.Module) -> set[str]:
-    """Names of the weights with a gradient."""
+def with_gradient(module: nn.Module) -> set[str]:
+    """Return the names of the parameters with a non-zero gradient."""
     return {name for name, p in module.named_parameters() if p.grad is not None and p.grad.any()}
 
 
 def test_phase_1_trains_the_mapper_alone():
-    phase, batch = phase_of("latent", "in", tiny_recipe())
+    phase, batch = make_phase("latent", "in", tiny_recipe())
     phase.training_step(batch, 0).backward()
-    assert reached(phase) == {f"mapper.{name}" for name, _ in phase.mapper.named_parameters()}
+    assert with_gradient(phase) == {f"mapper.{name}" for name, _ in phase.mapper.named_parameters()}
 
 
 def test_phase_2_trains_the_synthesis_of_its_own_generator():
-    phase, batch = phase_of("generator", "in", tiny_recipe())
+    phase, batch = make_phase("generator", "in", tiny_recipe())
     phase.training_step(batch, 0).backward()
     assert {
         "generator.input.input",
         "generator.conv1.conv.weight",
         "generator.convs.5.conv.weight",
-    } <= reached(phase)
-    assert not [name for name in reached(phase) if not name.startswith("generator.") or ".style." in name]
+    } <= with_gradient(phase)
+    assert not [name for name in with_gradient(phase) if not name.startswith("generator.") or ".style." in name]
 
 
-def test_out_of_domain_the_last_layers_stay():
-    phase, batch = phase_of("generator", "out", tiny_recipe(frozen_share=4 / 9))
+def test_last_layers_are_frozen_out_of_domain():
+    phase, batch = make_phase("generator", "out", tiny_recipe(frozen_share=4 / 9))
     phase.training_step(batch, 0).backward()
     frozen = tuple(f"generator.{name}" for name in ("convs.3.", "convs.4.", "convs.5.", "to_rgbs.1.", "to_rgbs.2."))
-    assert {"generator.conv1.conv.weight", "generator.convs.2.conv.weight"} <= reached(phase)
-    assert not [name for name in reached(phase) if name.startswith(frozen)]
+    assert {"generator.conv1.conv.weight", "generator.convs.2.conv.weight"} <= with_gradient(phase)
+    assert not [name for name in with_gradient(phase) if name.startswith(frozen)]
 
 
-def test_layers_after_the_last_layer_stay_in_domain_too():
-    phase, batch = phase_of("generator", "in", tiny_recipe(last_layer=2))
+def test_layers_after_last_layer_are_frozen_in_domain_too():
+    phase, batch = make_phase("generator", "in", tiny_recipe(last_layer=2))
     phase.training_step(batch, 0).backward()
-    assert {"generator.conv1.conv.weight", "generator.convs.1.conv.weight"} <= reached(phase)
-    assert not [name for name in reached(phase) if name.startswith(tuple(f"generator.convs.{n}." for n in range(2, 6)))]
+    assert {"generator.conv1.conv.weight", "generator.convs.1.conv.weight"} <= with_gradient(phase)
+    assert not [
+        name for name in with_gradient(phase) if name.startswith(tuple(f"generator.convs.{n}." for n in range(2, 6)))
+    ]
 
 
 @pytest.mark.parametrize("kind", [tiny_generator, tiny_mobile])
-def test_a_share_of_0_freezes_nothing(kind):
+def test_fraction_0_freezes_nothing(kind):
     generator = kind().requires_grad_(True)
     freeze_last_layers(generator, 0.0)
     assert all(p.requires_grad for p in generator.parameters())
@@ -205,25 +207,25 @@ def test_the_paper_freezes_eight_layers_at_1024_px():
     assert kept == [True] * 9 + [False] * 8
 
 
-def test_masks_carry_gradients_only_if_asked_for():
+def test_masks_have_gradients_unless_detached():
     inputs = tiny_edited().aligned.images([0, 1])
     for detached in (True, False):
         images = tiny_edited().frames.images([0, 1]).requires_grad_(True)
         callback = FlowMaskCallback(ColourFlow(), SIZE, tiny_recipe(detach_masks=detached))
-        found = callback(RenderedPair(images, SIZE, LPIPS), inputs)
-        assert found.mask.requires_grad is not detached
-        assert found.error.requires_grad and found.warped.requires_grad
+        result = callback(RenderedPair(images, SIZE, LPIPS), inputs)
+        assert result.mask.requires_grad is not detached
+        assert result.error.requires_grad and result.warped.requires_grad
 
 
-def test_flow_has_its_own_size():
+def test_flow_is_computed_at_its_own_resolution():
     images = torch.rand(2, 3, 2 * SIZE, 2 * SIZE)
     pair = RenderedPair(images, SIZE, LPIPS)
     torch.testing.assert_close(pair.small, nn.functional.avg_pool2d(images, 2))
-    found = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, images.flip(3))
-    assert found.mask.shape[-1] == SIZE and found.difference is not None
-    assert found.difference.shape[-1] == 2 * SIZE
+    result = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, images.flip(3))
+    assert result.mask.shape[-1] == SIZE and result.difference is not None
+    assert result.difference.shape[-1] == 2 * SIZE
 
 
-def test_learning_rate_rises_and_falls():
+def test_learning_rate_warms_up_and_decays():
     assert [rate_factor(step, 100, "constant") for step in (0, 4, 99)] == pytest.approx([0.2, 1, 1])
     assert [rate_factor(step, 100, "cosine") for step in (50, 100)] == pytest.approx([0.5, 0])

@@ -12,7 +12,7 @@ from tempcons.frames import Frames
 from tempcons.results import AnchorWindow
 
 
-def test_flicker_goes_and_what_is_common_stays():
+def test_flicker_is_removed_and_content_is_kept():
     picture = torch.rand(1, 3, 16, 16) - 0.5
     flicker = 0.2 * torch.tensor([1.0, -1, 1, -1, 1]).view(-1, 1, 1, 1)
     video = consistent_video(picture + flicker, picture.expand(5, -1, -1, -1), 2, ZeroFlow(), 1.0, 0.1)
@@ -20,7 +20,7 @@ def test_flicker_goes_and_what_is_common_stays():
     assert (video.mean(0) - picture[0]).abs().max() < 0.25
 
 
-def test_what_changes_in_the_source_is_no_flicker():
+def test_changes_in_the_source_are_kept():
     closed, opened = torch.zeros(2, 3, 16, 16), torch.full((2, 3, 16, 16), 0.5)
     video = torch.cat([closed, opened])
     torch.testing.assert_close(consistent_video(video, video, 0, ZeroFlow(), 1.0, 0.1), video, atol=0.01, rtol=0)
@@ -31,16 +31,16 @@ def test_the_paper_has_no_target(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-def test_scenes_are_solved_apart(tmp_path):
+def test_scenes_are_solved_separately(tmp_path):
     windows = (AnchorWindow(0, range(0, 1)), AnchorWindow(2, range(1, 4)), AnchorWindow(3, range(2, FRAMES)))
     edited = replace(tiny_edited(), windows=windows, scenes=(range(0, 1), range(1, FRAMES)))
     edited = replace(edited, aligned=Frames(np.repeat(edited.aligned.array[:1], FRAMES, axis=0)))  # nothing moves
     target = solve_target(edited, tiny_recipe(lambda_target=1.0), small_context(tmp_path))
     assert target is not None and (len(target), target.size) == (FRAMES, (SIZE, SIZE))
-    direct, found = edited.frames.images(), target.images()
-    torch.testing.assert_close(found[0], direct[0], atol=0.02, rtol=0)
+    direct, solved = edited.frames.images(), target.images()
+    torch.testing.assert_close(solved[0], direct[0], atol=0.02, rtol=0)
 
     def changes(video: torch.Tensor) -> torch.Tensor:
         return (video[2:] - video[1:-1]).abs().mean()
 
-    assert changes(found) < 0.5 * changes(direct)
+    assert changes(solved) < 0.5 * changes(direct)

@@ -10,7 +10,7 @@ from command_line import exit_code
 from PIL import Image
 
 from tempcons.commands import metrics as command
-from tempcons.metrics.table import cell
+from tempcons.metrics.table import format_cell
 from tempcons.video.write import VideoSettings, write_video
 
 FRAMES, HEIGHT, WIDTH = 6, 32, 48
@@ -57,9 +57,9 @@ def test_against_reference_and_input(clips, tmp_path, capsys):
         tmp_path / "out",
     ]
     assert exit_code(command.main, [*map(str, arguments)]) == 0
-    shown = capsys.readouterr().out
+    output = capsys.readouterr().out
     for column in ("e_warp", "e_long", "distance", "sharpness", "motion", "lai2018"):
-        assert column in shown
+        assert column in output
     summary = json.loads((tmp_path / "out/metrics.json").read_text(encoding="utf-8"))["clean"]
     assert 0 < summary["e_warp"] < 1e-3 and 0 < summary["e_warp_lai2018"] < 1e-3
     assert summary["sharpness"] < 1 and summary["distance"] > 0
@@ -71,14 +71,14 @@ def test_several_clips_have_a_mean(clips, capsys):
     assert exit_code(command.main, [str(clips["noisy"]), str(clips["video"]), "--size", "40"]) == 0
     assert "mean [95%]" in capsys.readouterr().out
     assert exit_code(command.main, [str(clips["clean"])] * 2) == 0
-    shown = capsys.readouterr().out
-    assert "1: clean" in shown and "2: clean" in shown
+    output = capsys.readouterr().out
+    assert "1: clean" in output and "2: clean" in output
 
 
 def test_black_video_has_no_metrics(clips, capsys):
     assert exit_code(command.main, [str(clips["black"])]) == 0
-    shown = capsys.readouterr()
-    assert "0.00" not in shown.out and "single colour" in shown.err
+    output = capsys.readouterr()
+    assert "0.00" not in output.out and "single colour" in output.err
 
 
 @pytest.mark.parametrize(
@@ -111,7 +111,7 @@ def test_interval_holds_the_mean_and_narrows_with_clips():
 
 
 def test_cells_compare_errors_with_the_baseline():
-    assert cell("e_warp", 5e-5, 1e-4) == "0.50e-4 (-50%)"
-    assert cell("motion", 0.5, 1.0) == "0.500"
-    assert cell("motion", (0.5, 0.25, 1.0)) == "0.500 [0.250, 1.000]"
-    assert cell("e_warp", None, 1e-4) == "-"
+    assert format_cell("e_warp", 5e-5, 1e-4) == "0.50e-4 (-50%)"
+    assert format_cell("motion", 0.5, 1.0) == "0.500"
+    assert format_cell("motion", (0.5, 0.25, 1.0)) == "0.500 [0.250, 1.000]"
+    assert format_cell("e_warp", None, 1e-4) == "-"

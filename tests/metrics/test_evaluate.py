@@ -1,4 +1,4 @@
-"""Blurred, frozen, noisy and black videos show what they are."""
+"""The metrics reveal blurred, frozen, noisy and black videos."""
 
 import json
 from dataclasses import asdict
@@ -41,18 +41,18 @@ def evaluator(videos) -> Evaluator:
 
 @pytest.fixture(scope="module")
 def measured(videos, evaluator) -> dict[str, VideoMetrics]:
-    found = {name: evaluator.measure(frames) for name, frames in videos.items()}
-    return {name: metrics.relative_to(found["direct"]) for name, metrics in found.items()}
+    absolute = {name: evaluator.measure(frames) for name, frames in videos.items()}
+    return {name: metrics.relative_to(absolute["direct"]) for name, metrics in absolute.items()}
 
 
-def test_the_direct_edit_is_the_measure(measured):
+def test_direct_edit_is_the_reference(measured):
     summary = measured["direct"].summary
     assert summary["distance"] == 0
     assert summary["motion"] == summary["sharpness"] == 1
     assert summary["e_warp"] > 0 and summary["e_long"] > 0 and 0.7 < summary["motion_px"] < 1.3
 
 
-def test_noise_and_blur_show(measured):
+def test_noise_and_blur_are_detected(measured):
     clean, direct, blurred = (measured[name].summary for name in ("clean", "direct", "blurred"))
     for name in ("e_warp", "e_long"):
         assert clean[name] < 0.5 * direct[name], name
@@ -61,7 +61,7 @@ def test_noise_and_blur_show(measured):
     assert blurred["sharpness"] < 0.3 and blurred["distance"] > 0
 
 
-def test_rows_hold_what_the_summary_averages(measured):
+def test_summary_is_the_mean_of_the_rows(measured):
     metrics = measured["direct"]
     errors = [row["e_warp"] for row in metrics.per_frame[:-1]]
     assert np.mean(errors) == pytest.approx(metrics.summary["e_warp"])
@@ -69,18 +69,18 @@ def test_rows_hold_what_the_summary_averages(measured):
     json.dumps(asdict(metrics), allow_nan=False)
 
 
-def test_noise_shows_along_the_flow_of_the_input(videos, evaluator):
+def test_noise_is_detected_along_the_flow_of_the_input(videos, evaluator):
     clean, direct = (evaluator.e_warp_lai2018(videos[name], videos["clean"]) for name in ("clean", "direct"))
     assert 0 < clean < 0.5 * direct
 
 
-@pytest.mark.parametrize("rubbish", ["black", "frozen", "one black frame"])
-def test_rubbish_never_measures_well(videos, evaluator, measured, rubbish):
+@pytest.mark.parametrize("defect", ["black", "frozen", "one black frame"])
+def test_degenerate_videos_get_no_metrics(videos, evaluator, measured, defect):
     array = videos["direct"].array.copy()
-    if rubbish == "frozen":
+    if defect == "frozen":
         array[:] = array[0]
     else:
-        array[slice(None) if rubbish == "black" else 3] = 0
+        array[slice(None) if defect == "black" else 3] = 0
     metrics = evaluator.measure(Frames(array)).relative_to(measured["direct"])
     assert metrics.problem
     second = metrics.summary.pop("second_flow")
@@ -100,17 +100,17 @@ def test_no_pair_across_a_cut_is_measured(videos):
 def test_flow_of_large_frames_is_computed_at_a_smaller_size(videos):
     seen = set()
 
-    class Looking(DISFlow):
+    class RecordingFlow(DISFlow):
         def pair(self, a, b):
             seen.add(a.shape)
             return super().pair(a, b)
 
     frames = videos["direct"]
-    Evaluator(frames, [Looking()], None, 0, flow_size=16).measure(frames)
+    Evaluator(frames, [RecordingFlow()], None, 0, flow_size=16).measure(frames)
     assert seen == {(1, 3, 16, 16)}
 
 
-def test_videos_must_fit_together(videos, evaluator):
+def test_mismatched_videos_are_refused(videos, evaluator):
     array = videos["direct"].array
     with pytest.raises(InputError, match="video has 5 frames, direct edit has 11"):
         evaluator.measure(Frames(array[:5]))

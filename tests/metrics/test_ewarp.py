@@ -1,4 +1,4 @@
-"""Warping errors and motion: cases computed by hand, and averages over pairs."""
+"""Warping errors and motion: small cases with known results, and averages over pairs."""
 
 import math
 
@@ -58,7 +58,7 @@ def test_pairs_without_a_visible_pixel_are_left_out():
 
 
 @pytest.mark.parametrize("measure", [e_warp, e_warp_lai2018])
-def test_every_pair_counts_once_however_batched(measure):
+def test_mean_is_independent_of_batching(measure):
     a, b = noise(4), noise(4, seed=1)
     flow, mask = still(4)
     last = mask if measure is e_warp else flow
@@ -69,7 +69,7 @@ def test_every_pair_counts_once_however_batched(measure):
     torch.testing.assert_close(whole.compute(), parts.compute())
 
 
-def test_motion_is_that_of_visible_pixels():
+def test_motion_counts_only_visible_pixels():
     flow, mask = still()
     flow[:, 0, :2], flow[:, 1, :2] = 3, 4
     assert mean_motion(flow, mask).item() == 2.5

@@ -1,4 +1,4 @@
-"""The face in full frames: measured where it is, compared with the source."""
+"""Metrics of the face in full frames, compared with the source."""
 
 import cv2
 import numpy as np
@@ -18,8 +18,8 @@ def frames() -> np.ndarray:
     return np.repeat(still[None], FRAMES, axis=0)
 
 
-def measure(video: np.ndarray, cuts: tuple[int, ...] = (), hidden: tuple[int, ...] = ()) -> dict:
-    metrics = FaceMetrics([None if t in hidden else BOX for t in range(FRAMES)], DISFlow(), cuts)
+def measure(video: np.ndarray, cuts: tuple[int, ...] = (), without_face: tuple[int, ...] = ()) -> dict:
+    metrics = FaceMetrics([None if t in without_face else BOX for t in range(FRAMES)], DISFlow(), cuts)
     assert np.array_equal(np.stack(list(metrics.watch(video))), video), "frames pass by unchanged"
     return metrics.compute()
 
@@ -43,12 +43,12 @@ def test_blur_and_flicker_are_compared_with_the_source():
     flickering = source + 8 * (np.arange(FRAMES, dtype=np.uint8) % 2)[:, None, None, None]
     black = 0 * source
     videos = {"source": source, "direct": flickering, "result": blurred, "black": black}
-    found = relative_to_source({name: measure(video) for name, video in videos.items()})
-    assert found["source"]["sharpness"] == 1
-    assert found["direct"]["e_warp"] > 10 * found["source"]["e_warp"]
-    assert found["direct"]["sharpness"] == pytest.approx(1, abs=0.1)
-    assert found["result"]["sharpness"] < 0.3
-    assert set(found["black"].values()) == {None}
+    scores = relative_to_source({name: measure(video) for name, video in videos.items()})
+    assert scores["source"]["sharpness"] == 1
+    assert scores["direct"]["e_warp"] > 10 * scores["source"]["e_warp"]
+    assert scores["direct"]["sharpness"] == pytest.approx(1, abs=0.1)
+    assert scores["result"]["sharpness"] < 0.3
+    assert set(scores["black"].values()) == {None}
 
 
 def test_no_pair_across_a_cut_or_without_a_face():
@@ -63,11 +63,11 @@ def test_no_pair_across_a_cut_or_without_a_face():
 def test_a_scene_that_begins_without_a_face_is_compared_with_itself():
     video = frames()
     video[2:] += 60
-    assert measure(video, cuts=(2,), hidden=(2,))["e_long"] < 1e-6 < measure(video, hidden=(2,))["e_long"]
+    assert measure(video, cuts=(2,), without_face=(2,))["e_long"] < 1e-6 < measure(video, without_face=(2,))["e_long"]
 
 
-def test_a_slow_change_shows_between_distant_frames():
+def test_e_long_detects_slow_drift():
     still, fading = frames(), frames()
     fading += np.arange(FRAMES, dtype=np.uint8)[:, None, None, None] * 3
-    found = measure(fading)
-    assert found["e_long"] > 10 * found["e_warp"] > measure(still)["e_long"]
+    scores = measure(fading)
+    assert scores["e_long"] > 10 * scores["e_warp"] > measure(still)["e_long"]

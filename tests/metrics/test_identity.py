@@ -1,4 +1,4 @@
-"""TL-ID and TG-ID: their arithmetic, with a network that knows a face by its colour, and the loader's errors."""
+"""TL-ID and TG-ID, with a fake network that embeds a face's colour, and the loader's errors."""
 
 import math
 from urllib.error import URLError
@@ -26,7 +26,7 @@ def colours(images: Tensor) -> Tensor:
 
 
 def faces(*colours: tuple[int, int, int]) -> Frames:
-    """One frame of each colour, in a frame of another that is no part of the face."""
+    """Return one frame per colour, with a grey border that is outside the face."""
     video = np.full((len(colours), 40, 40, 3), 77, np.uint8)
     video[:, 6:34, 6:34] = np.array(colours, np.uint8)[:, None, None]
     return Frames(video)
@@ -44,17 +44,17 @@ def test_neighbours_and_all_pairs_are_compared_within_their_scenes():
     assert similarities(embeddings, [range(1), range(1, 2)]) == (None, None)
 
 
-def test_a_face_as_constant_as_the_source_has_1():
+def test_identity_as_stable_as_the_source_scores_1():
     videos = {"direct": faces(RED, GREEN, RED), "result": faces(GREEN, GREEN, GREEN)}
     metrics = {name: VideoMetrics({"e_warp": 0.1}, []) for name in videos}
-    found = with_identity(metrics, videos, faces(RED, RED, RED), [range(3)], colours, CPU)
-    assert found["result"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 1, "tg_id": 1})
-    assert found["direct"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 0, "tg_id": 1 / 3}, abs=1e-6)
-    assert columns_of({"a": found["direct"].summary})[-2:] == ["tl_id", "tg_id"]
+    scored = with_identity(metrics, videos, faces(RED, RED, RED), [range(3)], colours, CPU)
+    assert scored["result"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 1, "tg_id": 1})
+    assert scored["direct"].summary == pytest.approx({"e_warp": 0.1, "tl_id": 0, "tg_id": 1 / 3}, abs=1e-6)
+    assert columns_of({"a": scored["direct"].summary})[-2:] == ["tl_id", "tg_id"]
     assert "tl_id" not in columns_of({"a": metrics["direct"].summary})
 
 
-def test_a_network_that_cannot_be_fetched_is_named(monkeypatch):
+def test_failed_download_gives_a_clear_error(monkeypatch):
     def offline(pretrained: str) -> None:
         raise URLError("no route")
 

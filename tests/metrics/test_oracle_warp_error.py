@@ -15,7 +15,7 @@ from tempcons.warp import in_bounds_mask, round_trip_error, visible_lai, visible
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = Path(os.environ.get("TEMPCONS_ORACLES", ROOT / "../shared/oracles"))
 CASES = sorted(FOLDER.glob("warp_error_*.json"))
-MOST_MASK_DIFFERENCES = 1e-3
+MAX_MASK_MISMATCH = 1e-3
 
 pytestmark = pytest.mark.skipif(not CASES, reason=f"no warp_error oracle under {FOLDER}")
 
@@ -37,7 +37,7 @@ def close(got: torch.Tensor, expected: torch.Tensor) -> None:
 
 def mostly_equal(got: torch.Tensor, expected: torch.Tensor) -> None:
     assert got.shape == expected.shape
-    assert (got != expected).float().mean() <= MOST_MASK_DIFFERENCES
+    assert (got != expected).float().mean() <= MAX_MASK_MISMATCH
 
 
 def test_occlusion_of_lai2018(case):

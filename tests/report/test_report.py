@@ -1,4 +1,4 @@
-"""What a run leaves: files that fit together, and a page that asks for nothing and runs nothing strange."""
+"""A run's output files are consistent, and its page is self-contained and escapes user text."""
 
 import io
 import json
@@ -48,14 +48,14 @@ class Elements(HTMLParser):
 
     def __init__(self, html: str) -> None:
         super().__init__()
-        self.found: list[tuple[str, dict]] = []
+        self.elements: list[tuple[str, dict]] = []
         self.feed(html)
 
     def handle_starttag(self, tag, attrs):
-        self.found.append((tag, dict(attrs)))
+        self.elements.append((tag, dict(attrs)))
 
     def all(self, tag: str) -> list[dict]:
-        return [attributes for name, attributes in self.found if name == tag]
+        return [attributes for name, attributes in self.elements if name == tag]
 
 
 def test_files_are_named_in_the_manifest(folder):
@@ -64,31 +64,31 @@ def test_files_are_named_in_the_manifest(folder):
     assert all((folder / name).stat().st_size for name in outputs.values())
 
 
-def test_metrics_have_the_controls_apart_and_conditions_once(folder):
+def test_metrics_json_has_separate_controls_and_conditions(folder):
     metrics = json.loads((folder / "metrics.json").read_text(encoding="utf-8"))
     assert list(metrics) == ["direct", "phase2", "controls", "full_frames", "conditions"]
     assert list(metrics["controls"]) == ["smoothed_codes"]
     assert len((folder / "per_frame.csv").read_text(encoding="utf-8").splitlines()) == 1 + 3 * FRAMES
 
 
-def test_page_asks_for_nothing_else(html):
+def test_page_is_self_contained(html):
     elements = Elements(html)
-    addresses = [found[key] for _, found in elements.found for key in ("src", "href", "srcset") if key in found]
+    addresses = [attrs[key] for _, attrs in elements.elements for key in ("src", "href", "srcset") if key in attrs]
     assert len(addresses) > 10 and all(address.startswith("data:") for address in addresses)
     assert "default-src 'none'" in elements.all("meta")[1]["content"]
 
 
-def test_text_of_a_run_stays_text(html):
+def test_user_text_is_escaped(html):
     assert "<script>window" not in html and "<img src=x" not in html
     assert len(Elements(html).all("script")) == 1
 
 
-def test_whole_frames_come_first(html):
-    shown = [found["data-name"] for found in Elements(html).all("figure") if "data-name" in found]
+def test_composited_videos_come_first(html):
+    shown = [attrs["data-name"] for attrs in Elements(html).all("figure") if "data-name" in attrs]
     assert shown == ["source", "direct", "result", "input", "direct", "phase2"]
 
 
-def test_page_without_whole_frames_and_masks(run, tmp_path):
+def test_page_without_composited_videos_and_masks(run, tmp_path):
     write_report(tmp_path, replace(run, full={}, masks={}))
     html = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "How it was made" not in html and "Flow and masks" not in html
@@ -98,14 +98,14 @@ def test_the_last_row_has_a_slice_too(run, tmp_path):
     assert write_report(tmp_path, replace(run, slice_row=1.0))["slices"].exists()
 
 
-def test_whole_frames_are_measured_once_and_made_smaller(tmp_path, monkeypatch):
+def test_full_frames_are_cached_and_downscaled(tmp_path, monkeypatch):
     monkeypatch.setattr("tempcons.report.page.LONGEST_PX", 48)
     source = tinted(0)
     quad = np.array([[10, 4], [10, 34], [40, 34], [40, 4]], float)
     clip = SimpleNamespace(frames=source, frame_ids=np.arange(FRAMES), fps=8.0, key="clip")
     # The last two frames show no face.
     ids = np.arange(FRAMES - 2)
-    points, quads = (one[None].repeat(len(ids), 0) for one in (FACE - 5, quad))
+    points, quads = (array[None].repeat(len(ids), 0) for array in (FACE - 5, quad))
     geometry = geometry_of(Aligned(source.select(ids), ids, points, quads, np.ones(len(ids), bool), (), "a"))
     context = small_context(tmp_path, replace(small_family(), flow=DISFlow()))
 

@@ -16,7 +16,7 @@ def page(tmp_path_factory) -> Path:
 
 
 @pytest.mark.parametrize(("width", "dark"), [(1280, False), (390, True)])
-def test_opens_clean(browser, page, width, dark):
+def test_opens_without_errors(browser, page, width, dark):
     browser.open(page, width, dark)
     assert browser.evaluate("document.documentElement.scrollWidth <= document.documentElement.clientWidth")
     assert browser.evaluate("document.querySelector('.plot').naturalWidth > 0")
@@ -24,7 +24,7 @@ def test_opens_clean(browser, page, width, dark):
     assert browser.problems == []
 
 
-def test_all_results_play_together_and_lead_to_their_runs(opened, page):
+def test_results_play_in_sync_and_link_to_their_runs(opened, page):
     opened.click("#play")
     opened.wait_for("Number(document.querySelector('#scrubber').value) >= 3")
     assert opened.evaluate("[...document.querySelectorAll('video')].filter(v => v.currentTime > 0).length") == 5

@@ -14,7 +14,7 @@ from tempcons.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.errors import InputError
 from tempcons.sweep import results
-from tempcons.sweep.page import front, write_sweep_page
+from tempcons.sweep.page import pareto_front, write_sweep_page
 from tempcons.sweep.plot import plot_settings
 from tempcons.sweep.results import count, read_jobs, read_metrics
 from tempcons.sweep.tables import PAPER, jobs_table, paper_table
@@ -38,8 +38,8 @@ def row(table: pd.DataFrame, **values: str) -> pd.Series:
     """The one row with these values."""
     for name, value in values.items():
         table = table[table[name] == value]
-    [found] = [series for _, series in table.iterrows()]
-    return found
+    [match] = [series for _, series in table.iterrows()]
+    return match
 
 
 def test_jobs_have_the_settings_that_differ(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -50,7 +50,7 @@ def test_jobs_have_the_settings_that_differ(folder: Path, capsys: pytest.Capture
     assert "clip: no such file" in capsys.readouterr().out
 
 
-def test_a_named_sweep_ends_as_its_latest_command_did(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_named_sweep_reports_the_jobs_of_its_latest_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     write_job(tmp_path / "a", "alpha=1", "logger.wandb=disabled")
     write_json(write_job(tmp_path / "b", "alpha=-1") / "status.json", {"state": "failed"})
     write_job(tmp_path / "c", "alpha=2")
@@ -69,9 +69,9 @@ def test_a_job_with_a_damaged_file_is_missing(tmp_path: Path, damaged: str) -> N
 
 def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     main(["table", str(folder)])
-    said = capsys.readouterr()
-    assert re.search(r"\| 0.5 +\| 0.04 +\| 0.000107 \| -88% ", said.out) and "1 failed" in said.err
-    assert said.out.startswith("`python train.py -m")
+    output = capsys.readouterr()
+    assert re.search(r"\| 0.5 +\| 0.04 +\| 0.000107 \| -88% ", output.out) and "1 failed" in output.err
+    assert output.out.startswith("`python train.py -m")
     main(["table", str(folder), "--format", "csv"])
     rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
     assert len(rows) == 4 and rows.e_warp[0] == pytest.approx(1e-4 * 1.5 / 1.4, rel=1e-12)
@@ -98,7 +98,7 @@ def test_a_paper_table_has_both_numbers_and_the_controls(table1: Path) -> None:
     assert {"e_warp_2", "e_long", "distance", "sharpness", "motion"} <= set(table.columns)
 
 
-def test_the_papers_recipe_stands_next_to_the_papers_figures(table1: Path) -> None:
+def test_paper_recipe_is_shown_with_the_published_numbers(table1: Path) -> None:
     metrics = read_metrics(table1).replace({"method": {"phase1": "recipe_paper"}})
     assert row(paper_table(metrics, "1"), edit="nada_pixar", method="recipe_paper")["e_warp (paper)"] == 0.0025
 
@@ -132,23 +132,23 @@ def test_several_clips_have_a_standard_error(tmp_path: Path) -> None:
     assert row(paper_table(read_metrics(tmp_path)), method="ours").e_warp_sem == pytest.approx(0.25e-4)
 
 
-def test_a_table_that_the_sweep_has_nothing_for(table1: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_paper_table_without_matching_jobs_is_an_error(table1: Path, capsys: pytest.CaptureFixture[str]) -> None:
     main(["paper", str(table1), "--table", "1"])
     with pytest.raises(SystemExit):
         main(["paper", str(table1), "--table", "2"])
     assert capsys.readouterr().err.count("error:") == 1
 
 
-def test_front() -> None:
+def test_pareto_front() -> None:
     jobs = pd.DataFrame([(3, 1), (1, 3), (2, 2), (2, 3), (3, 1)], columns=["distance", "e_warp"])
-    assert front(jobs).e_warp.tolist() == [3, 2, 1]
+    assert pareto_front(jobs).e_warp.tolist() == [3, 2, 1]
 
 
 def test_the_page_shows_every_job(folder: Path) -> None:
     html = write_sweep_page(folder).read_text(encoding="utf-8")
     assert html.count('<figure data-name="direct') == 1, "the same for all jobs"
-    for at in range(4):
-        assert html.count(f'<figure data-name="job{at}"') == html.count(f'href="job{at}/report.html"') == 1
+    for index in range(4):
+        assert html.count(f'<figure data-name="job{index}"') == html.count(f'href="job{index}/report.html"') == 1
     assert "clip: no such file &lt;i&gt;" in html and "<i>" not in html
     assert " style=" not in html
 
@@ -159,7 +159,7 @@ def test_a_page_without_videos(folder: Path, tmp_path: Path) -> None:
     assert "<figure" not in html and "0.000107" in html
 
 
-def test_nothing_to_read(tmp_path: Path) -> None:
+def test_sweep_without_finished_jobs_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(InputError, match="no jobs"):
         read_jobs(tmp_path)
     (write_job(tmp_path / "a", "alpha=1") / "status.json").unlink()

@@ -1,4 +1,4 @@
-"""Running a sweep: names, what is refused, resuming, failures that stay alone, one GPU for each job."""
+"""Running a sweep: folder names, invalid settings, resuming, isolated failures, and one GPU per job."""
 
 import os
 import signal
@@ -19,8 +19,8 @@ from omegaconf import OmegaConf
 from tempcons.cache import write_json
 from tempcons.errors import ConfigError
 from tempcons.sweep import callback, job
-from tempcons.sweep.gpu import SLURM, one_gpu
-from tempcons.sweep.job import objectives
+from tempcons.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
+from tempcons.sweep.job import select_objectives
 from tempcons.sweep.names import combine, job_key, jobs_of, sweep_folder
 from tempcons.sweep.results import count, read_jobs
 
@@ -37,7 +37,7 @@ def compose(*overrides: str) -> Any:
 
 
 def start(root: Path, *arguments: str, **environment: str) -> subprocess.Popen[str]:
-    """A sweep of the stand-in, in a process group of its own."""
+    """Start a sweep of the stand-in application, in its own process group."""
     paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers")])
     return subprocess.Popen(
         [sys.executable, str(APP), "-m", f"output.root={root}", "sweep.name=s", "trainer=cpu", *arguments],
@@ -57,7 +57,7 @@ def sweep(root: Path, *arguments: str) -> tuple[int, str]:
 
 
 def launched_by(launcher: str) -> list[str]:
-    """Arguments for a launcher, whose plugin must be there."""
+    """Return the arguments for a launcher; skips the test if its plugin isn't installed."""
     if launcher != "basic":
         name = f"hydra_plugins.hydra_{PLUGINS[launcher]}_launcher"
         pytest.importorskip(name, reason="the extra 'cluster' isn't installed")
@@ -65,14 +65,14 @@ def launched_by(launcher: str) -> list[str]:
 
 
 def wait_until(ready: Callable[[], bool], running: subprocess.Popen[str]) -> None:
-    """Until ``ready``; the process must not end before."""
+    """Wait until ``ready`` is true; fails if the process ends first."""
     end = time.monotonic() + 300
     while not ready():
         assert running.poll() is None and time.monotonic() < end, running.communicate()[0]
         time.sleep(0.1)
 
 
-def test_a_job_is_named_by_what_changes_its_result(tmp_path: Path) -> None:
+def test_job_key_depends_only_on_what_affects_the_result(tmp_path: Path) -> None:
     clip = tmp_path / "talk.mp4"
     clip.write_bytes(b"one")
     key = job_key(compose(f"clip.path={clip}"))
@@ -86,7 +86,7 @@ def test_a_job_is_named_by_what_changes_its_result(tmp_path: Path) -> None:
     assert key != job_key(other)
 
 
-def test_a_finished_job_is_run_again_by_other_code(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_finished_job_runs_again_after_a_code_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     run = Mock(return_value={"e_warp": 1.0})
     monkeypatch.setattr(job, "run", run)
     config = compose("trainer=cpu")
@@ -133,25 +133,25 @@ def test_slurm_gets_settings_that_its_launcher_knows() -> None:
 
 def test_objectives() -> None:
     metrics = {"e_warp": 1.0, "distance": 2.0}
-    assert objectives(metrics, ["e_warp"]) == 1.0
-    assert objectives(metrics, ["e_warp", "distance"]) == (1.0, 2.0)
-    assert objectives(metrics, ["ewarp"]) is None
+    assert select_objectives(metrics, ["e_warp"]) == 1.0
+    assert select_objectives(metrics, ["e_warp", "distance"]) == (1.0, 2.0)
+    assert select_objectives(metrics, ["ewarp"]) is None
 
 
 @pytest.mark.parametrize("slurm_job", ["", "71"])
 def test_each_job_has_a_gpu_of_its_own(slurm_job: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """On a machine of one's own, and within an allocation of several GPUs."""
-    for name in SLURM:
+    for name in SLURM_ID_VARIABLES:
         monkeypatch.delenv(name, raising=False)
     if slurm_job:
         monkeypatch.setenv("SLURM_JOB_ID", slurm_job)
     first = tmp_path / ("tempcons-gpu-71-2.lock" if slurm_job else "tempcons-gpu-2.lock")
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "2,5")
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    with one_gpu():
+    with reserve_gpu():
         assert os.environ["CUDA_VISIBLE_DEVICES"] == "2"
         monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "2,5")
-        with one_gpu():
+        with reserve_gpu():
             assert os.environ["CUDA_VISIBLE_DEVICES"] == "5"
             with pytest.raises(Timeout):
                 FileLock(first).acquire(timeout=0)
@@ -164,7 +164,7 @@ def test_jobs_of_submitit_see_the_gpus(tmp_path: Path, monkeypatch: pytest.Monke
     monkeypatch.setattr(os, "environ", os.environ | {"CUDA_VISIBLE_DEVICES": "2,5"})
     callback.SweepCallback().on_multirun_start(compose("hydra/launcher=submitit_local"))
     os.environ["CUDA_VISIBLE_DEVICES"] = ""  # what submitit sets
-    with one_gpu():
+    with reserve_gpu():
         assert os.environ["CUDA_VISIBLE_DEVICES"] == "2"
 
 
@@ -196,7 +196,7 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("launcher", ["basic", "joblib"])
-def test_a_failing_job_leaves_the_others_alone(tmp_path: Path, launcher: str) -> None:
+def test_failing_job_does_not_stop_the_others(tmp_path: Path, launcher: str) -> None:
     code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08", *launched_by(launcher))
     assert code == 1 and "2 done, 2 failed" in output, output
     assert "failed: alpha=-1: config: alpha = -1; 0 or more" in output

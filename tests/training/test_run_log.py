@@ -1,4 +1,4 @@
-"""W&B as it answers: what it refuses gets its reason, and a deleted run blocks nothing. No network."""
+"""Starting a W&B run, with W&B mocked: errors give their reason, and a deleted run doesn't block its job."""
 
 from pathlib import Path
 from unittest.mock import Mock
@@ -26,18 +26,18 @@ def start(group: str | None = None) -> Mock:
         (wandb.errors.CommError("returned error 401: {}"), "doesn't accept the key"),
         (
             wandb.errors.CommError("Timed out: connection refused\nConsider more"),
-            r"no run on W&B \(.*refused\); .*offline",
+            r"can't start a W&B run \(.*refused\); .*offline",
         ),
         (wandb.errors.UsageError("No API key configured"), "needs an account"),
     ],
 )
-def test_why_there_is_no_run(monkeypatch, error, message):
+def test_wandb_errors_are_explained(monkeypatch, error, message):
     monkeypatch.setattr(wandb, "init", Mock(side_effect=error))
     with pytest.raises(ConfigError, match=message):
         start()
 
 
-def test_a_job_whose_run_was_deleted_gets_another_which_it_resumes(monkeypatch):
+def test_deleted_run_is_replaced_by_a_resumable_one(monkeypatch):
     deleted = set()
 
     def init(**settings: object) -> Mock:

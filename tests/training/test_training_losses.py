@@ -1,4 +1,4 @@
-"""Losses of a generator that is tuned, by cases computed by hand."""
+"""Losses for tuning a generator, checked on small cases with known results."""
 
 import pytest
 import torch
@@ -9,8 +9,8 @@ from tempcons.training import losses
 
 def test_nearby_codes_lie_at_the_distance():
     codes, sampled = torch.zeros(1, 2, 2), torch.tensor([[[3.0, 0.0], [0.0, 4.0]]])
-    found = losses.nearby_codes(codes, sampled, distance=10)
-    assert found.flatten().tolist() == pytest.approx([6, 0, 0, 8])
+    moved = losses.nearby_codes(codes, sampled, distance=10)
+    assert moved.flatten().tolist() == pytest.approx([6, 0, 0, 8])
 
 
 def test_local_regularisation_loss():
@@ -41,7 +41,7 @@ def test_gradients_are_finite_where_nothing_differs():
     assert gradient(images).isfinite().all() and gradient(codes).isfinite().all()
 
 
-def test_a_checkerboard_is_no_detail():
+def test_checkerboard_does_not_count_as_detail():
     sharp, flat = torch.rand(1, 3, 18, 18), torch.zeros(1, 3, 18, 18)
     stripes = torch.arange(18) % 2 - 0.5
     for grid in (stripes, stripes[:, None], 2 * stripes * stripes[:, None]):
