@@ -64,21 +64,27 @@ class GeneratorTunePhase(ConsistencyPhase):
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
-        r, codes = self.recipe, stack_pair(batch["codes"])
-        pair, flow = self.flow_and_masks(self.generator.synthesis(codes), batch)
+        r = self.recipe
+        codes = stack_pair(batch["codes"])  # W, fixed
+        images = self.generator.synthesis(codes)  # G(W), with the weights that are being tuned
+        pair, flow = self.flow_and_masks(images, batch)  # Section 3.2
         losses = {
-            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),
+            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
-            **self.added_losses(pair, batch),
+            **self.added_losses(pair, batch),  # not in the paper
         }
-        if flow.input_distance is not None and flow.difference is not None:
+        if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
             losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
         if r.lambda_r:
-            # Evaluated every ``regularise_every`` steps, and scaled by that number (lazy regularisation).
-            is_due = self.global_step % r.regularise_every == 0
-            scaled = r.regularise_every * self.local_regularisation(codes) if is_due else codes.new_zeros(())
-            losses["r"] = r.lambda_r * scaled
+            losses["r"] = r.lambda_r * self.lazy_regularisation(codes)  # Eq. 7
         return self.sum_and_log(losses)
+
+    def lazy_regularisation(self, codes: Tensor) -> Tensor:
+        """Return n L_r at every n-th step and 0 at the others, where n is ``regularise_every``."""
+        interval = self.recipe.regularise_every
+        if self.global_step % interval:
+            return codes.new_zeros(())
+        return interval * self.local_regularisation(codes)
 
     def local_regularisation(self, codes: Tensor) -> Tensor:
         """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""

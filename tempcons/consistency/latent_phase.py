@@ -59,6 +59,14 @@ class LatentMLPPhase(ConsistencyPhase):
             for name, values in batch.items()
         }
 
+    def render_pairs(self, refined: Tensor, codes: Tensor, batch: Batch) -> Tensor:
+        """Render the refined codes (2B, L, D) of a batch. With ``fixed_anchor``, anchors show the direct edit."""
+        direct = stack_pair(batch["direct"])
+        frame_ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
+        fixed = len(codes) // 2 if self.recipe.fixed_anchor else 0
+        rendered = self.render_refined(refined[fixed:], codes[fixed:], direct[fixed:], frame_ids[fixed:])
+        return torch.cat([direct[:fixed], rendered])
+
     def render_refined(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
         """Render refined codes (B, L, D), with gradients.
 
@@ -73,20 +81,17 @@ class LatentMLPPhase(ConsistencyPhase):
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
-        r, codes, batch = self.recipe, stack_pair(batch["codes"]), self.at_rendered_size(batch)
-        residual = self.mapper(codes)
-        refined = update_codes(codes, residual, r.alpha)
-        direct, fixed = stack_pair(batch["direct"]), len(codes) // 2 if r.fixed_anchor else 0
-        ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
-        images = torch.cat(
-            [direct[:fixed], self.render_refined(refined[fixed:], codes[fixed:], direct[fixed:], ids[fixed:])]
-        )
-        pair, flow = self.flow_and_masks(images, batch)
+        r, batch = self.recipe, self.at_rendered_size(batch)
+        codes = stack_pair(batch["codes"])  # W
+        residual = self.mapper(codes)  # f(W)
+        refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
+        images = self.render_pairs(refined, codes, batch)  # G(W + alpha f(W))
+        pair, flow = self.flow_and_masks(images, batch)  # Section 3.2
         losses = {
-            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),
+            "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
-            **self.added_losses(pair, batch),
-            "rf": r.lambda_rf * residual_loss(residual),
+            **self.added_losses(pair, batch),  # not in the paper
+            "rf": r.lambda_rf * residual_loss(residual),  # Eq. 4
         }
         return self.sum_and_log(losses)
 
