@@ -9,6 +9,6 @@ from tempcons.settings import old_names
 __all__ = ["Result", "apply", "edit", "frame", "paint", "steady"]
 __version__ = "0.1.0"
 
-# Read when torch loads: threads that spin while they wait take the cores from those that work, next to other programs.
+# Must be set before torch loads. Spinning threads waste the cores when other programs are running.
 os.environ.setdefault("OMP_WAIT_POLICY", "passive")
-sys.meta_path.append(old_names)  # finds modules that earlier releases had under other names
+sys.meta_path.append(old_names)  # resolves the import paths of earlier releases

@@ -1,4 +1,4 @@
-"""The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; ``--help`` says more."""
+"""The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; see ``--help``."""
 
 import io
 import os
@@ -18,13 +18,13 @@ from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_er
 from tempcons.settings.hydra_parser import patch_hydra_parser
 from tempcons.sweep.job import Objectives, run, run_job
 
-LOOKS = 9  # at the load
-LOAD = Path("/proc/loadavg")  # its fourth field: threads that run, of all
+LOAD_SAMPLES = 9
+LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
 
 
 @hydra.main(version_base=None, config_path=str(CONF), config_name="config")
 def train(config: DictConfig) -> Objectives | None:
-    """Run the pipeline for one composed configuration; in a sweep returns the metrics that a sweeper searches by."""
+    """Run the pipeline for one composed configuration. In a sweep, return the objectives for the sweeper."""
     folder = Path(HydraConfig.get().runtime.output_dir)
     if HydraConfig.get().mode == RunMode.MULTIRUN:
         return run_job(config, folder)
@@ -34,36 +34,36 @@ def train(config: DictConfig) -> Objectives | None:
 
 
 def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
-    """What ``--cfg`` prints: of the job's settings, the values that a run would have."""
-    found = SANITIZED(hydra, config, part)
+    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the edit as in a run."""
+    sanitized = _get_sanitized_cfg(hydra, config, part)
     if part == "job":
-        from tempcons.config import choose_values  # takes seconds
+        from tempcons.config import choose_values  # slow to import
 
-        choose_values(found)
-    return found
+        choose_values(sanitized)
+    return sanitized
 
 
-SANITIZED, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
+_get_sanitized_cfg, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
 
 
 def spin_if_idle() -> None:
-    """Let PyTorch's threads wait a moment for more work before they sleep, unless another program is running.
+    """Let PyTorch's threads spin briefly before they sleep, unless another program is running.
 
-    Waking them takes a quarter of a training step or more; next to other work, spinning costs more than that.
+    Waking a thread costs a quarter of a training step or more. On a busy machine, spinning costs more than that.
     """
-    with suppress(OSError):  # only Linux tells
-        alone = 0
-        for _ in range(LOOKS):  # the shell that started us may not sleep yet
-            alone += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
+    with suppress(OSError):  # only Linux has this file
+        idle_samples = 0
+        for _ in range(LOAD_SAMPLES):  # sample repeatedly: the parent shell may still be running
+            idle_samples += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
             time.sleep(0.01)
-        if alone > LOOKS / 2 and not os.nice(0):
+        if idle_samples > LOAD_SAMPLES / 2 and not os.nice(0):
             os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
 
 
 def main() -> None:
-    """Do what the command line says."""
+    """Run a subcommand, or else the pipeline through Hydra."""
     if isinstance(sys.stdout, io.TextIOWrapper):
-        sys.stdout.reconfigure(errors="backslashreplace")  # a terminal may not know the letters of a clip's name
+        sys.stdout.reconfigure(errors="backslashreplace")  # the terminal may not be able to encode a clip's name
     with report_errors():
         if sys.argv[1:] and sys.argv[1] in commands.names():
             return commands.run(sys.argv[1], sys.argv[2:])

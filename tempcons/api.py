@@ -1,4 +1,4 @@
-"""What the commands do, as calls: ``tempcons.edit("talk.mp4", "curly hair")``, ``tempcons.steady(...)``."""
+"""The Python API, with one function per command: ``tempcons.edit("talk.mp4", "curly hair")``."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-if TYPE_CHECKING:  # "import tempcons" doesn't wait for torch
+if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.config import Config
     from tempcons.filters.batch import Applied
     from tempcons.painting.run import Painted
@@ -18,13 +18,13 @@ if TYPE_CHECKING:  # "import tempcons" doesn't wait for torch
 
 @dataclass(frozen=True)
 class Result:
-    """What a run leaves.
+    """The outputs of a run.
 
     Attributes:
-        folder: with everything that was written.
-        video: the edited clip, or photo; of the aligned face alone, side by side, unless whole frames were made.
-        report: a page that compares source, frame-by-frame edit and result; a photo has none.
-        metrics: of the result.
+        folder: contains all output files.
+        video: the edited clip or photo. Without compositing, the aligned crops side by side.
+        report: a page that compares the source, the direct edit and the result. Not written for photos.
+        metrics: the metrics of the result.
     """
 
     folder: Path
@@ -38,70 +38,70 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
 
     Args:
         clip: a video, a photo, a folder of images, or "demo".
-        settings: an edit's name or a text that says what to change, such as "curly hair", and settings as on the
-            command line: "edit.strength=1.3", "phase=direct".
-        edit: the same as a name of its own, or several: "[smile,beard]"; None: a smile, unless the settings name one.
-        folder: for the results; None: a new one in ``output.root``.
+        settings: the name of an edit or a text prompt such as "curly hair", and command-line overrides such as
+            "edit.strength=1.3" or "phase=direct".
+        edit: the edit as a keyword, or several: "[smile,beard]". Defaults to "smile" unless ``settings`` name one.
+        folder: the output folder. Defaults to a new one in ``output.root``.
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: invalid input or settings.
     """
     if folder is not None:
         settings = (setting("output.root", Path(folder).parent), *settings)
-    settings = tuple(one if "=" in one else f"edit={one}" for one in settings)
-    choosing = ("edit=", "edit.stack=") if edit else ("edit=", "edit.stack=", "edit.target=")
-    if not any(one.startswith(choosing) for one in settings):
+    settings = tuple(override if "=" in override else f"edit={override}" for override in settings)
+    edit_prefixes = ("edit=", "edit.stack=") if edit else ("edit=", "edit.stack=", "edit.target=")
+    if not any(override.startswith(edit_prefixes) for override in settings):
         settings = (f"edit={edit or 'smile'}", *settings)
     config = compose(setting("clip.path", clip), *settings)
     from tempcons import pipeline
 
-    place = Path(folder or new_folder(config.output.root, config.edit.name))
-    metrics = pipeline.run(config, place)
-    video = next(place.glob("full.*"), place / "side_by_side.mp4")
-    return Result(place, video, place / "report.html", metrics)
+    output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
+    metrics = pipeline.run(config, output_folder)
+    video = next(output_folder.glob("full.*"), output_folder / "side_by_side.mp4")
+    return Result(output_folder, video, output_folder / "report.html", metrics)
 
 
 def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
-    """Take the flicker out of an edit that any tool made, as ``tempcons steady ORIGINAL EDITED`` does.
+    """Remove the flicker from any tool's edit, as ``tempcons steady ORIGINAL EDITED`` does.
 
     Args:
-        videos: the original and the edited video, or that alone; either may be a folder of images. "output.root=..."
-            and "output.cache=..." may follow, as on the command line.
-        folder: for the results; None: a new one in ``output.root``.
+        videos: the original and the edited video, or only the edited one. Either may be a folder of images.
+            "output.root=..." and "output.cache=..." may follow, as on the command line.
+        folder: the output folder. Defaults to a new one in ``output.root``.
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: invalid input or settings.
     """
     from tempcons.errors import ConfigError
 
     settings = [str(value) for value in videos if str(value).startswith("output.")]
     *original, edited = [str(value) for value in videos if str(value) not in settings] or [""]
     if len(original) > 1 or not edited:
-        found = f"{len(original) + 1} videos" if edited else "no video"
-        raise ConfigError("steady", f"{found} given", "give the original and the edited one, or that alone")
+        finding = f"{len(original) + 1} videos" if edited else "no video"
+        raise ConfigError("steady", f"{finding} given", "give the original and the edit, or only the edit")
     output = compose(*settings).output
     from tempcons.deflicker.run import run
 
-    place = Path(folder or new_folder(output.root, "steady"))
-    metrics = run(edited, original[0] if original else None, place, output)
-    return Result(place, place / "steady.mp4", place / "report.html", metrics)
+    output_folder = Path(folder or new_folder(output.root, "steady"))
+    metrics = run(edited, original[0] if original else None, output_folder, output)
+    return Result(output_folder, output_folder / "steady.mp4", output_folder / "report.html", metrics)
 
 
 def apply(
     filters: str | Path | Sequence[str | Path], clips: str | Path | Sequence[str | Path], *settings: str
 ) -> list[Applied]:
-    """Put filters on videos and photos, as ``tempcons apply FILTER... CLIP...`` does.
+    """Apply filters to videos and photos, as ``tempcons apply FILTER... CLIP...`` does.
 
     Args:
-        filters: ready-made ones by name, such as "beard", or files.
+        filters: names of ready-made filters, such as "beard", or filter files.
         clips: videos, photos, and folders of them.
         settings: as on the command line: "strength=1.3", "from=2s", "align.face=all", "output.root=FOLDER".
 
     Returns:
-        The outcome for each file: its ``result``, or the ``error`` with which it failed while the others went on.
+        The outcome for each file: its ``result``, or its ``error``. A file that fails doesn't stop the others.
 
     Raises:
-        TempconsError: a wrong filter or setting.
+        TempconsError: an invalid filter or setting.
     """
     from tempcons.filters.batch import apply_to_all
     from tempcons.filters.catalogue import find_filter
@@ -114,13 +114,13 @@ def apply(
 
 
 def frame(clip: str | Path, *settings: str) -> list[Path]:
-    """Write a good frame to paint on, as ``tempcons frame CLIP`` does; returns its file, or those of several.
+    """Write a good frame to paint on, as ``tempcons frame CLIP`` does. Return the image files.
 
     Args:
         settings: as on the command line: "poses=true", "frame=4.5s", "align.face=1", "output.root=FOLDER".
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: invalid input or settings.
     """
     from tempcons.painting.canvas import write_frames
     from tempcons.painting.settings import OF_FRAME, parse_paint_settings
@@ -129,14 +129,14 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
 
 
 def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
-    """Put what was painted on a frame's face on the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
+    """Propagate paint from a frame's face to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
 
     Args:
-        pictures: painted frames, or transparent layers with the paint alone.
+        pictures: painted frames, or transparent layers with only the paint.
         settings: those of :func:`apply`, and "frame=ID" for a layer.
 
     Raises:
-        TempconsError: something the user can fix, such as a picture that is no frame of the clip.
+        TempconsError: invalid input, such as a picture that is not a frame of the clip.
     """
     from tempcons.painting import run
     from tempcons.painting.settings import OF_PAINT, parse_paint_settings
@@ -146,17 +146,17 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
 
 
 def new_folder(root: str, name: str) -> Path:
-    """A folder of its own for each run."""
+    """Return a unique path for a run's folder: ``ROOT/DATE/TIME_NAME_SUFFIX``."""
     now = datetime.now()
     name = re.sub(r"[^\w+]+", "_", name)
     return Path(root) / f"{now:%Y-%m-%d}" / f"{now:%H-%M-%S}_{name}_{secrets.token_hex(3)}"
 
 
 def compose(*settings: str) -> Config:
-    """The checked configuration that ``python train.py SETTINGS`` runs with.
+    """Compose and validate the configuration of ``python train.py SETTINGS``.
 
     Raises:
-        ConfigError: unknown or wrong settings.
+        ConfigError: unknown or invalid settings.
     """
     from tempcons.config import parse
     from tempcons.settings import cli
@@ -165,7 +165,7 @@ def compose(*settings: str) -> Config:
 
 
 def setting(name: str, path: str | Path) -> str:
-    """``NAME='PATH'``: commas, brackets and blanks have a meaning for Hydra."""
+    """Format the override ``NAME='PATH'``, quoted because Hydra interprets commas, brackets and spaces."""
     from tempcons.settings.quoting import quoted
 
     return f"{name}={quoted(str(path))}"

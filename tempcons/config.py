@@ -1,4 +1,4 @@
-"""The typed configuration: what Hydra composed, checked as a whole before anything runs."""
+"""The typed configuration: built from Hydra's, and validated before any stage runs."""
 
 import dataclasses
 from dataclasses import dataclass
@@ -30,7 +30,7 @@ PHASES = ("direct", "latent", "generator", "both", "full")
 
 @dataclass(frozen=True)
 class OutputConfig:
-    """Folders of runs (root) and of finished steps, shared by all of them (cache)."""
+    """The folder for the outputs of runs (root), and the stage cache that all runs share (cache)."""
 
     root: str
     cache: str
@@ -38,22 +38,22 @@ class OutputConfig:
 
 @dataclass(frozen=True)
 class MetricsConfig:
-    """What is measured, and where slices are cut."""
+    """Settings of the evaluation."""
 
-    every_epochs: int  # epochs between two measurements while training; 0 for none
-    controls: bool  # measure the trivial ways to win the warping error too
-    slice_row: float  # row of the x-t slices, as a share of the height
+    every_epochs: int  # epochs between measurements during training; 0 disables them
+    controls: bool  # also measure trivial methods that lower the warping error
+    slice_row: float  # row of the x-t slices, as a fraction of the height
     identity: bool = False  # measure whether the face stays the same person (metrics/identity.py)
 
     def __post_init__(self) -> None:
         check_number("metrics.every_epochs", self.every_epochs, 0)
         if not 0 <= self.slice_row <= 1:
-            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a share from 0 to 1")
+            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a fraction from 0 to 1")
 
 
 @dataclass(frozen=True)
 class SweepConfig:
-    """A multirun's folder and, for sweepers that search, the metrics they minimise."""
+    """The folder name of a sweep, and the metrics that an optimising sweeper minimises."""
 
     name: str | None
     objectives: list[str]
@@ -61,14 +61,13 @@ class SweepConfig:
 
 @dataclass(frozen=True, kw_only=True)
 class Config:
-    """All settings of a run; the fields are documented where they are read."""
+    """All settings of a run. The nested settings are documented in their own classes."""
 
-    phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and full frames)
+    phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
     seed: int
-    # render the edit on every frame; else, where the video is composited, on keyframes alone
-    every_frame: bool
-    excerpt_frames: int | None  # on which the edit of a long clip is made (:mod:`.long_clip`); None: on all
-    draft: bool  # only the direct edit, drawn by codes alone: a first look
+    every_frame: bool  # False: a composited video is made from keyframes only
+    excerpt_frames: int | None  # length of the excerpt on which a long clip's edit is fitted; None: use all frames
+    draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
     clip: ClipConfig
@@ -76,9 +75,9 @@ class Config:
     family: FamilyConfig
     inversion: InversionConfig
     edit: EditConfig
-    recipe: Recipe  # weights of the losses, for this edit
-    compare: Recipe | None = None  # another recipe, measured too
-    baselines: dict[str, Baseline]  # other methods, measured too
+    recipe: Recipe  # loss weights, resolved for this edit
+    compare: Recipe | None = None  # a second recipe to evaluate
+    baselines: dict[str, Baseline]  # other methods to evaluate
     stitch: StitchConfig
     trainer: TrainerConfig
     logger: LoggerConfig
@@ -87,14 +86,14 @@ class Config:
     output: OutputConfig
     sweep: SweepConfig
     dry_run: bool
-    composed: dict[str, Any]  # the settings as plain values, those of the recipes for this edit
-    others: tuple["Config", ...] = ()  # settings for the other people, where ``people`` gives each an edit of their own
+    composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
+    others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
             raise ConfigError("config", f"phase = {self.phase!r}", near_names(self.phase, PHASES))
         if self.align.face == "all" and self.phase != "full":
-            raise ConfigError("config", f"align.face=all with phase={self.phase}", "whole frames need phase=full")
+            raise ConfigError("config", f"align.face=all with phase={self.phase}", "compositing needs phase=full")
         if not 0 <= self.seed < 2**32:
             raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
@@ -103,19 +102,19 @@ class Config:
 
     @property
     def title(self) -> str:
-        """The edit and the recipe."""
+        """The names of the edit and the recipe."""
         return f"{self.edit.name}, {self.recipe.recipe}"
 
     @property
     def renders_every_frame(self) -> bool:
-        """Whether the edit is rendered on every frame: it is set, methods are compared, or a style repaints all."""
+        """Whether all frames are rendered, not just keyframes: on request, for comparisons, and for styles."""
         has_layers = self.phase == "full" or self.draft
         compared = not has_layers or self.compare or self.baselines
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
     def official_weights(self) -> list[str]:
-        """Names of all downloads that the run needs."""
+        """Return the names of all downloads that the run needs."""
         family = self.family.name
         names = self.family.official_weights(self.inversion.encoder) + self.edit.official_weights(family)
         names += [FACE_MESH]
@@ -125,10 +124,10 @@ class Config:
 
 
 def parse(config: DictConfig) -> Config:
-    """Check the composed configuration.
+    """Validate Hydra's configuration and convert it to a :class:`Config`.
 
     Raises:
-        ConfigError: the first thing that is wrong.
+        ConfigError: the first invalid setting.
     """
     try:
         composed: Any = OmegaConf.to_container(config, resolve=True, throw_on_missing=True)
@@ -144,7 +143,7 @@ def parse(config: DictConfig) -> Config:
 
 
 def _parse(composed: dict[str, Any]) -> Config:
-    """The settings for one person."""
+    """Build the configuration for one person."""
     edit = parse_checked_edit(composed)
     inversion = nearest_inversion(composed["inversion"], composed["family"]["name"], CONF)
     composed = composed | recipes_for(edit, composed) | {"inversion": inversion}
@@ -160,43 +159,43 @@ RECIPE = [f.name for f in dataclasses.fields(Recipe)]
 
 
 def parse_checked_edit(composed: dict[str, Any]) -> EditConfig:
-    """The edit, checked."""
+    """Parse and validate the settings of the edit."""
     return parse_edit(nearest_look(composed["edit"], composed["family"]["name"]), build_dataclass)
 
 
 def recipes_for(edit: EditConfig, composed: dict[str, Any]) -> dict[str, Any]:
-    """Settings of both recipes for an edit: they may be given by its name, the family's, or the domain."""
-    kinds = (edit.name, composed["family"]["name"], edit.domain)
+    """Resolve the settings of both recipes for an edit. A value may be keyed by edit name, family or domain."""
+    selectors = (edit.name, composed["family"]["name"], edit.domain)
 
-    def chosen(value: Any) -> Any:
+    def resolve(value: Any) -> Any:
         if not isinstance(value, dict):
             return value
         if value.keys() & {"in", "out"}:
-            return next((value[kind] for kind in kinds if kind in value), None)
-        return {name: chosen(part) for name, part in value.items()}
+            return next((value[selector] for selector in selectors if selector in value), None)
+        return {name: resolve(part) for name, part in value.items()}
 
-    return {name: chosen(composed[name]) for name in (*RECIPE, "compare") if name in composed}
+    return {name: resolve(composed[name]) for name in (*RECIPE, "compare") if name in composed}
 
 
 def choose_values(config: DictConfig) -> None:
-    """Reduce the composed recipes to the values that apply to the edit, as a run does; unset ones stay ``???``."""
+    """Resolve the recipes for the edit in place, as a run does. Missing values stay ``???``."""
     composed: Any = OmegaConf.to_container(config, resolve=True)
     try:
-        found = recipes_for(parse_checked_edit(composed), composed)
-    except ConfigError:  # several edits that aren't named yet
+        resolved = recipes_for(parse_checked_edit(composed), composed)
+    except ConfigError:  # the edit is incomplete, such as a stack without entries
         return
     with flag_override(config, ["struct", "readonly"], [False, False]):
-        config.update(found)
+        config.update(resolved)
 
 
 def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
-    """A (nested) dataclass from plain values; unknown names and wrong types are refused.
+    """Build a nested dataclass from plain values. ``where`` is its dotted path, for error messages.
 
     Raises:
-        ConfigError: names the setting, what was found and what is known.
+        ConfigError: a setting is unknown, missing or of the wrong type.
     """
     if not isinstance(values, dict):
-        raise ConfigError("config", f"{where} = {values!r}", "settings by name expected")
+        raise ConfigError("config", f"{where} = {values!r}", "a mapping of settings expected")
     prefix, hints = where and f"{where}.", get_type_hints(kind)
     for name in values:
         if name not in hints:
@@ -208,7 +207,7 @@ def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
 
 
 def convert_value(hint: Any, value: Any, where: str) -> Any:
-    """``value`` as the type of a dataclass field."""
+    """Convert a value to the type ``hint`` of a dataclass field, or raise ConfigError."""
     if hint is Any:
         return value
     origin, arguments = get_origin(hint), get_args(hint)
@@ -220,12 +219,12 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
     if origin is dict and isinstance(value, dict):
         return {name: convert_value(arguments[1], part, f"{where}.{name}") for name, part in value.items()}
     if origin is list and isinstance(value, list):
-        return [convert_value(arguments[0], part, f"{where}[{at}]") for at, part in enumerate(value)]
+        return [convert_value(arguments[0], part, f"{where}[{index}]") for index, part in enumerate(value)]
     if origin is Literal:
         if value not in arguments:
             raise ConfigError("config", f"{where} = {value!r}", f"known: {', '.join(map(str, arguments))}")
         return value
-    if hint in (float, str) and type(value) is int:  # a folder may be called 2024
+    if hint in (float, str) and type(value) is int:  # str too, since a folder may be called 2024
         return hint(value)
     if hint is float and isinstance(value, float):
         check_number(where, value)

@@ -1,7 +1,7 @@
-"""Editing one person: the one way from an inverted face to composited frames.
+"""Editing one person: the path from an inverted face to composited frames.
 
-Runs, drafts, the page and the report all take it. They differ in how keyframes are rendered: with the phases and into
-the cache, or directly and in memory.
+Runs, drafts and the app share this code. They differ only in how they render keyframes: with the phases and through
+the cache, or directly in memory.
 """
 
 from collections.abc import Callable
@@ -26,7 +26,7 @@ from tempcons.inversion.invert import invert
 from tempcons.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
 
-DRAFT_SPARSER = 3.0  # times as far apart are the keyframes of a draft's replacement; other layers have one a scene
+DRAFT_SPARSER = 3.0  # factor on the keyframe spacing of a draft's replacement layer
 
 
 @dataclass(frozen=True)
@@ -41,16 +41,16 @@ class Person:
 
     @cached_property
     def geometry(self) -> Geometry:
-        """Estimated when it is first needed: a run that ends with the phases needs none."""
+        """The mesh, pose and masks. They are estimated lazily, since a run without compositing doesn't need them."""
         return self.load_geometry()
 
     @cached_property
     def probe(self) -> EditProbe:
-        """What edits do to this face."""
+        """The probe that measures the effect of an edit on this face."""
         return EditProbe(self.geometry, self.family)
 
     def select(self, indices: np.ndarray | range) -> "Person":
-        """The same with some of the aligned frames."""
+        """Return this person with a subset of the aligned frames."""
         geometry = self.geometry.select(indices)
         return Person(self.clip, geometry.aligned, self.latents.select(indices), self.family, lambda: geometry)
 
@@ -59,11 +59,11 @@ class Rendered(NamedTuple):
     """The keyframes of one layer."""
 
     edited: Edited  # the direct edit
-    phases: dict[str, Rendering]  # by name, in order; empty without them
+    phases: dict[str, Rendering]  # by name, in order; empty if no phase ran
 
     @property
     def last(self) -> Rendering:
-        """What the layer is made from."""
+        """The output of the last phase, or else the direct edit. The layer is baked from it."""
         return [self.edited, *self.phases.values()][-1]
 
 
@@ -76,10 +76,10 @@ class EditedPerson(NamedTuple):
 
 
 def invert_person(config: Config, clip: Clip, context: Context) -> Person:
-    """Track and invert the face that the settings choose.
+    """Track, align and invert the face that the settings select.
 
     Raises:
-        TempconsError: no face, or no certain choice among several.
+        TempconsError: there is no face, or the choice among several is ambiguous.
     """
     # A single frame has no cuts, and nothing in it moves.
     settings = config.align if len(clip.frames) > 1 else replace(config.align, scene_cuts=False, steady_s=0.0)
@@ -110,16 +110,16 @@ def edit_person(
     quick: bool = False,
     memory: dict[str, list[bytes]] | None = None,
 ) -> EditedPerson:
-    """A person's layers, and the ``background`` with them; its frames are composited as they are read.
+    """Bake a person's layers and composite them onto ``background``. Frames are composited lazily.
 
     Args:
-        render: gives the keyframes of each layer of the edit.
-        background: the person's clip or a part of it, which may have the edits of other people.
+        render: renders the keyframes of a layer.
+        background: the person's clip or a part of it, which may already show the edits of other people.
         quick: see :func:`~tempcons.compositing.layers.make_layer`.
-        memory: layers are kept here in place of the cache.
+        memory: if given, layers are stored here instead of in the cache.
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: the edit can't be applied to this face.
     """
     layers, keyframes = [], []
     for planned in plan_layers(edit, stitch, person.probe):
@@ -127,5 +127,5 @@ def edit_person(
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick, memory))
         keyframes.append(rendered)
-    main = next(one for one, layer in zip(keyframes, layers, strict=True) if not layer.makes_room)
+    main = next(candidate for candidate, layer in zip(keyframes, layers, strict=True) if not layer.makes_room)
     return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main)

@@ -138,7 +138,7 @@ def deliver(edits: Sequence[PersonEdit], clip: Clip, job: Job) -> dict[str, Path
     elif job.excerpt is None:
         files = write_full(targets, edits[-1].result.clip, clip, config.render, made_by, config.draft)
     else:
-        edit_all = job.excerpt.spread(first.layers, person.aligned, config.edit.span)
+        edit_all = job.excerpt.edit_for_whole_clip(first.layers, person.aligned, config.edit.span)
         with opencv_in_one_thread():
             files = write_edited(targets, job.excerpt.whole, edit_all, config.render, made_by, config.draft)
     longest = int(np.argmax([len(scene) for scene in person.aligned.scenes]))

@@ -1,4 +1,4 @@
-"""What a run needs of the machine: device, memory, threads, folders."""
+"""Checks and setup before a run: folders, weights, seeds, threads and the device."""
 
 import logging
 import random
@@ -28,19 +28,19 @@ from tempcons.weights.fetch import fetch_packaged
 
 log = logging.getLogger(__name__)
 
-SMALLEST_FREE_MB = 300
+MIN_FREE_MB = 300
 # Presets of conf/trainer, the largest first.
 PRESETS = ("24gb", "12gb", "8gb")
 
 
 def prepare_run(config: Config, folder: Path) -> torch.device:
-    """Check what would stop the run later, and set up the process; returns the device of the steps.
+    """Check the run's requirements early, set up the process, and return the device to compute on.
 
     Raises:
         TempconsError: a folder can't be written to, weights are missing, or there is no GPU for official networks.
     """
-    for place in (folder, Path(config.output.cache)):
-        check_folder(place)
+    for path in (folder, Path(config.output.cache)):
+        check_folder(path)
     fetch_files(config)
     registry.require(config.official_weights())
     random.seed(config.seed)
@@ -48,7 +48,7 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     torch.manual_seed(config.seed)
     limit_threads(config.trainer.num_threads)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
-    if config.family.name == "mobile":  # at 1024 px the gaps between what is kept take gigabytes
+    if config.family.name == "mobile":  # at 1024 px, fragmentation would waste gigabytes
         keep_freed_memory()
     return pick_device(config.trainer, config.family.name)
 
@@ -73,11 +73,11 @@ def time_left(config: Config, clip: Clip, whole: Clip) -> AbstractContextManager
 
 
 def fetch_files(config: Config) -> None:
-    """Bring the small files that a first run lacks; the official networks are fetched by hand.
+    """Download the small files that a first run needs. The official networks must be fetched explicitly.
 
     Raises:
-        ConfigError: a text of an edit can't be read, so that its network isn't needed.
-        WeightsError: one of them can't be fetched.
+        ConfigError: a text prompt is invalid. This is checked first, to avoid a needless download.
+        WeightsError: a download failed.
     """
     for person in (config, *config.others):
         check_texts(person.edit, config.family.name)
@@ -85,25 +85,25 @@ def fetch_files(config: Config) -> None:
 
 
 def check_folder(folder: Path) -> None:
-    """Raise ConfigError or InputError unless files can be written to ``folder``, made if need be."""
+    """Create a folder. Raise ConfigError if it isn't writable, and InputError if its disk is nearly full."""
     try:
         folder.mkdir(parents=True, exist_ok=True)
         with TemporaryFile(dir=folder) as probe:
             probe.write(b"tempcons")
     except OSError as error:
-        what = f"can't write to {folder} ({error.strerror})"
-        raise ConfigError("output", what, "set output.root or output.cache to another folder") from error
-    free = shutil.disk_usage(folder).free / 1e6
-    if free < SMALLEST_FREE_MB:
-        what = f"{free:.0f} MB free at {folder}, {SMALLEST_FREE_MB} MB needed"
-        raise InputError("output", what, "free some space, or set output.root and output.cache")
+        finding = f"can't write to {folder} ({error.strerror})"
+        raise ConfigError("output", finding, "set output.root or output.cache to another folder") from error
+    free_mb = shutil.disk_usage(folder).free / 1e6
+    if free_mb < MIN_FREE_MB:
+        finding = f"{free_mb:.0f} MB free at {folder}, {MIN_FREE_MB} MB needed"
+        raise InputError("output", finding, "free some space, or set output.root and output.cache")
 
 
 def pick_device(trainer: TrainerConfig, family: str) -> torch.device:
-    """The device that steps compute on.
+    """Choose the device that stages compute on.
 
     Raises:
-        ConfigError: no usable GPU where one is asked for, or needed to finish within days.
+        ConfigError: there is no usable GPU, although the trainer or the family requires one.
     """
     if trainer.accelerator == "cpu":
         return torch.device("cpu")
@@ -113,19 +113,21 @@ def pick_device(trainer: TrainerConfig, family: str) -> torch.device:
     if family != "mobile":
         raise ConfigError("runtime", f"family={family} needs a GPU: {problem}", "trainer=cpu takes days")
     if trainer.accelerator == "gpu":
-        asked = f"trainer={trainer.name}" if trainer.name in PRESETS else "trainer.accelerator=gpu"
-        raise ConfigError("runtime", f"{asked} needs a GPU: {problem}", "trainer=cpu does without")
+        setting = f"trainer={trainer.name}" if trainer.name in PRESETS else "trainer.accelerator=gpu"
+        raise ConfigError("runtime", f"{setting} needs a GPU: {problem}", "use trainer=cpu instead")
     log.info("computing on the CPU, without a GPU: %s", problem)
     return torch.device("cpu")
 
 
 @contextmanager
 def explain_memory(trainer: str) -> Iterator[None]:
-    """Turn running out of memory into one message that names the next smaller ``trainer``."""
+    """Turn a CUDA out-of-memory error into a message that suggests the next smaller ``trainer``."""
     try:
         yield
     except torch.cuda.OutOfMemoryError as error:
         smaller = PRESETS[PRESETS.index(trainer) + 1 :] if trainer in PRESETS else PRESETS[1:]
         hint = f"set {f'trainer={smaller[0]}' if smaller else 'family.flow.size=128'} or anchor_window=60"
-        kept = "the clip is inverted again, in half precision" if smaller[:1] == ("8gb",) else "finished steps are kept"
+        kept = (
+            "the clip is inverted again, in half precision" if smaller[:1] == ("8gb",) else "finished stages are kept"
+        )
         raise TempconsError("memory", str(error).splitlines()[0], f"{hint}; {kept}") from error

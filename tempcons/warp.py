@@ -36,7 +36,7 @@ BOUNDARY_ABSOLUTE = 0.002
 
 
 def pixel_grid(height: int, width: int, like: Tensor) -> Tensor:
-    """Pixel positions (1, 2, H, W), x first, on the device and in the dtype of ``like``."""
+    """Return pixel positions (1, 2, H, W), x first, on the device and in the dtype of ``like``."""
     y = torch.arange(height, device=like.device, dtype=like.dtype)
     x = torch.arange(width, device=like.device, dtype=like.dtype)
     rows, columns = torch.meshgrid(y, x, indexing="ij")

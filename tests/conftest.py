@@ -1,4 +1,4 @@
-"""What every test runs under: no W&B account or network, few threads, repeatable numbers."""
+"""Setup for all tests: offline W&B and a fixed random seed."""
 
 import os
 
@@ -9,6 +9,6 @@ import torch
 
 
 @pytest.fixture(autouse=True)
-def repeatable() -> None:
-    """The same random numbers for a test whatever ran before it."""
+def fixed_seed() -> None:
+    """Seed torch, so that a test doesn't depend on those that ran before it."""
     torch.manual_seed(0)

@@ -1,4 +1,4 @@
-"""An edit in one call."""
+"""The Python API, and the link to the latest run."""
 
 import shutil
 from pathlib import Path
@@ -18,10 +18,10 @@ def test_edit_returns_paths_and_metrics(tmp_path):
     home.mkdir()
     clip, points = face_clip(home)
     quick = ["phase=direct", "inversion=encoder", "trainer=cpu", "logger.wandb=disabled"]
-    places = [f"output.cache={tmp_path}/cache", f"align.landmarks_path={tmp_path}/points.npy"]
+    paths = [f"output.cache={tmp_path}/cache", f"align.landmarks_path={tmp_path}/points.npy"]
     points.rename(tmp_path / "points.npy")
     with random_weights(tmp_path):
-        result = tempcons.edit(clip, *quick, *places, edit="beard", folder=home / "result")
+        result = tempcons.edit(clip, *quick, *paths, edit="beard", folder=home / "result")
     assert result.folder == home / "result" and result.video.stat().st_size and result.report.stat().st_size
     assert result.metrics["e_warp"] >= 0
 
@@ -29,9 +29,9 @@ def test_edit_returns_paths_and_metrics(tmp_path):
 def test_several_edits_at_once(monkeypatch, tmp_path):
     run = Mock(return_value={})
     monkeypatch.setattr("tempcons.pipeline.run", run)
-    for given in ({"edit": "[smile,beard]"}, {}):
+    for keywords in ({"edit": "[smile,beard]"}, {}):
         result = tempcons.edit(
-            "demo", f"output.root={tmp_path}", *([] if given else ["edit.stack=[smile,beard]"]), **given
+            "demo", f"output.root={tmp_path}", *([] if keywords else ["edit.stack=[smile,beard]"]), **keywords
         )
         config, folder = run.call_args.args
         assert config.edit.name == "smile+beard" and folder == result.folder
@@ -48,14 +48,14 @@ def test_several_edits_at_once(monkeypatch, tmp_path):
         ([], None, "smile"),
     ],
 )
-def test_an_edit_is_a_name_or_a_text(settings, edit, name, monkeypatch, tmp_path):
+def test_edit_is_a_name_or_a_text_prompt(settings, edit, name, monkeypatch, tmp_path):
     run = Mock(return_value={})
     monkeypatch.setattr("tempcons.pipeline.run", run)
     tempcons.edit("demo", f"output.root={tmp_path}", *settings, edit=edit)
     assert run.call_args.args[0].edit.name == name
 
 
-def test_latest_leads_to_the_newest_run(tmp_path):
+def test_latest_links_to_the_newest_run(tmp_path):
     for name in ("first", "second"):
         (tmp_path / name).mkdir()
         (tmp_path / name / "manifest.json").touch()
@@ -68,7 +68,7 @@ def test_latest_leads_to_the_newest_run(tmp_path):
 
 
 @pytest.mark.parametrize("kind", ["file", "folder", "link to a file", "link to a folder", "link to another disk"])
-def test_what_a_user_called_latest_stays(tmp_path, caplog, kind):
+def test_a_users_own_file_named_latest_is_kept(tmp_path, caplog, kind):
     latest, own = tmp_path / "latest", tmp_path / "own"
     make = {
         "file": lambda: latest.write_text("holiday", encoding="utf-8"),
@@ -84,6 +84,6 @@ def test_what_a_user_called_latest_stays(tmp_path, caplog, kind):
     assert "latest isn't a link to a run" in caplog.text
 
 
-def test_wrong_names_are_refused():
+def test_unknown_edit_is_rejected():
     with pytest.raises(ConfigError, match="did you mean smile"):
         tempcons.edit("talk.mp4", edit="smil")

@@ -1,4 +1,4 @@
-"""What users get wrong: each time one line that names step, finding and remedy, exit code 1, and no traceback."""
+"""Bad input gives one line with the stage, the finding and a remedy, exit code 1, and no traceback."""
 
 import os
 import re
@@ -16,8 +16,8 @@ from tiny_family import face_clip
 from videos import encode, encode_sound, moving_square
 
 FRAMES = moving_square(20)
-# Small networks, and no step that takes time.
-GIVEN = (
+# Small networks, and no slow stage.
+BASE_SETTINGS = (
     "clip.path=talk.mp4 align.landmarks_path=points.npy phase=direct inversion=encoder trainer=cpu "
     "logger.wandb=disabled output.root=outputs output.cache=cache"
 )
@@ -76,14 +76,14 @@ LANDMARKS = {
 }
 COMMAND_LINE = {
     "talk.mp4": "can't read talk.mp4; settings are NAME=VALUE",
-    "edit = smile": "NAME=VALUE without blanks",
-    "clip.path=": "clip.path= gives no value",
-    "output.root=": "output.root= gives no value",
-    "edit=null": "edit=null gives no value",
+    "edit = smile": "NAME=VALUE without spaces",
+    "clip.path=": "clip.path= has no value",
+    "output.root=": "output.root= has no value",
+    "edit=null": "edit=null has no value",
     "clip.path='a (1).mp4'": r"clip: no such file or folder: a \(1\)\.mp4",
     "clip.path=a=b.mp4": r"clip: no such file or folder: a=b\.mp4",
     "clip.path=[a].mp4": r"clip: no such file or folder: \[a\]\.mp4",
-    "output.root=[a]b": "can't read .*commas, brackets and quotes have a meaning",
+    "output.root=[a]b": "can't read .*interprets commas, brackets and quotes",
     "align.turn=45": "align.turn = 45; known: auto, 0, 90",
     "clip.path=a,b.mp4": "Ambiguous value .*quote the value",
     "lambda_r=50,100": "Ambiguous value .*--multirun",
@@ -116,7 +116,7 @@ SETTINGS = {
     "detach_masks=1": "detach_masks = 1.*bool",
     "logger.tags=x": "logger.tags = 'x'.*list",
     "logger.wandb=yes": "logger.wandb = 'yes'; known: offline",
-    "phase1=3": "phase1 = 3; settings by name",
+    "phase1=3": "phase1 = 3; a mapping of settings",
     "lambda_r=nan": "lambda_r = nan; a finite number",
     "lambda_r=-1": "lambda_r = -1.0; 0 or more",
     "phase1.lr=0": r"phase1\.lr = 0.0; it must be positive",
@@ -130,15 +130,15 @@ SETTINGS = {
     "family.lpips=vgg": "no setting family.lpips",
     "family.generator=mobilestylegan": "no weights called 'mobilestylegan'; did you mean mobilestylegan-ffhq",
     "family.flow.update=5": r"no setting family\.flow\.update.*updates",
-    "family.measuring_flow.kind=raft_small": "without weights; name them",
+    "family.measuring_flow.kind=raft_small": "without weights; set family.flow.weights",
     "family=ffhq inversion=pti inversion.pivot=e4": "inversion.pivot = 'e4'.*e4e",
-    "family.size=128": "family.size = 128; family=mobile draws 256, 512, 1024 px",
+    "family.size=128": "family.size = 128; family=mobile renders 256, 512, 1024 px",
     "inversion=joint inversion.noise.steps=0": r"noise\.steps = 0; 1 or more",
     "inversion=joint inversion.noise.finest_size=99": "finest_size = 99; each at most once of",
     "stitch.feather=9": "stitch.feather = 9.0; a share",
     "stitch=tuned stitch.detail=true": "both set; .*stitch.detail=false",
     "render.crf=99": "render.crf = 99; from 0 to 51",
-    "metrics.slice_row=2": "metrics.slice_row = 2.0; a share",
+    "metrics.slice_row=2": "metrics.slice_row = 2.0; a fraction",
     "output.root=text.mp4": "output: Not a directory.*another folder",
     "output.cache=text.mp4/cache": "output: can't write to text.mp4/cache",
     "+baselines.dvq={epochs:3}": r"no baseline 'dvq'.*did you mean dvp.*\+baselines.NAME=PATH",
@@ -177,68 +177,68 @@ EDITS = {
 CASES = CLIPS | LANDMARKS | COMMAND_LINE | SETTINGS | EDITS
 
 
-def cut(path: Path, share: float) -> None:
-    """Keep the first part of a file."""
+def truncate(path: Path, fraction: float) -> None:
+    """Truncate a file to a fraction of its size."""
     data = path.read_bytes()
-    path.write_bytes(data[: int(share * len(data))])
+    path.write_bytes(data[: int(fraction * len(data))])
 
 
-def images(folder: Path, spoil: Callable[[Path], object]) -> None:
-    """Five good images, of which ``spoil`` makes the fourth again."""
+def write_images(folder: Path, corrupt: Callable[[Path], object]) -> None:
+    """Write five valid images, then let ``corrupt`` replace the fourth."""
     folder.mkdir()
     for t, frame in enumerate(FRAMES[:5]):
         Image.fromarray(frame).save(folder / f"f{t}.png")
     (folder / "f3.png").unlink()
-    spoil(folder / "f3.png")
+    corrupt(folder / "f3.png")
 
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A good clip and its landmarks, and everything that the cases name."""
-    at: Path = tmp_path_factory.mktemp("bad")
-    _, points_path = face_clip(at)
-    (at / "empty").mkdir()
-    (at / "empty.mp4").touch()
+    """A folder with a valid clip, its landmarks, and all files that the cases refer to."""
+    root: Path = tmp_path_factory.mktemp("bad")
+    _, points_path = face_clip(root)
+    (root / "empty").mkdir()
+    (root / "empty.mp4").touch()
     for name in ("text.mp4", "text.png"):
-        (at / name).write_text("this is a text", encoding="utf-8")
-    (at / "link.mp4").symlink_to("nowhere")
-    os.mkfifo(at / "pipe.mp4")
-    encode_sound(at / "sound.m4a", 1.0)
-    encode(at / "narrow.mp4", FRAMES[:, :, :16])
-    encode(at / "pixel.mkv", FRAMES[:, 10:11, 10:11], pixel_format="yuv444p")
-    for name, share in {"cut.mkv": 0.7, "cut.ts": 0.7, "cut.mp4": 0.7}.items():
-        cut(encode(at / name, FRAMES), share)
-    cut(encode(at / "cut_with_sound.mkv", FRAMES, sound_s=0.8), 0.5)
-    cut(encode(at / "cut_at_the_end.mp4", FRAMES, faststart=True), 0.9)
-    Image.fromarray(FRAMES[0]).save(at / "photo.mp4", format="PNG")
+        (root / name).write_text("this is a text", encoding="utf-8")
+    (root / "link.mp4").symlink_to("nowhere")
+    os.mkfifo(root / "pipe.mp4")
+    encode_sound(root / "sound.m4a", 1.0)
+    encode(root / "narrow.mp4", FRAMES[:, :, :16])
+    encode(root / "pixel.mkv", FRAMES[:, 10:11, 10:11], pixel_format="yuv444p")
+    for name, fraction in {"cut.mkv": 0.7, "cut.ts": 0.7, "cut.mp4": 0.7}.items():
+        truncate(encode(root / name, FRAMES), fraction)
+    truncate(encode(root / "cut_with_sound.mkv", FRAMES, sound_s=0.8), 0.5)
+    truncate(encode(root / "cut_at_the_end.mp4", FRAMES, faststart=True), 0.9)
+    Image.fromarray(FRAMES[0]).save(root / "photo.mp4", format="PNG")
 
-    images(at / "sizes", Image.fromarray(FRAMES[0][:40]).save)
-    images(at / "cut_image", lambda path: (Image.fromarray(FRAMES[3]).save(path), cut(path, 0.5)))
-    images(at / "text_image", lambda path: path.write_text("no image", encoding="utf-8"))
-    images(at / "folder_image", Path.mkdir)
-    images(at / "pipe_image", os.mkfifo)
-    images(at / "link_image", lambda path: path.symlink_to("nowhere"))
+    write_images(root / "sizes", Image.fromarray(FRAMES[0][:40]).save)
+    write_images(root / "cut_image", lambda path: (Image.fromarray(FRAMES[3]).save(path), truncate(path, 0.5)))
+    write_images(root / "text_image", lambda path: path.write_text("no image", encoding="utf-8"))
+    write_images(root / "folder_image", Path.mkdir)
+    write_images(root / "pipe_image", os.mkfifo)
+    write_images(root / "link_image", lambda path: path.symlink_to("nowhere"))
 
     points = np.load(points_path)
     gap = np.where(np.arange(len(points))[:, None, None] == 2, np.nan, points)
     arrays = {"shape": points[:, :3], "few": points[:4], "nan": points * np.nan, "gap": gap}
     arrays |= {"shares": points / 64, "far": points + 1e6, "words": np.full(points.shape, "a")}
     for name, array in arrays.items():
-        np.save(at / f"{name}.npy", array)
-    np.savez(at / "several.npz", points)
-    torch.save({"weight": torch.zeros(3)}, at / "network.pt")
-    (at / "attack.pt").write_bytes(b"cos\nsystem\n(S'touch it_ran'\ntR.")
-    with random_weights(at / "weights"):
-        yield at
+        np.save(root / f"{name}.npy", array)
+    np.savez(root / "several.npz", points)
+    torch.save({"weight": torch.zeros(3)}, root / "network.pt")
+    (root / "attack.pt").write_bytes(b"cos\nsystem\n(S'touch it_ran'\ntR.")
+    with random_weights(root / "weights"):
+        yield root
 
 
 @pytest.mark.parametrize("command", CASES, ids=lambda command: command[:60])
-def test_a_mistake_gets_one_clear_line(folder, capsys, command):
-    ended = train([*GIVEN.split(), *shlex.split(command)], capsys, folder)
+def test_bad_input_gives_a_one_line_error(folder, capsys, command):
+    ended = train([*BASE_SETTINGS.split(), *shlex.split(command)], capsys, folder)
     assert ended.code == 1 and re.fullmatch(r"error: [\w() ]+: .+; .+\n", ended.err), ended
     assert re.search(CASES[command], ended.err), ended.err
     assert not (folder / "outputs" / "latest").exists() and not (folder / "it_ran").exists()
 
 
-def test_there_are_more_than_a_hundred():
+def test_there_are_more_than_a_hundred_cases():
     assert len(CASES) > 100

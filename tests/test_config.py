@@ -1,4 +1,4 @@
-"""Every option is accepted; values go by domain or edit; what is wrong gets one clear error."""
+"""Every option in conf/ is accepted, and recipe values are resolved by domain and edit."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -22,22 +22,22 @@ NEEDS = {
 
 
 def options() -> list[str]:
-    """Every GROUP=NAME of conf/."""
+    """List every GROUP=NAME in conf/."""
     return [f"{path.parent.name}={path.stem}" for path in sorted(CONF.glob("*/*.yaml"))]
 
 
-def needs(option: str) -> list[str]:
-    """What an option can't do without: an edit its family, and a file or texts."""
+def required_settings(option: str) -> list[str]:
+    """Return the other settings that an option requires, such as an edit's family, file or prompts."""
     group, name = option.split("=")
     if group != "edit" or option in NEEDS:
         return NEEDS.get(option, [])
     edit = yaml.safe_load((CONF / "edit" / f"{name}.yaml").read_text(encoding="utf-8"))
-    given = {"file": str(CONF / "config.yaml"), "source": "a photo", "target": "a sketch"}
-    found = [f"edit.{key}={given[key]}" for key, value in edit.items() if value == "???"]
+    placeholders = {"file": str(CONF / "config.yaml"), "source": "a photo", "target": "a sketch"}
+    overrides = [f"edit.{key}={placeholders[key]}" for key, value in edit.items() if value == "???"]
     if "mobile" in edit:
-        return found
+        return overrides
     return [
-        *found,
+        *overrides,
         "family=ffhq",
         *(["inversion=restyle_psp"] if edit["ffhq"]["kind"] == "checkpoint" else []),
     ]
@@ -46,12 +46,12 @@ def needs(option: str) -> list[str]:
 @pytest.mark.parametrize("option", options())
 def test_every_option_is_accepted(option):
     group, name = option.split("=")
-    config = parsed(f"{group}=[{name}]" if group == "baselines" else option, *needs(option))
-    found = {"recipe": config.recipe.recipe, "trainer": config.trainer.name, "edit": config.edit.name}
-    assert config.phase in PHASES and (name in ("stack", "words") or found.get(group, name) == name)
+    config = parsed(f"{group}=[{name}]" if group == "baselines" else option, *required_settings(option))
+    names = {"recipe": config.recipe.recipe, "trainer": config.trainer.name, "edit": config.edit.name}
+    assert config.phase in PHASES and (name in ("stack", "words") or names.get(group, name) == name)
 
 
-def test_the_default_needs_no_account_and_only_what_make_setup_fetches():
+def test_defaults_need_no_account_and_no_extra_downloads():
     config = parsed()
     assert (config.family.name, config.recipe.recipe, config.phase) == ("mobile", "tempcons", "full")
     assert (
@@ -94,13 +94,13 @@ def test_a_value_on_the_command_line_reaches_the_recipe():
     assert parsed("alpha=0.5", "edit=nada_sketch").recipe.alpha == 0.5
 
 
-def test_trainers_for_smaller_gpus_keep_less():
+def test_trainers_for_smaller_gpus_use_checkpointing():
     trainers = [parsed(f"trainer={name}").trainer for name in ("24gb", "12gb", "8gb")]
     assert [t.checkpointing for t in trainers] == [False, True, True]
     assert parsed("trainer=8gb", "trainer.precision=32-true").trainer.precision == "32-true"
 
 
-def test_settings_are_kept_as_they_count_for_the_edit():
+def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
     assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
     assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.04, 80, 0.005)
@@ -111,9 +111,9 @@ def test_settings_are_kept_as_plain_values():
     assert (composed["lambda_r"], composed["clip"]["path"]) == (7, "a b.mp4") and type(composed["clip"]) is dict
 
 
-@pytest.mark.parametrize(("has_it", "precision"), [(True, "bf16-mixed"), (False, "32-true")])
-def test_half_precision_only_where_the_processor_has_it(monkeypatch, has_it, precision):
-    monkeypatch.setattr("torch.cpu._is_avx512_bf16_supported", lambda: has_it)
+@pytest.mark.parametrize(("has_bf16", "precision"), [(True, "bf16-mixed"), (False, "32-true")])
+def test_half_precision_only_on_cpus_with_bf16(monkeypatch, has_bf16, precision):
+    monkeypatch.setattr("torch.cpu._is_avx512_bf16_supported", lambda: has_bf16)
     assert parsed("trainer=cpu").trainer.cache_key()["precision"] == precision
     assert parsed("trainer=cpu", "trainer.precision=32-true").trainer.used_precision == "32-true"
 

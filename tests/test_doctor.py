@@ -1,4 +1,4 @@
-"""``tempcons doctor``: every stage for one step, and a report that says where it failed."""
+"""``tempcons doctor``: runs every stage for one step and reports which one failed."""
 
 import runpy
 import sys
@@ -17,7 +17,7 @@ from tempcons.consistency.generator_phase import GeneratorTunePhase
 
 
 @pytest.fixture(scope="module")
-def small(tmp_path_factory):
+def small_settings(tmp_path_factory):
     folder = tmp_path_factory.mktemp("doctor")
     clip, points = face_clip(folder)
     noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
@@ -25,8 +25,8 @@ def small(tmp_path_factory):
         yield [f"clip.path={clip}", f"align.landmarks_path={points}", "trainer=cpu", *noise]
 
 
-def test_all_stages_run_and_leave_nothing(small, tmp_path, capsys):
-    ended = train(["doctor", *small], capsys, tmp_path)
+def test_all_stages_run_and_leave_no_files(small_settings, tmp_path, capsys):
+    ended = train(["doctor", *small_settings], capsys, tmp_path)
     assert ended.code == 0, ended.out + ended.err
     stages = [line.split()[1] for line in ended.out.splitlines() if line.startswith("  ok ")]
     assert {"clip", "align", "invert", "geometry", "edit", "phase1", "phase2", "stitch", "metrics"} <= set(stages)
@@ -34,12 +34,12 @@ def test_all_stages_run_and_leave_nothing(small, tmp_path, capsys):
     assert not list(tmp_path.iterdir())
 
 
-def test_a_failure_names_its_stage_with_the_traceback(small, tmp_path, capsys, monkeypatch):
+def test_a_failure_names_its_stage_with_the_traceback(small_settings, tmp_path, capsys, monkeypatch):
     def fail(*arguments):
         raise RuntimeError("no kernel image")
 
     monkeypatch.setattr(GeneratorTunePhase, "training_step", fail)
-    ended = train(["doctor", *small], capsys, tmp_path)
+    ended = train(["doctor", *small_settings], capsys, tmp_path)
     assert ended.code == 1 and "bug report" in ended.errors[0]
     assert "  ok     phase1" in ended.out and "  FAILED phase2" in ended.out
     assert "RuntimeError: no kernel image" in ended.out and "all stages work" not in ended.out

@@ -1,4 +1,4 @@
-"""Whole runs of small random networks: every phase in both domains, nothing made twice, all files there."""
+"""End-to-end runs with small random networks: every phase in both domains, caching, and output files."""
 
 import itertools
 import json
@@ -35,12 +35,12 @@ VIDEOS = {
 
 @dataclass(frozen=True)
 class Base:
-    """A folder with a clip, where runs and their cache go."""
+    """A folder with a clip, the outputs of runs, and their cache."""
 
     folder: Path
 
     def settings(self, *overrides: str) -> list[str]:
-        """A run of a few steps."""
+        """Return the settings for a run of a few steps."""
         return [
             f"clip.path={self.folder}/talk.mp4",
             f"align.landmarks_path={self.folder}/points.npy",
@@ -76,8 +76,8 @@ def read(folder: Path, name: str) -> Any:
     return json.loads((folder / name).read_text(encoding="utf-8"))
 
 
-def frames_of(path: Path) -> tuple[int, int]:
-    """Number of frames and of sound tracks."""
+def count_frames_and_audio(path: Path) -> tuple[int, int]:
+    """Count the frames and audio streams of a video."""
     with av.open(str(path)) as video:
         return sum(1 for _ in video.decode(video=0)), len(video.streams.audio)
 
@@ -88,22 +88,24 @@ def test_every_phase_in_both_domains(base, phase, edit):
     folder = base.run(f"{edit}_{phase}", f"edit={edit}", f"phase={phase}")
     metrics = read(folder, "metrics.json")
     assert [name for name in metrics if name.startswith("phase")] == VIDEOS[phase]
-    drawn = metrics["conditions"]["frames"]
-    assert drawn == FRAMES  # fewer than a surface has keyframes
+    rendered = metrics["conditions"]["frames"]
+    assert rendered == FRAMES  # the clip is so short that all its frames are keyframes
     for name in ["direct", *VIDEOS[phase]]:
         assert all(math.isfinite(metrics[name][key]) for key in ("e_warp", "distance", "sharpness"))
         assert (metrics[name]["distance"] > 0) == (name != "direct")
-        assert frames_of(folder / f"{name}.mp4") == (drawn, 0)
+        assert count_frames_and_audio(folder / f"{name}.mp4") == (rendered, 0)
     assert (folder / "full.mp4").exists() == (phase == "full")
-    assert phase != "full" or frames_of(folder / "full.mp4") == (FRAMES, 1)
+    assert phase != "full" or count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1)
     assert (folder / "report.html").stat().st_size and (base.folder / "outputs" / "latest").resolve() == folder
 
 
-def test_a_run_in_half_precision_comes_near(base):
-    whole, half = (
+def test_half_precision_is_close_to_single_precision(base):
+    single, half = (
         read(base.run(p, "seed=5", f"trainer.precision={p}"), "metrics.json") for p in ("32-true", "bf16-mixed")
     )
-    assert half != whole and half["phase2"]["sharpness_abs"] == pytest.approx(whole["phase2"]["sharpness_abs"], rel=0.2)
+    assert half != single and half["phase2"]["sharpness_abs"] == pytest.approx(
+        single["phase2"]["sharpness_abs"], rel=0.2
+    )
 
 
 def test_identity_is_measured_if_asked_for(base, monkeypatch):
@@ -117,13 +119,13 @@ def test_identity_is_measured_if_asked_for(base, monkeypatch):
 def test_a_draft_is_a_whole_video_and_its_codes_are_reused(base):
     settings = "phase=full", "edit=smile", "seed=3"
     draft = base.run("draft", *settings, "draft=true")
-    assert frames_of(draft / "full.mp4") == (FRAMES, 1)
-    whole = base.run("after_the_draft", *settings)
-    reused = {step["step"]: step["reused"] for step in read(whole, "manifest.json")["steps"]}
+    assert count_frames_and_audio(draft / "full.mp4") == (FRAMES, 1)
+    full = base.run("after_the_draft", *settings)
+    reused = {step["step"]: step["reused"] for step in read(full, "manifest.json")["steps"]}
     assert reused["codes"] and not reused["invert"]
 
 
-def test_a_second_run_makes_nothing_and_gives_the_same_metrics(base):
+def test_a_second_run_is_cached_and_gives_the_same_metrics(base):
     first, second = (
         base.run("first"),
         base.run("second", "trainer.workers=1", "output.root=" + str(base.folder)),
@@ -136,34 +138,34 @@ def truncate(path: Path) -> None:
     path.write_bytes(path.read_bytes()[: path.stat().st_size // 2])
 
 
-def flip(path: Path) -> None:
+def flip_bit(path: Path) -> None:
     content = bytearray(path.read_bytes())
     content[len(content) // 2] ^= 1
     path.write_bytes(content)
 
 
-def test_no_damaged_file_of_a_finished_run_is_trusted(base):
+def test_damaged_cache_files_are_detected_and_recomputed(base):
     first = base.run("whole", "phase=full")
     steps = [Path(step["path"]) for step in read(first, "manifest.json")["steps"]]
-    harms = (truncate, flip, Path.unlink)
-    for at, folder in enumerate(steps):
+    corruptions = (truncate, flip_bit, Path.unlink)
+    for index, folder in enumerate(steps):
         files = sorted(path for path in folder.rglob("*") if path.is_file())
-        for path, harm in itertools.product(files, harms):
-            whole = path.read_bytes()
-            harm(path)
-            assert find_damage(folder), (path, harm)
-            path.write_bytes(whole)
+        for path, corrupt in itertools.product(files, corruptions):
+            original = path.read_bytes()
+            corrupt(path)
+            assert find_damage(folder), (path, corrupt)
+            path.write_bytes(original)
         assert find_damage(folder) is None
-        harms[at % 3](files[at % len(files)])
+        corruptions[index % 3](files[index % len(files)])
     again = base.run("mended", "phase=full")
     assert not any(step["reused"] for step in read(again, "manifest.json")["steps"])
     assert read(again, "metrics.json") == read(first, "metrics.json")
 
 
 def test_a_run_without_the_cache_gives_the_same_metrics(base, tmp_path):
-    first, anew = base.run("kept", "phase=both"), base.run("anew", "phase=both", f"output.cache={tmp_path}")
-    assert not any(step["reused"] for step in read(anew, "manifest.json")["steps"])
-    assert read(first, "metrics.json") == read(anew, "metrics.json")
+    first, uncached = base.run("kept", "phase=both"), base.run("anew", "phase=both", f"output.cache={tmp_path}")
+    assert not any(step["reused"] for step in read(uncached, "manifest.json")["steps"])
+    assert read(first, "metrics.json") == read(uncached, "metrics.json")
 
 
 @pytest.mark.parametrize(
@@ -187,7 +189,7 @@ def test_a_run_without_the_cache_gives_the_same_metrics(base, tmp_path):
         ("stitch.feather=0.2", "stitch"),
     ],
 )
-def test_a_setting_changes_the_first_step_that_reads_it(base, setting, step):
+def test_a_setting_invalidates_the_first_stage_that_reads_it(base, setting, step):
     base.run("first", "phase=full")
     with pytest.raises(NotCachedError, match=f"^{step}$") if step else nullcontext():
         base.run("dry", "phase=full", setting, "dry_run=true")
@@ -203,12 +205,12 @@ def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monk
     assert rows["direct"] == skipped["result"] != rows["result"]
 
 
-def test_the_controls_leave_the_run_that_they_measure_as_it_is(base):
+def test_controls_do_not_change_the_result(base):
     plain = read(base.run("plain", "edit=surprised"), "metrics.json")
-    assert plain["conditions"]["frames"] < FRAMES  # on all frames it would be another video
+    assert plain["conditions"]["frames"] < FRAMES  # rendering all frames would change the video
     folder = base.run("controlled", "edit=surprised", "metrics.controls=true")
-    made = {step["step"] for step in read(folder, "manifest.json")["steps"] if not step["reused"]}
-    assert made == {"controls", "metrics"}
+    computed = {step["step"] for step in read(folder, "manifest.json")["steps"] if not step["reused"]}
+    assert computed == {"controls", "metrics"}
     assert read(folder, "metrics.json") | {"controls": {}} == plain
 
 
@@ -220,7 +222,7 @@ def test_other_recipes_and_methods_are_measured_too(base):
     assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean"}
 
 
-def test_the_command_line_runs_it_and_logs_offline(base, tmp_path, capsys):
+def test_the_command_line_runs_the_pipeline_and_logs_offline(base, tmp_path, capsys):
     settings = base.settings("phase=both", "logger.wandb=offline", f"output.root={tmp_path}", "lambda_r=7")
     ended = train(settings, capsys)
     assert (ended.code, ended.errors) == (0, []), ended.err

@@ -10,7 +10,7 @@ from tempcons.errors import WeightsError
 from tempcons.family import load_family, load_lpips
 
 
-def test_another_flow_network_leaves_inversions_and_edits_as_they_are(tmp_path):
+def test_changing_the_flow_network_keeps_the_key_of_the_inversion(tmp_path):
     with random_weights(tmp_path):
         families = [
             load_family(parsed(f"family.flow.kind={kind}").family, torch.device("cpu")) for kind in ("dis", "farneback")
@@ -19,7 +19,7 @@ def test_another_flow_network_leaves_inversions_and_edits_as_they_are(tmp_path):
     assert first[0] == second[0] and first[1] != second[1]
 
 
-def test_weights_of_another_network_are_not_taken_for_lpips(tmp_path):
+def test_lpips_rejects_weights_of_another_network(tmp_path):
     with random_weights(tmp_path) as folder:
         save_file({"some.weight": torch.zeros(1)}, folder / "alexnet.safetensors")
         with pytest.raises(WeightsError, match="no supported network"):

@@ -1,6 +1,6 @@
-"""``family=ffhq``: the paper's settings, and whole runs of small random networks in the official layouts.
+"""``family=ffhq``: the paper's settings, and end-to-end runs with small random networks in the official layouts.
 
-The runs find a GPU that is pretended, so that a tensor left on the wrong device fails here too.
+The runs use a simulated GPU, so that a tensor left on the wrong device fails here too.
 """
 
 import json
@@ -48,12 +48,12 @@ def test_the_papers_settings():
 
 
 @pytest.mark.parametrize("inversion", ["pti", "joint", *SOURCES])
-def test_in_domain_edits_go_with_every_inversion(inversion):
+def test_in_domain_edits_accept_every_inversion(inversion):
     config = parsed("family=ffhq", "edit=smile", f"inversion={inversion}")
     assert inversion.startswith(config.inversion.name) and set(config.official_weights()) <= set(registry.entries())
 
 
-def test_all_that_is_missing_is_named_before_any_step(tmp_path, monkeypatch):
+def test_all_missing_weights_are_listed_before_any_stage(tmp_path, monkeypatch):
     monkeypatch.setenv(registry.CACHE_VARIABLE, str(tmp_path))
     monkeypatch.setattr("tempcons.preflight.fetch_packaged", lambda names: None)
     config = parsed("family=ffhq", "edit=beard", f"output.cache={tmp_path}/cache")
@@ -73,7 +73,7 @@ def prefixed(prefix: str, network: nn.Module) -> dict[str, Tensor]:
 
 
 def write_weights(folder: Path) -> None:
-    """Small random networks under the official names, in the official layouts."""
+    """Write small random networks under the official names, in the official layouts."""
     base = generator(1)
     mean = base.style(torch.randn(4096, base.z_dim, generator=torch.Generator().manual_seed(0))).mean(0).detach()
     with pytest.MonkeyPatch.context() as patch:
@@ -126,7 +126,7 @@ def base(tmp_path_factory) -> Iterator[Path]:
 
 
 def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[str, Path], Edited]:
-    """Metrics; the folder of each step, the last one of a kind; the direct edit."""
+    """Run the pipeline. Return the metrics, the last cache folder of each stage, and the direct edit."""
     quick = (
         f"clip.path={base}/talk.mp4",
         f"align.landmarks_path={base}/points.npy",
@@ -142,11 +142,11 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
     folder = base / "outputs" / name
     edits = []
 
-    def noted(*arguments: Any) -> Edited:
+    def record_edit(*arguments: Any) -> Edited:
         edits.append(edit(*arguments))
         return edits[-1]
 
-    with pretended_gpu(), patch.object(pipeline, "edit", noted):
+    with pretended_gpu(), patch.object(pipeline, "edit", record_edit):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (
@@ -158,7 +158,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
 
 @pytest.mark.slow
 def test_in_domain_with_every_baseline(base):
-    """PTI on e4e codes, a StyleCLIP mapper, both phases, full frames."""
+    """PTI on e4e codes, a StyleCLIP mapper, both phases, compositing."""
     baselines = (
         "baselines=[latent_transformer,wplus,dvp]",
         "baselines.dvp.epochs=1",
@@ -176,7 +176,7 @@ def test_in_domain_with_every_baseline(base):
 
 @pytest.mark.slow
 def test_out_of_domain(base):
-    """ReStyle codes, a StyleGAN-NADA generator whose last layers stay."""
+    """ReStyle codes, a StyleGAN-NADA generator whose last layers stay frozen."""
     metrics, steps, edited = run(base, "out", "edit=nada_elf", "inversion=restyle_psp", "phase=both")
     assert math.isfinite(metrics["phase2"]["distance"])
     assert edited.codes.equal(saved_codes(steps["codes"] / "codes.safetensors"))
@@ -201,17 +201,17 @@ def test_out_of_domain(base):
         ],
     ],
 )
-def test_a_direction_on_other_codes(base, inversion):
+def test_a_direction_with_other_inversions(base, inversion):
     *_, edited = run(base, inversion[0], "phase=direct", "edit=smile", f"inversion={inversion[0]}", *inversion[1:])
     torch.testing.assert_close(edited.codes, edited.unedited.codes + 3)
 
 
-def test_the_pretended_gpu_finds_a_mixture_of_devices():
+def test_the_simulated_gpu_rejects_mixed_devices():
     with pretended_gpu():
-        here, there = torch.ones(3), torch.ones(3, device="cuda")
-        assert (there + 1).device.type == "cuda" and (there.cpu() + here).device.type == "cpu"
+        on_cpu, on_gpu = torch.ones(3), torch.ones(3, device="cuda")
+        assert (on_gpu + 1).device.type == "cuda" and (on_gpu.cpu() + on_cpu).device.type == "cpu"
         with pytest.raises(RuntimeError, match="same device"):
-            here + there
+            on_cpu + on_gpu
         with pytest.raises(TypeError, match="numpy"):
-            there.numpy()
+            on_gpu.numpy()
     assert torch.ones(3).device.type == "cpu" and not torch.cuda.is_available()

@@ -1,4 +1,4 @@
-"""A run on a clip that is long for its excerpt, with the real weights; and the filter that it leaves."""
+"""Runs that fit the edit on an excerpt, with the real weights, and the filter that they write."""
 
 import json
 import logging
@@ -26,7 +26,7 @@ def frames():
     return np.stack(list(read_pyav(probe(demo_clip()), range(12))))
 
 
-def change(video, source):
+def chin_difference(video, source):
     return np.abs(read_all(video) - read_all(source).astype(float))[CHIN].mean((1, 2, 3))
 
 
@@ -35,8 +35,8 @@ def test_all_frames_get_the_edit_of_the_excerpt_and_the_filter_gives_the_same(tm
     clip = encode(tmp_path / "talk.mp4", np.concatenate([frames[:8], blank, frames[8:]]))
     settings = *QUICK, f"output.cache={tmp_path / 'cache'}", "align.on_missing=keep_original", "edit.from=0.06s"
     run = tempcons.edit(clip, *settings, "edit.fade=0", edit="beard", folder=tmp_path / "run")
-    shows = change(run.video, clip) > 6
-    assert shows.tolist() == [False] * 2 + [True] * 6 + [False] * 2 + [True] * 4
+    is_edited = chin_difference(run.video, clip) > 6
+    assert is_edited.tolist() == [False] * 2 + [True] * 6 + [False] * 2 + [True] * 4
     steps = json.loads((run.folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     [crops] = {step["path"] for step in steps if step["step"] == "align"}
     assert len(np.load(f"{crops}/frames.npy")) == 8
@@ -44,10 +44,10 @@ def test_all_frames_get_the_edit_of_the_excerpt_and_the_filter_gives_the_same(tm
     stored = load_filter(run.folder / "filter.safetensors")
     assert stored.name == "beard" and not stored.commercial_use and "mobilestylegan-ffhq" in stored.licences
     [again] = tempcons.apply(run.folder, clip, f"output.root={tmp_path}", "from=0.06s", "fade=0")
-    assert change(again.result, run.video).max() < 2.5
+    assert chin_difference(again.result, run.video).max() < 2.5
 
 
-def test_an_edit_that_replaces_pixels_says_that_it_is_no_filter(tmp_path, frames, caplog):
+def test_an_edit_that_replaces_pixels_writes_no_filter(tmp_path, frames, caplog):
     clip = encode(tmp_path / "talk.mp4", frames[:2])
     with caplog.at_level(logging.INFO, "tempcons"):
         run = tempcons.edit(clip, *QUICK, f"output.cache={tmp_path / 'cache'}", edit="surprised", folder=tmp_path / "a")
@@ -63,7 +63,7 @@ def test_an_edit_that_replaces_pixels_says_that_it_is_no_filter(tmp_path, frames
         ("gone", "edit=beard", "loses the face"),
     ],
 )
-def test_what_a_filter_cannot_do_is_inverted_whole(tmp_path, frames, caplog, kind, setting, reason):
+def test_all_frames_are_inverted_where_an_excerpt_is_not_enough(tmp_path, frames, caplog, kind, setting, reason):
     pixels = {"one": frames, "two": np.concatenate([frames] * 2, 2), "gone": np.concatenate([frames, 0 * frames[:3]])}
     config = parsed(*QUICK, setting)
     context = Context(None, Cache(tmp_path / "cache"), config.trainer)

@@ -1,4 +1,4 @@
-"""What other machines lack, and what clusters and Macs add."""
+"""Portability: missing packages, Windows, Macs, Slurm, and unsupported GPUs."""
 
 import tomllib
 from dataclasses import replace
@@ -39,8 +39,8 @@ def test_frames_are_read_without_madvise(tmp_path, monkeypatch):
     assert (opened.take(slice(None)) == frames).all()
 
 
-def test_a_fit_runs_where_the_other_steps_do(tmp_path, monkeypatch):
-    """On the CPU of a Mac, and as one process of its own in each task of a Slurm job."""
+def test_a_fit_ignores_mps_and_slurm_tasks(tmp_path, monkeypatch):
+    """A fit uses the CPU on a Mac, and runs as an independent process in each task of a Slurm job."""
     monkeypatch.setattr("torch.cuda.is_available", lambda: False)
     monkeypatch.setattr(MPSAccelerator, "is_available", lambda: True)
     for name, value in {"JOB_NAME": "train", "NTASKS": "2", "PROCID": "1", "LOCALID": "1"}.items():
@@ -53,13 +53,13 @@ def test_a_fit_runs_where_the_other_steps_do(tmp_path, monkeypatch):
 
 
 def machine_with(patch: pytest.MonkeyPatch, card: str | None, capability: str = "8.6", works: bool = True) -> None:
-    """PyTorch as it is built today, on a machine with this card; ``works``: its driver."""
+    """Simulate a CUDA 13 build of PyTorch with this GPU. ``works`` says whether the driver does."""
     major, minor = map(int, capability.split("."))
     patch.setattr("torch.version.cuda", "13.0")
-    found = {"is_available": card is not None and works, "device_count": int(card is not None)}
-    found["get_device_properties"] = SimpleNamespace(name=card, major=major, minor=minor)
-    found["get_arch_list"] = ["sm_75", "sm_80", "sm_86", "sm_90", "sm_100", "sm_120", "compute_120"]
-    for name, value in found.items():
+    attributes = {"is_available": card is not None and works, "device_count": int(card is not None)}
+    attributes["get_device_properties"] = SimpleNamespace(name=card, major=major, minor=minor)
+    attributes["get_arch_list"] = ["sm_75", "sm_80", "sm_86", "sm_90", "sm_100", "sm_120", "compute_120"]
+    for name, value in attributes.items():
         patch.setattr(torch.cuda, name, lambda *_, value=value: value)
 
 
@@ -70,11 +70,11 @@ def machine_with(patch: pytest.MonkeyPatch, card: str | None, capability: str = 
         ("Tesla V100", "7.0", False),
         ("Tesla T4", "7.5", True),
         ("NVIDIA GeForce RTX 4090", "8.9", True),
-        ("one of tomorrow", "13.0", True),
-        ("one between", "11.0", False),
+        ("a future GPU", "13.0", True),
+        ("a GPU between architectures", "11.0", False),
     ],
 )
-def test_a_card_that_pytorch_has_no_code_for_is_not_used(monkeypatch, caplog, card, capability, works):
+def test_an_unsupported_gpu_falls_back_to_the_cpu(monkeypatch, caplog, card, capability, works):
     machine_with(monkeypatch, card, capability)
     with caplog.at_level("INFO"):
         device = pick_device(replace(CPU, accelerator="auto"), "mobile")
@@ -92,38 +92,38 @@ def test_a_driver_that_is_too_old_is_named(monkeypatch):
 @pytest.mark.parametrize(
     ("trainer", "family", "message"),
     [
-        ("24gb", "mobile", "trainer=24gb needs a GPU: PyTorch .* finds none .*; trainer=cpu does without"),
-        ("default", "mobile", "trainer.accelerator=gpu needs a GPU: .*; trainer=cpu does without"),
+        ("24gb", "mobile", "trainer=24gb needs a GPU: PyTorch .* finds none .*; use trainer=cpu instead"),
+        ("default", "mobile", "trainer.accelerator=gpu needs a GPU: .*; use trainer=cpu instead"),
         ("24gb", "ffhq", "family=ffhq needs a GPU: .*; trainer=cpu takes days"),
     ],
 )
-def test_what_needs_a_gpu_is_named(monkeypatch, trainer, family, message):
+def test_the_error_names_the_setting_that_needs_a_gpu(monkeypatch, trainer, family, message):
     machine_with(monkeypatch, None)
     with pytest.raises(ConfigError, match=message):
         pick_device(replace(CPU, name=trainer, accelerator="gpu"), family)
 
 
-@pytest.mark.parametrize("most", [1 << 30, 32 << 20])
-def test_big_blocks_are_kept_with_an_older_glibc_too(monkeypatch, most):
-    """Before 2.35 it refuses a threshold above 32 MB, and then gives up adapting its own."""
-    kept = {}
+@pytest.mark.parametrize("limit", [1 << 30, 32 << 20])
+def test_big_blocks_are_kept_with_an_older_glibc_too(monkeypatch, limit):
+    """Before 2.35, glibc rejects a threshold above 32 MB, and then stops adapting it dynamically."""
+    options = {}
 
     def mallopt(option: int, size: int) -> int:
-        is_taken = option != -3 or size <= most
-        kept.update({option: size} if is_taken else {})
-        return int(is_taken)
+        is_accepted = option != -3 or size <= limit
+        options.update({option: size} if is_accepted else {})
+        return int(is_accepted)
 
     monkeypatch.setattr("sys.platform", "linux")
     monkeypatch.setattr("ctypes.CDLL", lambda name: SimpleNamespace(mallopt=mallopt))
     keep_freed_memory()
-    assert kept == {-1: 1 << 30, -3: most, -8: 1}
+    assert options == {-1: 1 << 30, -3: limit, -8: 1}
 
 
-def test_hydra_is_one_without_the_security_fault():
-    wanted = map(
+def test_the_hydra_requirement_excludes_the_vulnerable_version():
+    requirements = map(
         Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]["dependencies"]
     )
-    [versions] = [one.specifier for one in wanted if one.name == "hydra-core"]
+    [versions] = [requirement.specifier for requirement in requirements if requirement.name == "hydra-core"]
     assert "1.3.3" not in versions and "1.3.4" in versions
 
 

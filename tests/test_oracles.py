@@ -40,9 +40,12 @@ def _no_grad():
 @pytest.mark.parametrize("path", cases("rosinality_generator"))
 def test_oracle_rosinality_generator(path: Path) -> None:
     case = load_case(path)
-    made = case.info["constructor"]
-    channels = {size: min(512, 16384 * made["channel_multiplier"] // size) for size in CHANNELS}
-    g = filled(Generator(made["size"], made["style_dim"], made["n_mlp"], channels), case.info["state_rule"])
+    constructor = case.info["constructor"]
+    channels = {size: min(512, 16384 * constructor["channel_multiplier"] // size) for size in CHANNELS}
+    g = filled(
+        Generator(constructor["size"], constructor["style_dim"], constructor["n_mlp"], channels),
+        case.info["state_rule"],
+    )
     case.close("image_w_plus", g.synthesis(case.inputs["w_plus"]))
     noise = [case.inputs[f"noise_{i}"] for i in range(len(g.const_noises()))]
     case.close("image_w_plus_noise_given", g.synthesis(case.inputs["w_plus"], noise))
@@ -59,8 +62,8 @@ def test_oracle_rosinality_generator(path: Path) -> None:
 @pytest.mark.parametrize("path", cases("e4e_encoder"))
 def test_oracle_e4e_encoder(path: Path) -> None:
     case = load_case(path)
-    made = case.info["constructor"]
-    encoder = E4EEncoder(made["stylegan_size"])
+    constructor = case.info["constructor"]
+    encoder = E4EEncoder(constructor["stylegan_size"])
     _check_encoder(case, filled(encoder, case.info["state_rule"]))
 
 
@@ -75,8 +78,8 @@ def test_oracle_restyle_e4e_encoder(path: Path) -> None:
 
 
 def _check_restyle(case: Case, progressive: bool) -> None:
-    made = case.info["constructor"]
-    encoder = ReStyleEncoder(made["n_styles"], progressive)
+    constructor = case.info["constructor"]
+    encoder = ReStyleEncoder(constructor["n_styles"], progressive)
     _check_encoder(case, filled(encoder, case.info["state_rule"]))
 
 
@@ -89,10 +92,10 @@ def _check_encoder(case: Case, encoder: IRBackbone) -> None:
 @pytest.mark.parametrize("path", cases("styleclip_levels_mapper"))
 def test_oracle_styleclip_levels_mapper(path: Path) -> None:
     case = load_case(path)
-    made = case.info["constructor"]
+    constructor = case.info["constructor"]
     w = case.inputs["w"]
     used = {"course_mapping": "coarse", "medium_mapping": "medium", "fine_mapping": "fine"}
-    levels = [name for name, level in used.items() if not made[f"no_{level}_mapper"]]
+    levels = [name for name, level in used.items() if not constructor[f"no_{level}_mapper"]]
     mapper = LevelsMapper(w.shape[2], w.shape[1], levels)
     mapper = filled(mapper, case.info["state_rule"])
     delta = mapper(w)
@@ -115,11 +118,11 @@ def test_oracle_latent_transformer(path: Path) -> None:
 @pytest.mark.parametrize("path", cases("nvlabs_generator"))
 def test_oracle_nvlabs_generator(path: Path) -> None:
     case = load_case(path)
-    made = case.info["constructor"]
-    clamp = made["synthesis_kwargs"].get("conv_clamp")
-    found = recognise(case.state)
-    g, mean = build_generator(replace(found, options=made)), found.latent_avg
-    assert (g.size, g.style_dim, g.z_dim) == (made["img_resolution"], made["w_dim"], made["z_dim"])
+    constructor = case.info["constructor"]
+    clamp = constructor["synthesis_kwargs"].get("conv_clamp")
+    checkpoint = recognise(case.state)
+    g, mean = build_generator(replace(checkpoint, options=constructor)), checkpoint.latent_avg
+    assert (g.size, g.style_dim, g.z_dim) == (constructor["img_resolution"], constructor["w_dim"], constructor["z_dim"])
     assert g.conv_clamp == clamp
     z, cutoff = case.inputs["z"], case.info["truncation_cutoff"]
     _check_synthesis(case, g)
@@ -155,14 +158,14 @@ def test_oracle_pti_tiny_module(path: Path) -> None:
 
 
 def _check_state(state: dict[str, Tensor], case: Case) -> None:
-    """The same numbers as in the recorded state dict."""
+    """Assert that a state dict equals the recorded one."""
     expected = recognise(case.state).state
     assert set(state) == set(expected)
     assert all(torch.equal(state[key], value) for key, value in expected.items())
 
 
 def torchvision_raft(size: str, state: dict[str, Tensor]) -> nn.Module:
-    """torchvision's network with its authors' weights, by the recorded table of names."""
+    """Load the original RAFT weights into torchvision's network, using the recorded key mapping."""
     names = manifest("raft_key_mapping")["sizes"][size]["map"]
     network = on_meta(lambda: (raft_large if size == "large" else raft_small)(weights=None))
     network.load_state_dict({names[key]: state[key] for key in names}, assign=True)
@@ -175,12 +178,12 @@ def test_oracle_raft(path: Path) -> None:
     size = "large" if "large" in path.name else "small"
     state = fill_by_rule(manifest_state(f"manifest_raft_{size}_original"), case.info["state_rule"])
     network = torchvision_raft(size, state)
-    one, two = images(case.inputs["image1_uint8"]), images(case.inputs["image2_uint8"])
+    first, second = images(case.inputs["image1_uint8"]), images(case.inputs["image2_uint8"])
     updates = case.number_in_calls("iters")
-    flows = network(one, two, num_flow_updates=updates)
+    flows = network(first, second, num_flow_updates=updates)
     case.close("flow_up", flows[-1])
     case.close("flow_up_iter1", flows[0])
-    case.close("flow_up", RaftFlow(network, updates).pair(one, two)[0])
+    case.close("flow_up", RaftFlow(network, updates).pair(first, second)[0])
 
 
 @pytest.mark.parametrize("path", cases("locality_code"))
@@ -216,8 +219,8 @@ def test_oracle_manifest_loads_at_full_size(name: str) -> None:
 
 
 def test_oracle_manifest_nvlabs_1024_fits_the_generator() -> None:
-    found = recognise(manifest_state("manifest_nvlabs_1024", device="meta"))
-    assert found.latent_avg is not None and found.latent_avg.shape == (512,)
-    network = on_meta(lambda: Generator(**generator_settings(found.generator)))
+    checkpoint = recognise(manifest_state("manifest_nvlabs_1024", device="meta"))
+    assert checkpoint.latent_avg is not None and checkpoint.latent_avg.shape == (512,)
+    network = on_meta(lambda: Generator(**generator_settings(checkpoint.generator)))
     assert (network.size, network.channels) == (1024, CHANNELS)
-    assert list(network.load_state_dict(found.generator, assign=True)) == [[], []]
+    assert list(network.load_state_dict(checkpoint.generator, assign=True)) == [[], []]

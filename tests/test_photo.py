@@ -13,22 +13,22 @@ from tempcons.runtime.latest import leads_to_run
 from tempcons.video.encode import COMMENT
 
 PROFILE = b"a colour profile"
-LIES_ON_ITS_SIDE, CAMERA = {0x0112: 6, 0x010F: "a camera"}, 0x010F
+SIDEWAYS_EXIF, CAMERA = {0x0112: 6, 0x010F: "a camera"}, 0x010F
 
 
 @pytest.mark.parametrize("name", ["me.jpg", "me.PNG"])
 def test_a_photo_gives_one_picture(tmp_path, capsys, name):
     [frame], points = face_frames(1, (96, 128))
     exif = Image.Exif()
-    exif.update(LIES_ON_ITS_SIDE)
-    kept = {"exif": exif, "icc_profile": PROFILE, "quality": 98}
-    Image.fromarray(frame).transpose(Image.Transpose.ROTATE_90).save(tmp_path / name, **kept)
+    exif.update(SIDEWAYS_EXIF)
+    metadata = {"exif": exif, "icc_profile": PROFILE, "quality": 98}
+    Image.fromarray(frame).transpose(Image.Transpose.ROTATE_90).save(tmp_path / name, **metadata)
     np.save(tmp_path / "points.npy", points)
-    places = [f"output.root={tmp_path}/outputs", f"output.cache={tmp_path}/cache"]
-    given = [f"clip.path={tmp_path}/{name}", f"align.landmarks_path={tmp_path}/points.npy", "logger.wandb=disabled"]
-    edit = ["edit=beard", "edit.strength=4"]  # of a random direction, which has to show beyond what JPEG changes
+    paths = [f"output.root={tmp_path}/outputs", f"output.cache={tmp_path}/cache"]
+    settings = [f"clip.path={tmp_path}/{name}", f"align.landmarks_path={tmp_path}/points.npy", "logger.wandb=disabled"]
+    edit = ["edit=beard", "edit.strength=4"]  # strong enough for a random direction to exceed JPEG noise
     with random_weights(tmp_path / "weights"):
-        ended = train([*given, *places, *edit, "inversion=encoder", "trainer=cpu"], capsys)
+        ended = train([*settings, *paths, *edit, "inversion=encoder", "trainer=cpu"], capsys)
     assert ended.code == 0, ended.err
     assert "is a photo" in next((tmp_path / "outputs" / "latest").glob("*.log")).read_text(encoding="utf-8")
     latest = tmp_path / "outputs" / "latest"

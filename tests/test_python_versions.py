@@ -63,9 +63,9 @@ def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
 def test_make_says_what_to_install(tmp_path, prelude, message):
     python = tmp_path / "python" if prelude is None else fake_python(tmp_path / "python", prelude)
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-    done = make_setup(python, tmp_path / "venv")
-    assert done.returncode and message.format(oldest=project["requires-python"].removeprefix(">=")) in done.stderr
-    assert "ran" not in done.stdout.split()
+    process = make_setup(python, tmp_path / "venv")
+    assert process.returncode and message.format(oldest=project["requires-python"].removeprefix(">=")) in process.stderr
+    assert "ran" not in process.stdout.split()
 
 
 @needs_make
@@ -74,12 +74,12 @@ def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelud
     venv = fake_python(tmp_path / "venv" / "bin" / "python", prelude).parent.parent
     for name in ("pyvenv.cfg", ".installed"):
         (venv / name).touch()
-    done = make_setup(fake_python(tmp_path / "python"), venv)
-    assert done.returncode == 0
-    assert [f"ran -m {command}" in done.stdout for command in ("venv --clear", "pip install")] == [not is_kept] * 2
+    process = make_setup(fake_python(tmp_path / "python"), venv)
+    assert process.returncode == 0
+    assert [f"ran -m {command}" in process.stdout for command in ("venv --clear", "pip install")] == [not is_kept] * 2
 
 
 @needs_make
-def test_make_clears_no_folder_that_is_no_environment(tmp_path):
-    done = make_setup(fake_python(tmp_path / "python"), tmp_path)
-    assert done.returncode and "is no virtual environment" in done.stderr and "--clear" not in done.stdout
+def test_make_does_not_clear_a_folder_that_is_not_a_venv(tmp_path):
+    process = make_setup(fake_python(tmp_path / "python"), tmp_path)
+    assert process.returncode and "is no virtual environment" in process.stderr and "--clear" not in process.stdout

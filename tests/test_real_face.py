@@ -39,7 +39,7 @@ def person(context):
     return invert_person(config, read_clip(config.clip, context.cache), context)
 
 
-def delivered(person, context, edit):
+def edited_frames(person, context, edit):
     config = replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct")
     return run_person(config, person, person.clip, context).clip.frames
 
@@ -51,19 +51,19 @@ def scores(person, frames):
     return scorer.compute()["edit"].summary
 
 
-def altered(person, context, frames, name):
+def geometry_of(person, context, frames, name):
     return estimate_geometry(replace(person.clip, frames=Frames(frames), key=name), person.aligned, context.cache)
 
 
 @pytest.mark.parametrize("edit", ["beard", "older", "eyeglasses"])
 def test_an_edit_shows_in_all_frames_and_keeps_the_lips(person, context, edit):
-    summary = scores(person, delivered(person, context, edit).stream())
+    summary = scores(person, edited_frames(person, context, edit).stream())
     assert summary["change"] > 4 and summary["weakest"] > 0.5
     assert summary["lip_sync"] > 0.9 and summary["lip_motion"] > 0.7
 
 
-def test_the_metrics_see_a_drop_out(person, context):
-    frames = delivered(person, context, "beard").take(slice(None))
+def test_the_metrics_detect_a_drop_out(person, context):
+    frames = edited_frames(person, context, "beard").take(slice(None))
     steady = scores(person, frames)
     frames[5] = person.clip.frames.take(5)
     broken = scores(person, frames)
@@ -71,7 +71,7 @@ def test_the_metrics_see_a_drop_out(person, context):
 
 
 def test_the_page_previews_the_glasses_that_a_run_delivers(person, context):
-    source, exported = person.clip.frames.take(4).astype(int), delivered(person, context, "eyeglasses").take(4)
+    source, exported = person.clip.frames.take(4).astype(int), edited_frames(person, context, "eyeglasses").take(4)
     preview = FrameEditor(person, context, parsed().stitch).draw(int(person.clip.frame_ids[4]), edit_of(["eyeglasses"]))
     assert np.corrcoef((preview - source).ravel(), (exported - source).ravel())[0, 1] > 0.8
 
@@ -80,21 +80,21 @@ def test_the_mesh_of_a_noisy_still_is_steady_and_a_lost_face_is_found_again(pers
     frames = np.repeat(person.clip.frames.take([0]), len(person.clip.frames), 0)
     frames = (frames + np.random.default_rng(0).normal(0, 5, frames.shape)).clip(0, 255).astype(np.uint8)
     frames[8:10] = 128
-    geometry = altered(person, context, frames, "still")
+    geometry = geometry_of(person, context, frames, "still")
     assert np.linalg.norm(np.diff(geometry.points[:7, :, :2], axis=0), axis=2).mean() < 0.15
     assert geometry.confidence[8:10].max() < 0.1 and geometry.confidence[10:].min() > 0.8
 
 
 @pytest.mark.parametrize("light", [(1, 1, 1), (0.15, 0.2, 0.4)], ids=["daylight", "dim blue"])
-def test_an_object_is_an_occluder_and_the_light_is_none(person, context, light):
+def test_an_object_is_an_occluder_but_lighting_is_not(person, context, light):
     frames = person.clip.frames.take(slice(None))
     cv2.circle(frames[3], person.geometry.points[3, mesh.CHIN, :2].astype(int) - [0, 15], 28, (190, 30, 60), -1)
-    geometry = altered(person, context, (frames * light).astype(np.uint8), f"object {light}")
+    geometry = geometry_of(person, context, (frames * light).astype(np.uint8), f"object {light}")
     x, y = geometry.in_masks(3)[199, :2].astype(int)
     assert geometry.masks(3).occluder[y, x] > 0.7 and geometry.masks(8).occluder[y, x] < 0.25
 
 
-def test_everybody_of_a_clip_without_faces_is_refused(person, context):
+def test_editing_all_faces_fails_on_a_clip_without_faces(person, context):
     empty = replace(person.clip, frames=Frames(np.zeros((len(person.clip.frames), 64, 64, 3), np.uint8)), key="empty")
     with pytest.raises(InputError, match="no face in any frame"):
         count_people(empty, parsed("align.face=all").align, context)

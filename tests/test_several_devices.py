@@ -50,11 +50,13 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
     assert [caplog.text.count(f"phase{phase} (tempcons): epoch 2 of 2") for phase in (1, 2)] == [1, 1]
     metrics = json.loads((folder / "metrics.json").read_bytes())
     assert metrics["conditions"]["frames"] == FRAMES
-    assert 0 < metrics["phase1"]["distance"] != metrics["phase2"]["distance"], "both phases' weights came back"
+    assert 0 < metrics["phase1"]["distance"] != metrics["phase2"]["distance"], (
+        "the weights of both phases reached the main process"
+    )
 
 
 @pytest.mark.slow
-def test_an_error_in_one_of_two_processes_is_the_same_one_line(tmp_path):
+def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
         tune_generator(edited, edited.codes, None, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2)))

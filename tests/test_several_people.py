@@ -1,4 +1,4 @@
-"""Several people in one run: everybody gets the edit, or each an edit of their own."""
+"""Several people in one run: everybody gets the edit, or each gets their own."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -20,27 +20,27 @@ WIDTH = 64
 
 
 def two_faces(device: torch.device):
-    """A detector that sees a face in each half, the left one more clearly."""
+    """Return a detector that finds a face in each half of the frame, the left one with a higher score."""
 
     def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
-        places = ((FACE, 1.0), (FACE + np.array([WIDTH, 0]), 0.9))
-        return [Detection(np.concatenate([p.min(0) - 3, p.max(0) + 3]), score, p) for p, score in places]
+        faces = ((FACE, 1.0), (FACE + np.array([WIDTH, 0]), 0.9))
+        return [Detection(np.concatenate([p.min(0) - 3, p.max(0) + 3]), score, p) for p, score in faces]
 
     return detect
 
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    at = tmp_path_factory.mktemp("people")
+    root = tmp_path_factory.mktemp("people")
     frames, _ = face_frames(4)
-    encode(at / "talk.mp4", np.concatenate([frames, frames], axis=2))
-    with random_weights(at / "weights"), pytest.MonkeyPatch.context() as patch:
+    encode(root / "talk.mp4", np.concatenate([frames, frames], axis=2))
+    with random_weights(root / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.setattr("tempcons.faces.choice.MtcnnDetector", two_faces)
-        yield at
+        yield root
 
 
 def run(folder: Path, *settings: str) -> Path:
-    """The folder of a run."""
+    """Run the pipeline and return its output folder."""
     config = parsed(
         f"clip.path={folder}/talk.mp4",
         f"output.root={folder}/outputs",
@@ -56,26 +56,26 @@ def run(folder: Path, *settings: str) -> Path:
         "logger.wandb=disabled",
         *settings,
     )
-    place = folder / "outputs" / str(len(list(folder.glob("outputs/*"))))
-    pipeline.run(config, place)
-    return place
+    output = folder / "outputs" / str(len(list(folder.glob("outputs/*"))))
+    pipeline.run(config, output)
+    return output
 
 
-def edited(folder: Path, *settings: str) -> np.ndarray:
-    """The change of whole frames (T, H, W, 3)."""
+def difference(folder: Path, *settings: str) -> np.ndarray:
+    """Return the difference (T, H, W, 3) between the edited video and the source."""
     return read_all(run(folder, *settings) / "full.mp4").astype(int) - read_all(folder / "talk.mp4")
 
 
 def test_each_person_gets_their_own_edit(folder) -> None:
-    left, right = edited(folder, "edit=smile", "align.face=0"), edited(folder, "edit=older", "align.face=1")
+    left, right = difference(folder, "edit=smile", "align.face=0"), difference(folder, "edit=older", "align.face=1")
     assert left[:, :, :WIDTH].any() and not left[:, :, WIDTH:].any()
     assert right[:, :, WIDTH:].any() and not right[:, :, :WIDTH].any()
-    np.testing.assert_array_equal(edited(folder, "people=[smile,older]"), left + right)
-    np.testing.assert_array_equal(edited(folder, "people=[older@94x24,smile@30x24]"), left + right)
+    np.testing.assert_array_equal(difference(folder, "people=[smile,older]"), left + right)
+    np.testing.assert_array_equal(difference(folder, "people=[older@94x24,smile@30x24]"), left + right)
 
 
 def test_everybody_gets_the_edit(folder) -> None:
-    changed = edited(folder, "edit=smile", "align.face=all").any((0, 1, 3))
+    changed = difference(folder, "edit=smile", "align.face=all").any((0, 1, 3))
     assert changed[:WIDTH].any() and changed[WIDTH:].any()
 
 
@@ -99,6 +99,6 @@ def test_all_people_in_a_photo_are_edited(folder, who) -> None:
         (["align.face=all", "phase=both"], "phase=full"),
     ],
 )
-def test_what_is_wrong_is_said_before_anything_runs(settings: list[str], message: str) -> None:
+def test_invalid_people_settings_are_rejected(settings: list[str], message: str) -> None:
     with pytest.raises(ConfigError, match=message):
         parsed(*settings)

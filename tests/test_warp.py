@@ -40,7 +40,7 @@ def test_the_border_may_be_repeated():
     assert warped.flatten().tolist() == [2, 3, 3, 3]
 
 
-def test_it_agrees_with_grid_sample():
+def test_warp_agrees_with_grid_sample():
     image, flow = torch.randn(2, 3, 11, 14), 4 * torch.randn(2, 2, 11, 14)
     y, x = torch.meshgrid(torch.arange(11.0), torch.arange(14.0), indexing="ij")
     grid = torch.stack([(x + flow[:, 0]) * 2 / 13 - 1, (y + flow[:, 1]) * 2 / 10 - 1], -1)

@@ -1,4 +1,4 @@
 # @package family.flow
-# OpenCV's dense inverse search for the losses too: faster, but L_eps has no gradient then.
+# Use OpenCV's dense inverse search (DIS) for the losses too. It is faster, but L_eps then has no gradient.
 kind: dis
 weights: null

@@ -1,3 +1,3 @@
 # @package _global_
-# Every frame is drawn and measured in every phase, not a sample of them.
+# Render and measure every frame in every phase, not only keyframes.
 every_frame: true

@@ -1,8 +1,8 @@
-# The edit comes into the source as layers (docs/layers.md), which keep its detail. Looks are pasted with a soft
-# border, and the rest of the frame takes on their colours.
+# The edit is composited as layers (docs/layers.md), which preserve the source's detail. Styles are pasted with a
+# feathered border, and the rest of the frame is recoloured to match.
 detail: true
 recolour: true
 mode: feather
 region: face  # face: up to its outline, or the part that the edit changes | eyes | head | crop: the whole square
-feather: 0.1  # share of the square's side
+feather: 0.1  # fraction of the crop's side
 tuning: null

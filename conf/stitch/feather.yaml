@@ -1,7 +1,7 @@
-# Pasted with a soft border, nothing tuned.
+# The crop is pasted with a feathered border, without tuning.
 detail: false
 recolour: false
 mode: feather
 region: crop  # crop: the whole square | face: up to its outline
-feather: 0.1  # share of the square's side
+feather: 0.1  # fraction of the crop's side
 tuning: null

@@ -1,3 +1,3 @@
-# Poisson blending (Perez et al. 2003), nothing tuned: the edit's gradients, the source's colours at the border.
+# Poisson blending (Perez et al. 2003) without tuning: the edit's gradients, with the source's colours at the border.
 defaults: [feather]
 mode: poisson

@@ -1,11 +1,11 @@
 # Phase 3 (paper, Section 3.4): the generator is tuned, a few frames at a time, until the border of the face
-# meets the source; in-domain only. Then the face is pasted with a soft border.
+# matches the source; in-domain only. Then the face is pasted with a feathered border.
 defaults: [feather]
 region: face
 feather: 0.05
 tuning:
   steps: 100             # on the first frames of a scene; Tzaban et al. 2022
-  steps_after: 30        # on later ones, which start where the ones before ended; the paper's authors' code
+  steps_after: 30        # on later batches, which are warm-started; from the paper's released code
   batch: 4
   lr: 3.0e-4             # Tzaban et al. 2022
   lambda_border: 1.0     # Tzaban et al. 2022

@@ -1,4 +1,4 @@
-"""Finished stages on disk, and the keys by which they are found again."""
+"""The on-disk cache of finished stages, and its keys."""
 
 from tempcons.cache.stages import CHECKPOINT, MANIFEST, Cache, find_damage, hash_array, hash_file, locked, make_key
 from tempcons.runtime.json_file import write_json

@@ -1,4 +1,4 @@
-"""The code that a step runs, as part of its cache key: a changed line invalidates the result."""
+"""A hash of a stage's source code for its cache key, so that a changed line invalidates the result."""
 
 import ast
 import hashlib
@@ -9,35 +9,36 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 PACKAGE = "tempcons"
-# Settings, messages and the cache itself, on which no result depends.
-NO_PART = {
+# Modules that no result depends on: argument handling, messages and the cache itself.
+IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("cache", "errors", "runtime.progress", "settings.cli", "settings.old_names")),
 }
 
 
 def hash_code(module: str) -> str:
-    """SHA-256 of a module and of all that it imports of the package, at the top, in functions or for types.
+    """Return the SHA-256 of a module and of all package modules that it imports, directly or indirectly.
 
-    Types count because networks reach a step as arguments. Comments, docstrings and blank lines don't.
+    Imports inside functions count. So do imports for type annotations, because stages receive networks as arguments.
+    Comments, docstrings and blank lines don't count.
     """
-    found: dict[str, str] = {}
-    waiting = [module]
-    while waiting:
-        name = waiting.pop()
-        if name not in found:
-            found[name], imported = _read(name)
-            waiting += imported
-    return _hash(repr(sorted(found.items())))
+    hashes: dict[str, str] = {}
+    pending = [module]
+    while pending:
+        name = pending.pop()
+        if name not in hashes:
+            hashes[name], imported = _read(name)
+            pending += imported
+    return _hash(repr(sorted(hashes.items())))
 
 
 @cache
 def _read(name: str) -> tuple[str, list[str]]:
-    """SHA-256 of what a module does, and the names of those of the package that it imports."""
+    """Return the SHA-256 of a module's syntax tree, and the package modules that it imports."""
     path = _path(name)
-    tree = _WithoutText().visit(ast.parse(path.read_bytes()))
-    room = name if path.stem == "__init__" else name.rpartition(".")[0]
-    return _hash(ast.dump(tree)), [found for found in _imported(tree, room) if found not in NO_PART]
+    tree = _StripDocstrings().visit(ast.parse(path.read_bytes()))
+    package = name if path.stem == "__init__" else name.rpartition(".")[0]
+    return _hash(ast.dump(tree)), [candidate for candidate in _imported(tree, package) if candidate not in IGNORED]
 
 
 def _hash(text: str) -> str:
@@ -49,19 +50,21 @@ def _path(name: str) -> Path:
     return path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
 
 
-def _imported(tree: ast.AST, room: str) -> Iterator[str]:
+def _imported(tree: ast.AST, package: str) -> Iterator[str]:
     for node in ast.walk(tree):
         names: list[str] = []
         if isinstance(node, ast.Import):
             names = [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom):
-            module = resolve_name("." * node.level + (node.module or ""), room)
+            module = resolve_name("." * node.level + (node.module or ""), package)
             names = [module, *(f"{module}.{alias.name}" for alias in node.names)]
-        yield from (found for found in names if found.split(".")[0] == PACKAGE and _path(found).is_file())
+        yield from (
+            candidate for candidate in names if candidate.split(".")[0] == PACKAGE and _path(candidate).is_file()
+        )
 
 
-class _WithoutText(ast.NodeTransformer):
-    """Drops docstrings; comments are no part of a tree."""
+class _StripDocstrings(ast.NodeTransformer):
+    """Drops docstrings. Comments never reach the syntax tree."""
 
     def visit_Expr(self, node: ast.Expr) -> ast.Expr | None:
         return None if isinstance(node.value, ast.Constant) else node

@@ -1,7 +1,7 @@
-"""Results of steps on disk: keyed by their inputs, written atomically, and verified before they are reused.
+"""Stage results on disk: keyed by their inputs, written atomically, and verified before they are reused.
 
-A result is a folder ``ROOT/STEP/KEY``. It is made in ``KEY.partial`` under a lock, and renamed when its
-``manifest.json`` is written, which lists every file with its size and hash, and has a hash of its own.
+A result is a folder ``ROOT/STAGE/KEY``. It is computed in ``KEY.partial`` under a lock, and renamed once its
+``manifest.json`` is written. The manifest lists every file with its size and hash, and includes its own hash.
 """
 
 import gc
@@ -27,66 +27,66 @@ from tempcons.runtime.json_file import write_json
 log = logging.getLogger(__name__)
 
 MANIFEST = "manifest.json"
-# A folder in which a step keeps what it resumes from; it goes when the step is done.
+# The subfolder for a stage's checkpoints. It is deleted when the stage finishes.
 CHECKPOINT = "checkpoint"
-# Files up to this size are hashed whole, larger ones in a few places.
+# Files up to this size are hashed in full; larger ones are sampled.
 WHOLE_BYTES, SAMPLE_BYTES, SAMPLES = 256 << 20, 1 << 16, 64
 
 
-def make_key(step: str, depends: dict[str, Any]) -> str:
-    """16 hex digits that change when anything in ``depends`` (plain JSON types) changes."""
-    text = json.dumps([step, depends], sort_keys=True, default=str)
+def make_key(stage: str, depends: dict[str, Any]) -> str:
+    """Return a key of 16 hex digits that changes when anything in ``depends`` (plain JSON types) changes."""
+    text = json.dumps([stage, depends], sort_keys=True, default=str)
     return hashlib.sha256(text.encode()).hexdigest()[:16]
 
 
 def hash_file(path: Path) -> str:
-    """SHA-256 of a file."""
+    """Return the SHA-256 of a file."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def hash_array(array: np.ndarray) -> str:
-    """SHA-256 of an array's numbers."""
+    """Return the SHA-256 of an array's values."""
     return hashlib.sha256(np.ascontiguousarray(array).data).hexdigest()
 
 
 @dataclass
 class Cache:
-    """A folder of finished steps, shared by all runs and jobs."""
+    """A folder of finished stages, shared by all runs and jobs."""
 
     root: Path
-    dry_run: bool = False  # make nothing: raise NotCachedError instead
-    # one entry for each step asked for: step, key, path, reused, seconds
+    dry_run: bool = False  # raise NotCachedError instead of computing a stage
+    # one entry per requested stage: step, key, path, reused, seconds
     records: list[dict[str, Any]] = field(default_factory=list)
 
     def get(
         self,
-        step: str,
+        stage: str,
         depends: dict[str, Any],
         make: Callable[[Path], dict[str, Any] | None],
         resumable: bool = False,
     ) -> Path:
-        """The finished folder of a step: reused if it is there and undamaged, else made.
+        """Return the folder of a stage's result. It is computed unless an undamaged one is cached.
 
         Args:
-            step: name of the step, also of the folder.
-            depends: everything the result depends on (plain JSON types): settings, keys of the steps read, hashes of
+            stage: the name of the stage and of its folder.
+            depends: everything the result depends on (plain JSON types): settings, keys of earlier stages, hashes of
                 input files and weights, seed.
-            make: fills the folder it is given; what it returns is kept as ``info``. Its code counts too, where it
-                is the package's own.
-            resumable: keep what an interrupted ``make`` left, so that it can resume from its folders ``checkpoint``.
+            make: computes the result into the given folder. Its return value is stored as ``info``. If it is defined
+                in this package, its source code is part of the key.
+            resumable: keep the files of an interrupted ``make``, so that it can resume from its checkpoints.
         """
         if make.__module__.startswith(f"{PACKAGE}."):
             depends = {**depends, "code": hash_code(make.__module__)}
-        key = make_key(step, depends)
-        folder = self.root / step / key
-        if self._reusable(step, folder, remove=False):
+        key = make_key(stage, depends)
+        folder = self.root / stage / key
+        if self._reusable(stage, folder, remove=False):
             return folder
         if self.dry_run:
-            raise NotCachedError(step)
+            raise NotCachedError(stage)
         folder.parent.mkdir(parents=True, exist_ok=True)
-        with locked(folder.with_name(f"{key}.lock"), step):
-            if self._reusable(step, folder, remove=True):
+        with locked(folder.with_name(f"{key}.lock"), stage):
+            if self._reusable(stage, folder, remove=True):
                 return folder
             partial = folder.with_name(f"{key}.partial")
             if partial.exists() and not resumable:
@@ -95,90 +95,92 @@ class Cache:
             began = time.perf_counter()
             info = make(partial) or {}
             if resumable:
-                gc.collect()  # a trainer, its module and its optimiser refer to each other
+                gc.collect()  # a trainer, its module and its optimiser form a reference cycle
             release_freed_memory()
             seconds = round(time.perf_counter() - began, 2)
             manifest = {"seconds": seconds, "depends": depends, "info": info, "files": _describe(partial)}
             write_json(partial / MANIFEST, manifest | {"hash": _hash_manifest(manifest)})
-            for left in list(partial.rglob(CHECKPOINT)):
-                shutil.rmtree(left)
+            for checkpoint in list(partial.rglob(CHECKPOINT)):
+                shutil.rmtree(checkpoint)
             partial.rename(folder)
-        self.records.append({"step": step, "key": key, "path": str(folder), "reused": False, "seconds": seconds})
-        log.info("%s: done in %.1f s", step, seconds)
+        self.records.append({"step": stage, "key": key, "path": str(folder), "reused": False, "seconds": seconds})
+        log.info("%s: done in %.1f s", stage, seconds)
         return folder
 
     @property
     def reused(self) -> set[Path]:
-        """Folders of the steps that were in the cache already."""
+        """The folders of the stages that were already cached."""
         return {Path(record["path"]) for record in self.records if record["reused"]}
 
     @staticmethod
     def info(folder: Path) -> dict[str, Any]:
-        """What ``make`` returned."""
+        """Read the value that the stage's ``make`` returned."""
         return json.loads((folder / MANIFEST).read_text(encoding="utf-8"))["info"]
 
-    def _reusable(self, step: str, folder: Path, remove: bool) -> bool:
-        """Whether a finished folder is there; a damaged one is removed under the lock, and said so."""
+    def _reusable(self, stage: str, folder: Path, remove: bool) -> bool:
+        """Whether an undamaged result exists. With ``remove``, which needs the lock, a damaged one is deleted."""
         if not folder.exists():
             return False
         if any(record["path"] == str(folder) for record in self.records):
             return True
         damage = find_damage(folder)
         if damage and remove:
-            log.warning("%s: %s in %s is missing or damaged, doing the step again", step, damage, folder)
+            log.warning("%s: %s in %s is missing or damaged, computing the stage again", stage, damage, folder)
             shutil.rmtree(folder)
         if not damage:
-            self.records.append({"step": step, "key": folder.name, "path": str(folder), "reused": True, "seconds": 0.0})
-            log.info("%s: reused", step)
+            self.records.append(
+                {"step": stage, "key": folder.name, "path": str(folder), "reused": True, "seconds": 0.0}
+            )
+            log.info("%s: reused", stage)
         return not damage
 
 
-def locked(path: Path, step: str) -> AbstractContextManager:
-    """Hold a lock; a run that has to wait for another one says so."""
+def locked(path: Path, stage: str) -> AbstractContextManager:
+    """Acquire a file lock, with a warning if another run holds it."""
     lock = FileLock(path)
     try:
         return lock.acquire(timeout=0)
     except Timeout:
-        log.warning("%s: another run is making the same; waiting for it", step)
+        log.warning("%s: another run is computing this stage; waiting for it", stage)
         return lock.acquire()
 
 
 def find_damage(folder: Path) -> str | None:
-    """Name of a file of a finished step that is missing or damaged, or None."""
+    """Return the name of a missing or damaged file in a stage's result, or None."""
     try:
         manifest = json.loads((folder / MANIFEST).read_text(encoding="utf-8"))
         if manifest.pop("hash") != _hash_manifest(manifest):
             return MANIFEST
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return MANIFEST
-    found = _describe(folder)
-    return next((name for name, known in manifest["files"].items() if found.get(name) != known), None)
+    actual = _describe(folder)
+    return next((name for name, expected in manifest["files"].items() if actual.get(name) != expected), None)
 
 
 def _describe(folder: Path) -> dict[str, dict[str, Any]]:
-    """Size and hash of each file of a result."""
-    found = {}
+    """Return the size and hash of each file of a result."""
+    files = {}
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder)
-        # An attempt that was stopped before the renaming has left a manifest.
+        # An attempt that was interrupted just before the rename may have left a manifest.
         if path.is_file() and CHECKPOINT not in name.parts and str(name) != MANIFEST:
-            found[str(name)] = {"size": path.stat().st_size, "sampled": _sampled_hash(path)}
-    return found
+            files[str(name)] = {"size": path.stat().st_size, "sampled": _sampled_hash(path)}
+    return files
 
 
 def _hash_manifest(manifest: dict[str, Any]) -> str:
-    """Of the manifest as it is read back from JSON, where tuples are lists and keys are strings."""
+    """Hash the manifest as it is read back from JSON, where tuples are lists and keys are strings."""
     return make_key(MANIFEST, json.loads(json.dumps(manifest, default=str)))
 
 
 def _sampled_hash(path: Path) -> str:
-    """SHA-256 of a file, or of ``SAMPLES`` pieces spread over a large one."""
+    """Return the SHA-256 of a file, or of ``SAMPLES`` pieces spread over a large one."""
     size = path.stat().st_size
     if size <= WHOLE_BYTES:
         return hash_file(path)
     digest = hashlib.sha256()
     with path.open("rb") as file:
-        for at in np.linspace(0, size - SAMPLE_BYTES, SAMPLES).astype(int).tolist():
-            file.seek(at)
+        for offset in np.linspace(0, size - SAMPLE_BYTES, SAMPLES).astype(int).tolist():
+            file.seek(offset)
             digest.update(file.read(SAMPLE_BYTES))
     return digest.hexdigest()

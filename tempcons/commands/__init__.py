@@ -6,7 +6,7 @@ from importlib import import_module
 
 
 def names() -> list[str]:
-    """All subcommands; none is imported, as some take seconds for that."""
+    """List the subcommands without importing them, which is slow for some."""
     return [module.name for module in pkgutil.iter_modules(__path__)]
 
 
@@ -14,6 +14,6 @@ def run(name: str, arguments: Sequence[str]) -> None:
     """Run a subcommand.
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: invalid input or settings.
     """
     import_module(f"{__name__}.{name}").main(arguments)

@@ -3,8 +3,8 @@
   tempcons compare source.mp4 ours.mp4 theirs.mp4
   tempcons compare source.mp4 a/full.mp4 b/full.mp4 clip.start=2s align.face=1 --names before after
 
-Measured are flicker, drop-outs, lip sync, shape and sharpness; identity too where its network has been downloaded,
-which metrics.identity=true does. Videos may be folders of images, start at other frames, or have other sizes.
+It measures flicker, drop-outs, lip sync, shape and sharpness. Identity is measured too once its network has been
+downloaded, which metrics.identity=true does. Videos may be folders of images, and may differ in start frame and size.
 Settings: clip.start, clip.end, clip.num_frames (of the source), align.*, output.root, output.cache, trainer.
 """
 
@@ -24,30 +24,30 @@ def main(arguments: Sequence[str]) -> None:
     """Run the command.
 
     Raises:
-        TempconsError: something the user can fix.
+        TempconsError: invalid input or settings.
     """
-    form = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons compare", description=__doc__, formatter_class=form)
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons compare", description=__doc__, formatter_class=formatter)
     parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the source, its edits, and settings")
-    parser.add_argument("--names", nargs="+", metavar="NAME", help="of the edits; default: their files' names")
+    parser.add_argument("--names", nargs="+", metavar="NAME", help="names of the edits (default: the file names)")
     options = parser.parse_intermixed_args(arguments)
     settings = [value for value in options.videos if SETTING.match(value)]
     paths = [value for value in options.videos if value not in settings]
     for value in options.videos:
         is_unknown = value in paths and re.match(r"[\w.]+=", value) and not Path(value).exists()
         if is_unknown or value.startswith("clip.path="):
-            raise ConfigError("compare", f"{value} is no file, and no setting of this command", "see --help")
+            raise ConfigError("compare", f"{value} is neither a file nor a setting of this command", "see --help")
     if len(paths) < 2:
         raise ConfigError("compare", "no edited video given", "give the source, then one or more edits of it")
     source, *edits = paths
     names = options.names or names_of(edits)
     if len(names) != len(edits) or len({"source", *names}) <= len(edits):
         finding = f"the names of {len(edits)} edits are {', '.join(names)}"
-        raise ConfigError("compare", finding, "give each one of its own with --names, other than 'source'")
-    lenient = (
+        raise ConfigError("compare", finding, "give each a unique name with --names, other than 'source'")
+    defaults = (
         [] if any(value.startswith("align.on_missing=") for value in settings) else ["align.on_missing=keep_original"]
     )
-    config = api.compose(api.setting("clip.path", source), *lenient, *settings)
+    config = api.compose(api.setting("clip.path", source), *defaults, *settings)
     if config.align.face == "all":
         raise ConfigError("compare", "align.face=all", "one face is scored at a time: align.face=0, 1, ...")
     from tempcons.comparison.run import run
@@ -59,7 +59,7 @@ def main(arguments: Sequence[str]) -> None:
 
 
 def names_of(paths: Sequence[str]) -> list[str]:
-    """The files' stems; where those are ambiguous, as many of the paths' last parts as tell them apart."""
+    """Name files by their stems or, if those collide, by the shortest path suffixes that are unique."""
     parts = [Path(path).absolute().parts for path in paths]
     names = [Path(path).absolute().stem for path in paths]
     for count in range(1, max(map(len, parts))):

@@ -1,4 +1,4 @@
-"""Run every stage for one step on this machine, and print what belongs into a bug report.
+"""Run every stage for one step on this machine, and print the details for a bug report.
 
   tempcons doctor
   tempcons doctor trainer.devices=2
@@ -29,29 +29,29 @@ from tempcons.errors import TempconsError
 FRAMES = 4
 PACKAGES = ("torch", "torchvision", "pytorch-lightning", "hydra-core", "numpy", "kornia", "av", "wandb")
 VARIABLES = ("CUDA_VISIBLE_DEVICES", "TEMPCONS_GPUS", "OMP_NUM_THREADS", "SLURM_JOB_ID")
-LENGTHS = ("steps", "steps_after", "epochs")  # settings that say how long a fit is
+LENGTHS = ("steps", "steps_after", "epochs")  # settings that set the length of a fit
 
 
 def main(arguments: Sequence[str]) -> None:
     """Run the command.
 
     Raises:
-        TempconsError: wrong settings, or a stage failed.
+        TempconsError: invalid settings, or a stage failed.
     """
-    form = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons doctor", description=__doc__, formatter_class=form)
-    parser.add_argument("settings", nargs="*", metavar="SETTING", help="as for a run")
-    given, began = parser.parse_args(arguments).settings, time.perf_counter()
-    settings = [f"clip.num_frames={FRAMES}", "logger.wandb=disabled", *given]
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons doctor", description=__doc__, formatter_class=formatter)
+    parser.add_argument("settings", nargs="*", metavar="SETTING", help="the same settings as for a run")
+    overrides, start = parser.parse_args(arguments).settings, time.perf_counter()
+    settings = [f"clip.num_frames={FRAMES}", "logger.wandb=disabled", *overrides]
     settings += one_step(api.compose(*settings).composed)
-    # First and at once: a driver's fault may end the process without an exception.
-    _print(shlex.join(["tempcons", "doctor", *given]), *describe_machine())
+    # Print this first and flush: a driver crash may end the process without an exception.
+    _print(shlex.join(["tempcons", "doctor", *overrides]), *describe_machine())
     with TemporaryDirectory(prefix="tempcons-doctor-", ignore_cleanup_errors=True) as scratch:
         cache = Path(scratch, "cache")
         config = api.compose(*settings, api.setting("output.root", scratch), api.setting("output.cache", cache))
         trainer = config.trainer
-        where = f"{'GPU' if trainer.uses_gpu else 'CPU'}, {trainer.used_precision}"
-        _print(f"stages: {where}, trainer.devices={trainer.devices}, trainer.workers={trainer.workers}")
+        device = f"{'GPU' if trainer.uses_gpu else 'CPU'}, {trainer.used_precision}"
+        _print(f"stages: {device}, trainer.devices={trainer.devices}, trainer.workers={trainer.workers}")
         try:
             from tempcons import pipeline
 
@@ -62,24 +62,22 @@ def main(arguments: Sequence[str]) -> None:
             if isinstance(error, TempconsError):
                 raise
             _print(traceback.format_exc())
-            raise TempconsError(
-                "doctor", "a stage failed", "put all that is printed above into a bug report"
-            ) from error
-        _print(*describe_stages(cache), f"all stages work ({time.perf_counter() - began:.0f} s)")
+            raise TempconsError("doctor", "a stage failed", "include the output above in a bug report") from error
+        _print(*describe_stages(cache), f"all stages work ({time.perf_counter() - start:.0f} s)")
 
 
 def one_step(settings: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
-    """Overrides that end each fit of the composed settings after its first step."""
+    """Yield overrides that end each fit of the composed settings after its first step."""
     for name, value in settings.items():
         if name in LENGTHS:
             yield f"++{prefix}{name}=1"
         elif isinstance(value, Mapping):
-            limit = {"steps": None} if name in ("phase1", "phase2") else {}  # a recipe may have none
+            limit = {"steps": None} if name in ("phase1", "phase2") else {}  # a recipe may not define steps
             yield from one_step({**limit, **value}, f"{prefix}{name}.")
 
 
 def describe_machine() -> list[str]:
-    """Lines on versions, processor and GPUs."""
+    """Describe the package versions, the CPU and the GPUs, one line each."""
     import cv2
     import torch
 
@@ -97,7 +95,7 @@ def describe_machine() -> list[str]:
 
 
 def describe_stages(cache: Path) -> list[str]:
-    """A line for each stage that a run left in its cache: the finished ones in order, then those that failed."""
+    """Describe each stage in a cache in one line: the finished ones in order, then the failed ones."""
     from tempcons.cache import MANIFEST
 
     seconds: dict[str, float] = {}
@@ -109,6 +107,6 @@ def describe_stages(cache: Path) -> list[str]:
 
 
 def _print(*lines: str) -> None:
-    """Print without the user's home folder, which holds their name."""
+    """Print lines with the home folder replaced by "~", since it reveals the user's name."""
     text, home = "\n".join(lines), str(Path.home())
     print(text.replace(f"{home}{os.sep}", f"~{os.sep}"), flush=True)

@@ -12,20 +12,20 @@ from tempcons.errors import ConfigError
 from tempcons.painting.canvas import write_frames
 from tempcons.painting.settings import EXPECTED, OF_FRAME, parse_paint_settings
 
-DESCRIPTION = """Write a good frame to paint on: frontal, sharp, uncovered, with open eyes.
+DESCRIPTION = """Write a good frame to paint on: frontal, sharp, unoccluded, with open eyes.
 
 tempcons frame talk.mp4
 tempcons frame talk.mp4 poses=true
 tempcons frame talk.mp4 frame=4.5s
 
-It goes to outputs/painted. Paint on it in any program, then run tempcons paint."""
+The frame is saved in outputs/painted. Paint on it in any program, then run tempcons paint."""
 
 
 def main(arguments: Sequence[str]) -> None:
     """Write the frames, and print the command that comes next.
 
     Raises:
-        TempconsError: a wrong clip or setting.
+        TempconsError: an invalid clip or setting.
     """
     parser = argparse.ArgumentParser(
         "tempcons frame",

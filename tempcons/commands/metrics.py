@@ -1,4 +1,4 @@
-"""Measure any videos or folders of frames, also those of other tools.
+"""Measure any videos or folders of frames, including those of other tools.
 
 tempcons metrics result.mp4 --reference direct.mp4 --input aligned.mp4
 tempcons metrics results/clip1 results/clip2 --reference direct/clip1 direct/clip2 --out measured
@@ -23,30 +23,30 @@ from tempcons.networks.flow import FlowNetwork
 from tempcons.settings.cli import report_errors
 from tempcons.video.clip import ClipConfig, read_clip
 
-ALONE = ("e_warp", "e_long", "sharpness_abs", "motion_px")
+NO_REFERENCE_COLUMNS = ("e_warp", "e_long", "sharpness_abs", "motion_px")
 
 
 def main(argv: Sequence[str] | None = None) -> None:
     """Run the command."""
-    form = argparse.RawDescriptionHelpFormatter
-    arguments = argparse.ArgumentParser("tempcons metrics", description=__doc__, formatter_class=form)
-    add, flows = arguments.add_argument, ["dis", "farneback"]
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons metrics", description=__doc__, formatter_class=formatter)
+    add, flows = parser.add_argument, ["dis", "farneback"]
     add("videos", nargs="+", metavar="VIDEO", help="video files or folders of images, one for each clip")
     add("--reference", nargs="+", default=[], help="the direct edit of each clip")
     add("--input", nargs="+", default=[], help="the aligned input of each clip")
     add("--flow", nargs="+", choices=flows, default=flows, help="flow networks, the main one first")
     add("--anchor", type=int, help="position of the anchor frame (default: the middle one)")
-    add("--size", type=int, help="longer side in px at most for flow and warping errors (default: as it is)")
+    add("--size", type=int, help="maximum side in px for flow and warping errors (default: full size)")
     add("--out", type=Path, help="folder for metrics.json and per_frame.csv")
     with report_errors():
-        run(arguments.parse_args(argv))
+        run(parser.parse_args(argv))
 
 
 def run(arguments: argparse.Namespace) -> None:
-    """Measure, print the table, write the files.
+    """Measure the videos, print the table, and write the output files.
 
     Raises:
-        TempconsError: what the user can correct.
+        TempconsError: invalid input or options.
     """
     count = len(arguments.videos)
     for option in ("reference", "input"):
@@ -55,17 +55,20 @@ def run(arguments: argparse.Namespace) -> None:
             hint = "give one for each, in the same order"
             raise ConfigError("metrics", f"{count} videos but {given} given with --{option}", hint)
     if arguments.size is not None:
-        check_number("--size", arguments.size, 12)  # DIS needs as many
+        check_number("--size", arguments.size, 12)  # the smallest size that DIS accepts
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
     flows = [load_flow(FlowConfig(kind))[0] for kind in arguments.flow]
     lpips = load_lpips() if arguments.reference else None
     names = [Path(video).name for video in arguments.videos]
     if len(set(names)) < count:
-        names = [f"{at}: {name}" for at, name in enumerate(names, start=1)]
-    measured = {name: measure(arguments, at, flows, lpips) for at, name in enumerate(names)}
+        names = [f"{position}: {name}" for position, name in enumerate(names, start=1)]
+    measured = {name: measure(arguments, position, flows, lpips) for position, name in enumerate(names)}
     rows = {name: metrics.summary for name, metrics in measured.items()}
-    columns = [*(COLUMNS if arguments.reference else ALONE), *(["e_warp_lai2018"] if arguments.input else [])]
+    columns = [
+        *(COLUMNS if arguments.reference else NO_REFERENCE_COLUMNS),
+        *(["e_warp_lai2018"] if arguments.input else []),
+    ]
     means = {"mean [95%]": {name: interval_of_mean([row[name] for row in rows.values()]) for name in columns}}
     print_table(f"flow {flows[0].name} on the videos themselves", rows | (means if count > 1 else {}), columns)
     if arguments.out is not None:
@@ -77,7 +80,7 @@ def run(arguments: argparse.Namespace) -> None:
 def measure(
     arguments: argparse.Namespace, index: int, flows: list[FlowNetwork], lpips: Distance | None
 ) -> VideoMetrics:
-    """Metrics of one clip; without a reference the shares and the distance are None."""
+    """Measure one clip. Without a reference, the relative metrics and the distance are None."""
     with tempfile.TemporaryDirectory(prefix="tempcons-metrics-") as scratch:
         cache = Cache(Path(scratch))
         frames, direct, source = (
@@ -96,9 +99,9 @@ def measure(
 
 
 def interval_of_mean(values: Sequence[float | None]) -> tuple[float, float, float] | None:
-    """The mean over clips and its 95 % bootstrap interval; None for fewer than two values."""
-    known = [value for value in values if value is not None]
-    if len(known) < 2:
+    """Return the mean over clips and its 95 % bootstrap interval, or None for fewer than two values."""
+    valid = [value for value in values if value is not None]
+    if len(valid) < 2:
         return None
-    low, high = stats.bootstrap((known,), np.mean, method="percentile", rng=0).confidence_interval
-    return float(np.mean(known)), float(low), float(high)
+    low, high = stats.bootstrap((valid,), np.mean, method="percentile", rng=0).confidence_interval
+    return float(np.mean(valid)), float(low), float(high)

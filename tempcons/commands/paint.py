@@ -1,4 +1,4 @@
-"""``tempcons paint``: put what was painted on one frame on the whole video."""
+"""``tempcons paint``: propagate paint from one frame to the whole video."""
 
 import argparse
 import logging
@@ -12,7 +12,7 @@ from tempcons.painting.run import paint
 from tempcons.painting.settings import EXPECTED, OF_PAINT, parse_paint_settings
 from tempcons.runtime.allocator import keep_freed_memory
 
-DESCRIPTION = """Put what was painted on a frame's face on the whole video: make-up, a scar, a tattoo, a mole removed.
+DESCRIPTION = """Propagate paint from a frame's face to the whole video: make-up, a scar, a tattoo, a mole removed.
 
 tempcons paint talk.mp4 painted.png
 tempcons paint talk.mp4 left.png right.png
@@ -26,7 +26,7 @@ def main(arguments: Sequence[str]) -> None:
     """Write the video and the filter.
 
     Raises:
-        TempconsError: a wrong clip, picture or setting.
+        TempconsError: an invalid clip, picture or setting.
     """
     parser = argparse.ArgumentParser(
         "tempcons paint",

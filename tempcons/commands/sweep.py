@@ -10,36 +10,36 @@ from tempcons.settings.cli import report_errors
 from tempcons.sweep.results import command_line, count, read_jobs, read_metrics
 from tempcons.sweep.tables import FORMATS, jobs_table, paper_table, to_text
 
-ABOUT = """Read the folder of a sweep.
+DESCRIPTION = """Read the folder of a sweep.
 
 status  which jobs are done, failed or missing
 table   settings and metrics of the finished jobs
-paper   every method by edit, or one of the paper's tables with its own numbers
+paper   every method by edit, or one of the paper's tables next to its published numbers
 plot    write DIR/NAME.png: the metrics over the swept settings
 report  write DIR/report.html: plot, table and videos of all jobs"""
 
 
 def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser(
-        "tempcons sweep", description=ABOUT, formatter_class=argparse.RawDescriptionHelpFormatter
+        "tempcons sweep", description=DESCRIPTION, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("command", choices=("status", "table", "paper", "plot", "report"))
     parser.add_argument("folder", type=Path, metavar="DIR", help="the sweep's folder")
-    parser.add_argument("--format", default="md", choices=FORMATS, help="of table and paper")
-    parser.add_argument("--out", type=Path, metavar="FOLDER", help="for the plot, or table or paper in all formats")
-    parser.add_argument("--table", choices=("1", "2", "3"), help="of the paper")
+    parser.add_argument("--format", default="md", choices=FORMATS, help="output format of table and paper")
+    parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
+    parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
     options = parser.parse_args([old_names.SWEEP.get(argument, argument) for argument in arguments])
     with report_errors():
         jobs = read_jobs(options.folder)
         if options.command == "status":
             print(jobs.reset_index().to_string(index=False, na_rep="-"))
         elif options.command == "report":
-            # Not at the top: it brings torch, which the others do without.
+            # Imported here because it loads torch, which the other commands don't need.
             from tempcons.sweep.page import write_sweep_page
 
             print(f"report: {write_sweep_page(options.folder)}")
         elif options.command == "plot":
-            from tempcons.sweep.plot import write_plot  # brings matplotlib
+            from tempcons.sweep.plot import write_plot  # loads matplotlib
 
             path = (options.out or options.folder) / f"{options.folder.resolve().name}.png"
             print(f"plot: {write_plot(jobs_table(jobs, read_metrics(options.folder)), path)}")

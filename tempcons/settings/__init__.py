@@ -1,1 +1,1 @@
-"""Reading settings: the command line, files of settings, texts of edits, and the names of earlier releases."""
+"""Reading settings: the command line, YAML files, text prompts, and the names of earlier releases."""

@@ -1,6 +1,6 @@
-"""Everyday names and negations of edits: "glasses" is ``eyeglasses``, "no beard" is ``beard_off``.
+"""Synonyms and negations of edits: "glasses" is ``eyeglasses``, "no beard" is ``beard_off``.
 
-Text encoders ignore negation: to them "no beard" is a text about a beard. So it is resolved here, before any of them.
+Text encoders ignore negation: to them "no beard" is a text about a beard. So negation is resolved here first.
 """
 
 import re
@@ -13,11 +13,11 @@ class Request(NamedTuple):
 
     edit: str  # the name of an edit, or a text prompt
     is_prompt: bool = False
-    sign: int = 1  # of the strength
+    sign: int = 1  # the sign of the strength
 
 
 class Synonyms(NamedTuple):
-    """What a phrase that matches ``pattern`` asks for; None: it stays a text prompt."""
+    """The edits for a phrase that matches ``pattern``. If ``affirmed`` is None, the phrase stays a text prompt."""
 
     pattern: str
     affirmed: Request | None
@@ -56,53 +56,55 @@ ALSO_REMOVED = re.compile(r"(the|my|his|her|their) .+|\w*glasses|beard|mo?ustach
 
 
 def resolve(text: str, names: Collection[str]) -> list[Request] | None:
-    """The edits that a text asks for by everyday names or by negation.
+    """Resolve the synonyms and negations in a text to a list of edits.
 
     Args:
         text: such as "Glasses", "take his glasses off", "no hat", "curly hair and no beard".
-        names: of all edits.
+        names: the names of all edits.
 
     Returns:
-        None for the exact name of an edit, and for a text that is a prompt as it stands: "a man with a mustache".
+        None for the exact name of an edit, and for a text that is used as a prompt unchanged: "a man with a mustache".
     """
     if text in names:
         return None
-    plain = " ".join(re.sub(r"[_.!?:]|(?<=\bno)-", " ", text.lower().replace("\u2019", "'")).split())
-    if plain.replace(" ", "_") in names:
-        return [Request(plain.replace(" ", "_"))]
-    clauses = list(_clauses(plain))
-    requests = [_request(*clause) for clause in clauses]
+    normalised = " ".join(re.sub(r"[_.!?:]|(?<=\bno)-", " ", text.lower().replace("\u2019", "'")).split())
+    if normalised.replace(" ", "_") in names:
+        return [Request(normalised.replace(" ", "_"))]
+    clauses = list(_split_clauses(normalised))
+    requests = [_parse_clause(*clause) for clause in clauses]
     if not any(is_negated for _, is_negated in clauses) and any(request.is_prompt for request in requests):
         return None
-    # In "a man without glasses" the subject is no request.
-    return list(dict.fromkeys(request for request in requests if _without(request.edit, FILLER, SUBJECT))) or None
+    # In "a man without glasses" the subject is not a request.
+    return (
+        list(dict.fromkeys(request for request in requests if _remove_matches(request.edit, FILLER, SUBJECT))) or None
+    )
 
 
 def has_negation(text: str) -> bool:
     """Whether a text prompt says that something is absent."""
-    return any(is_negated for _, is_negated in _clauses(text.lower()))
+    return any(is_negated for _, is_negated in _split_clauses(text.lower()))
 
 
-def _clauses(text: str) -> Iterator[tuple[str, bool]]:
-    """Each clause of a lower-case text without its negation, and whether it is negated."""
+def _split_clauses(text: str) -> Iterator[tuple[str, bool]]:
+    """Yield each clause of a lower-case text with its negation words removed, and whether it was negated."""
     pieces, is_negated = CONJUNCTION.split(text), False
     for conjunction, clause in zip([None, *pieces[1::2]], pieces[::2], strict=True):
         if clause:
             continues = conjunction in ("or", "nor") or (conjunction != "but" and ALSO_REMOVED.fullmatch(clause))
             is_negated = bool(NEGATION.search(clause) or (is_negated and continues))
-            yield _without(clause, NEGATION), is_negated
+            yield _remove_matches(clause, NEGATION), is_negated
 
 
-def _request(clause: str, is_negated: bool) -> Request:
-    """The named edit of a clause, or the clause as a prompt. An affirmed one with a subject describes a picture."""
-    phrase = _without(clause.replace("-", " "), FILLER, *([SUBJECT] if is_negated else []))
+def _parse_clause(clause: str, is_negated: bool) -> Request:
+    """Return the edit that a clause names, or else a prompt. An affirmed clause with a subject is a prompt."""
+    phrase = _remove_matches(clause.replace("-", " "), FILLER, *([SUBJECT] if is_negated else []))
     for pattern, affirmed, negated in SYNONYMS:
         if re.fullmatch(pattern, phrase) and (request := negated if is_negated else affirmed):
             return request
     return Request(phrase, is_prompt=True, sign=-1) if is_negated else Request(clause, is_prompt=True)
 
 
-def _without(text: str, *patterns: re.Pattern[str]) -> str:
+def _remove_matches(text: str, *patterns: re.Pattern[str]) -> str:
     for pattern in patterns:
         text = pattern.sub(" ", text)
     return " ".join(text.split())

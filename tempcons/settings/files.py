@@ -1,4 +1,4 @@
-"""Reads YAML files as any editor saves them, and explains in one line those that can't be read."""
+"""A tolerant YAML reader for Hydra, with one-line errors for files that can't be parsed."""
 
 import re
 from itertools import takewhile
@@ -13,15 +13,15 @@ from omegaconf._utils import get_yaml_loader
 
 from tempcons.errors import ConfigError
 
-# Groups whose files hold settings of the whole program.
-WHOLE = ("experiment", "local", "recipe")
+# Config groups whose files default to ``# @package _global_``.
+GLOBAL_GROUPS = ("experiment", "local", "recipe")
 
 
 class FileConfigSource(file_config_source.FileConfigSource):
-    """Hydra's reader, for files with a byte-order mark, a ``---`` or a comment above ``# @package`` too.
+    """Hydra's file source, extended to find ``# @package`` below a byte-order mark, a ``---`` or a comment.
 
-    Hydra overlooks that line there, and ignores the settings in silence. Files of ``WHOLE`` do without it. Names may
-    end with ``.yml``. Experiments may lie in ``experiments/`` next to ``conf/`` too, as those of earlier releases do.
+    Hydra misses that line there and silently ignores the settings. Files in ``GLOBAL_GROUPS`` may omit it. File names
+    may end in ``.yml``. As in earlier releases, experiments may also be in ``experiments/`` next to ``conf/``.
     """
 
     def is_config(self, config_path: str) -> bool:
@@ -29,48 +29,48 @@ class FileConfigSource(file_config_source.FileConfigSource):
 
     def load_config(self, config_path: str) -> ConfigResult:
         path = self._file(config_path)
-        settings, header = read_settings(path), header_of(path.read_text("utf-8-sig"))
-        if not header and config_path.split("/")[0] in WHOLE:
+        settings, header = read_settings(path), package_header(path.read_text("utf-8-sig"))
+        if not header and config_path.split("/")[0] in GLOBAL_GROUPS:
             header = "# @package _global_"
         return ConfigResult(self.provider, self.full_path(), settings, self._get_header_dict(header))
 
     def _file(self, config_path: str) -> Path:
         name = re.sub(r"\.ya?ml$", "", config_path)
         names = [name, f"../{name.replace('/', 's/')}"] if name.startswith("experiment/") else [name]
-        files = [Path(self.path, f"{each}.{ending}") for each in names for ending in ("yaml", "yml")]
+        files = [Path(self.path, f"{stem}.{suffix}") for stem in names for suffix in ("yaml", "yml")]
         return next(filter(Path.is_file, files), files[0])
 
 
-# The first class of this name stays when Hydra registers its own.
+# Hydra keeps the first registered class of this name, so ours takes precedence over its own.
 SourcesRegistry.instance().register(FileConfigSource)
 
 
-def header_of(text: str) -> str:
-    """The line ``# @package ...`` above the settings, or nothing."""
+def package_header(text: str) -> str:
+    """Return the ``# @package ...`` line above the settings, or an empty string."""
     above = takewhile(lambda line: re.match(r"\s*(#|(---)?\s*$)", line), text.splitlines())
     return next((line for line in above if re.match(r"\s*#\s*@package\s", line)), "")
 
 
 def read_settings(path: Path) -> DictConfig:
-    """The settings in a file.
+    """Read a YAML file of settings.
 
     Raises:
-        ConfigError: they can't be read; it names the line.
+        ConfigError: the file can't be parsed. The message names the line.
     """
     content = path.read_bytes()
     try:
-        text = content.decode("utf-8-sig").rstrip()  # what is open at the end is on its last line
-        found = yaml.load(text, Loader=get_yaml_loader())
+        text = content.decode("utf-8-sig").rstrip()  # so that an unclosed bracket is reported on the last line
+        settings = yaml.load(text, Loader=get_yaml_loader())
     except UnicodeDecodeError as error:
         line = content[: error.start].count(b"\n") + 1
         raise ConfigError("config", f"{path}, line {line}: not UTF-8", "save it with that encoding") from error
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         has_tab = "\t" in "".join(text.splitlines()[line - 1 : line])
-        remedy = "indent with blanks instead of tabs" if has_tab else "settings are NAME: VALUE, indented with blanks"
+        remedy = "indent with spaces instead of tabs" if has_tab else "settings are NAME: VALUE, indented with spaces"
         raise ConfigError("config", f"{path}, line {line}: {error.problem}", remedy) from error
     except yaml.YAMLError as error:  # characters that YAML forbids
         raise ConfigError("config", f"{path}: {str(error).splitlines()[0]}", "save it as plain text") from error
-    if not isinstance(found, dict | None):
-        raise ConfigError("config", f"{path} holds no settings", "they are NAME: VALUE, one a line")
-    return OmegaConf.create(found or {})
+    if not isinstance(settings, dict | None):
+        raise ConfigError("config", f"{path} holds no settings", "write one NAME: VALUE per line")
+    return OmegaConf.create(settings or {})

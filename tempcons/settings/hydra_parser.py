@@ -7,12 +7,12 @@ from hydra._internal.utils import get_args_parser
 
 
 def parser_without_help_check() -> argparse.ArgumentParser:
-    """Hydra's parser, built while argparse doesn't validate help texts. Hydra formats its help itself."""
+    """Build Hydra's parser with argparse's help validation disabled. Hydra formats its help itself."""
     argparse.ArgumentParser._check_help = lambda parser, action: None  # type: ignore[attr-defined]
     try:
         return get_args_parser()
     finally:
-        del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # the base class's applies again
+        del argparse.ArgumentParser._check_help  # type: ignore[attr-defined]  # restores the inherited method
 
 
 def patch_hydra_parser() -> None:

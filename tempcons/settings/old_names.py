@@ -1,4 +1,4 @@
-"""Names of earlier releases that still work, and their names of today."""
+"""Backward compatibility: the names of earlier releases, mapped to the current ones."""
 
 import re
 import sys
@@ -12,18 +12,18 @@ from typing import Any
 
 import yaml
 
-# Settings, as patterns for how they begin.
+# Renamed settings. The keys are patterns that match the start of an argument.
 SETTINGS = {
     r"anchors\.window": "anchor_window",
     "compare=false": "~compare",
     r"edit\.embedded\.strength": "edit.strength",
     r"edit\.embedded\.": "edit.mobile.",
-    r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no edit's file has it now
+    r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no file in conf/edit defines it now
     r"family\.flow\.asset": "family.flow.weights",
     "hardware": "trainer",
     r"inversion\.pivotal\.lambda_perceptual": "inversion.pivotal.lambda_lpips",
 }
-# Settings that are constants now, or that nothing depends on any more; and a download.
+# Removed settings, and one removed download. They are accepted and ignored.
 GONE = re.compile(
     r"""align\.(detector|min_face_px)
     |edit\.(refine|embedded\.(draws|teach)|(embedded|mobile|ffhq)\.(expression|moves|tuning))
@@ -35,7 +35,7 @@ GONE = re.compile(
     |trainer\.(compile|side_process|strategy)""",
     re.VERBOSE,
 )
-# Choices by setting; among several too, as in edit=happy,angry or edit.stack=[happy:0.5,beard].
+# Renamed values, by setting. They are also replaced in lists, as in edit=happy,angry or edit.stack=[happy:0.5,beard].
 CHOICES = {
     "compare": {"true": "paper"},
     "edit": {"age": "older", "happy": "smile", "latent_transformer_smiling": "latent_transformer_smile"},
@@ -45,8 +45,8 @@ CHOICES = {
     "phase": {"stitch": "full"},
     "trainer": {"80gb": "24gb", "auto": "default"},
 }
-ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # no word of a text
-# On the default family, the method that learns noise was called pivotal tuning, as the one of family=ffhq is.
+ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # a whole value, not a word of a text prompt
+# The default family's noise fitting used to be called pivotal tuning, a name that only family=ffhq keeps.
 LEARNED_NOISE = {
     "inversion=pti(_ffhq)?": "inversion=joint",
     r"inversion\.pivotal\.(noise_|(?=finest_|lambda_l2|lambda_lpips|steps))": "inversion.noise.",
@@ -58,11 +58,11 @@ OFFICIAL = re.compile("family=.*ffhq|experiment=.*ravdess")  # arguments that ch
 LOOKS = {"nada_disney_princess": "nada_pixar", "nada_elf": "nada_pixar", "nada_zombie": "nada_sketch"}
 # Arguments of python -m tempcons.sweep.
 SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
-# Files that said how a job of a sweep ended; status.json now.
+# Files that recorded how a sweep's job ended, replaced by status.json.
 ENDS = {"done.json": "done", "failed.json": "failed"}
-# Modules that notebooks import.
+# Modules that old notebooks import; sweep/old_notebooks.py implements them.
 MODULES = ("tempcons.schema", "tempcons.sweep.folder", "tempcons.sweep.pareto", "tempcons.sweep.table")
-# Modules that have moved, or whose work another does now; both without "tempcons.".
+# Moved or replaced modules, without the prefix "tempcons.".
 MOVED = {
     "allocator": "runtime.allocator",
     "cli": "settings.cli",
@@ -85,21 +85,21 @@ MOVED = {
     "time_left": "runtime.time_left",
     "weights_command": "commands.weights",
 }
-# Modules that are gone, and what does their work.
+# Removed modules, and the successor that the import error names.
 SUCCESSORS = {"tempcons.editing.teach": "tempcons.editing.kept_noise"}
 
 
 class _Alias(Loader):
-    """Imports a module of ``MOVED`` as the very module of today."""
+    """A loader that makes an old name in ``MOVED`` an alias of the current module."""
 
     def exec_module(self, module: ModuleType) -> None:
         sys.modules[module.__name__] = import_module(f"tempcons.{MOVED[module.__name__.removeprefix('tempcons.')]}")
 
 
 def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
-    """Where Python finds the modules of ``MOVED`` and ``MODULES``; tempcons/__init__.py makes it ask here."""
+    """Find a module of ``MOVED`` or ``MODULES``. tempcons/__init__.py adds this module to ``sys.meta_path``."""
     if name in SUCCESSORS:
-        raise ModuleNotFoundError(f"{name} is gone; {SUCCESSORS[name]} came instead", name=name)
+        raise ModuleNotFoundError(f"{name} was replaced by {SUCCESSORS[name]}", name=name)
     if name.startswith("tempcons.") and name.removeprefix("tempcons.") in MOVED:
         return ModuleSpec(name, _Alias())
     code = str(Path(__file__).parents[1] / "sweep" / "old_notebooks.py")
@@ -112,36 +112,36 @@ def is_gone(argument: str) -> bool:
 
 
 def without_gone(settings: dict[str, Any], group: str = "") -> dict[str, Any]:
-    """Settings, also of files of earlier releases, without those that changed nothing; a line on stderr names them."""
+    """Drop removed settings, which old YAML files may still contain, and name each on stderr."""
     kept = {}
     for name, value in settings.items():
         if is_gone(f"{group}{name}"):
-            print(f"{group}{name} changes nothing now", file=sys.stderr)
+            print(f"{group}{name} is ignored now", file=sys.stderr)
         else:
             kept[name] = without_gone(value, f"{group}{name}.") if isinstance(value, dict) else value
     return kept
 
 
 def renew(arguments: Iterable[str]) -> list[str]:
-    """``setting=value`` by their names of today; a line on stderr says what has changed."""
-    found, arguments = [], list(arguments)
+    """Translate ``setting=value`` arguments to the current names, and report each change on stderr."""
+    renewed, arguments = [], list(arguments)
     renamed = SETTINGS | (PIVOTAL_TUNING if any(map(OFFICIAL.match, arguments)) else LEARNED_NOISE)
     for typed in arguments:
         argument = _renew(typed, renamed)
         if argument != typed:
-            print(f"{typed} is {argument} now" if argument else f"{typed} changes nothing now", file=sys.stderr)
-        found += [argument] if argument else []
-    return found
+            print(f"{typed} is {argument} now" if argument else f"{typed} is ignored now", file=sys.stderr)
+        renewed += [argument] if argument else []
+    return renewed
 
 
 def _renew(argument: str, renamed: dict[str, str]) -> str:
-    """One argument by its name of today; empty if it no longer has an effect."""
+    """Translate one argument to its current name. Return an empty string if the setting was removed."""
     if is_gone(argument):
         return ""
     for old, new in renamed.items():
-        if found := re.match(rf"(\+*){old}", argument):
-            added = "++" if found[1] else ""  # what had to be added may be there now
-            argument = added + new + argument[found.end() :] if new else ""
+        if match := re.match(rf"(\+*){old}", argument):
+            prefix = "++" if match[1] else ""  # a setting that needed "+" may exist now
+            argument = prefix + new + argument[match.end() :] if new else ""
     name, equals, value = argument.partition("=")
     choices = CHOICES.get(name.removesuffix(".stack"), {})
     value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
@@ -158,9 +158,9 @@ def nearest_look(edit: dict[str, Any], family: str) -> dict[str, Any]:
 
 
 def nearest_inversion(inversion: dict[str, Any], family: str, files: Path) -> dict[str, Any]:
-    """Settings of an inversion; of pivotal tuning, which only family=ffhq has, those of the default in ``files``."""
+    """Replace pivotal tuning, which only family=ffhq supports, by the default inversion in the folder ``files``."""
     if family == "ffhq" or inversion.get("name") != "pti":
         return inversion
     print("inversion=pti needs family=ffhq now; inversion=joint takes its place", file=sys.stderr)
-    found: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text(encoding="utf-8"))
-    return found
+    default: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text(encoding="utf-8"))
+    return default

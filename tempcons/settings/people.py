@@ -5,43 +5,45 @@ from typing import Any
 
 from tempcons.errors import ConfigError
 
-SHARED = ("strength", "from", "to", "fade")  # of edit, which people have in common
+SHARED = ("strength", "from", "to", "fade")  # settings of ``edit`` that apply to all people
 PERSON = re.compile(r"(?P<edits>[^@]+)(@(?P<x>\d+)x(?P<y>\d+))?")
 
 
 def settings_per_person(composed: dict[str, Any]) -> list[dict[str, Any]]:
-    """The composed settings for each person in turn; as they are without ``people``.
+    """Return the composed settings for each person. Without ``people``, return the input as the only entry.
 
     Raises:
-        ConfigError: an entry that can't be read, or settings that are for a single face.
+        ConfigError: an entry is malformed, or other settings support only a single face.
     """
     people = composed.get("people")
     if people is None:
         return [composed]
     if composed["phase"] != "full" or composed["align"]["landmarks_path"]:
-        remedy = "it needs phase=full, and finds the faces itself: align.landmarks_path=null"
+        remedy = "it needs phase=full and align.landmarks_path=null"
         raise ConfigError("config", f"people = {people}", remedy)
     if not isinstance(people, list) or not people:
         raise ConfigError("config", f"people = {people!r}", "a list expected, such as people=[smile,older]")
-    return [_person(composed, number, str(text)) for number, text in enumerate(people)]
+    return [_person_settings(composed, number, str(text)) for number, text in enumerate(people)]
 
 
-def _person(composed: dict[str, Any], number: int, text: str) -> dict[str, Any]:
-    """Settings for ``smile``, ``smile+beard:0.5``, or ``smile@320x180``: the face at that place, in px."""
-    found = PERSON.fullmatch(text)
-    if found is None:
-        raise ConfigError("config", f"people: {text!r}", "an edit, smile+beard:0.5, or smile@320x180 by place")
+def _person_settings(composed: dict[str, Any], number: int, text: str) -> dict[str, Any]:
+    """Parse one entry: ``smile``, ``smile+beard:0.5``, or ``smile@320x180`` for the face at that pixel."""
+    match = PERSON.fullmatch(text)
+    if match is None:
+        raise ConfigError(
+            "config", f"people: {text!r}", "an edit, smile+beard:0.5, or smile@320x180 for the face at that pixel"
+        )
     align = {**composed["align"], "face": number}
-    if found["x"]:
-        align["face_box"] = face_box_at(int(found["x"]), int(found["y"]))
-    if align["on_missing"] == "error":  # people come and go
+    if match["x"]:
+        align["face_box"] = face_box_at(int(match["x"]), int(match["y"]))
+    if align["on_missing"] == "error":  # people may enter and leave the frame
         align["on_missing"] = "keep_original"
     shared = {name: composed["edit"][name] for name in SHARED if name in composed["edit"]}
-    edit = {**shared, "name": "stack", "description": "", "stack": found["edits"].split("+")}
-    # A look's colours are for one face, not for the frame that others share.
+    edit = {**shared, "name": "stack", "description": "", "stack": match["edits"].split("+")}
+    # A style must not recolour the whole frame, which other people share.
     return {**composed, "align": align, "edit": edit, "stitch": {**composed["stitch"], "recolour": False}}
 
 
 def face_box_at(x: int, y: int) -> list[float]:
-    """``align.face_box`` for the face at a point."""
+    """Return the ``align.face_box`` that selects the face at a pixel."""
     return [x - 1.0, y - 1.0, x + 1.0, y + 1.0]

@@ -1,4 +1,4 @@
-"""What a text prompt may be: its length and its characters, checked before any network or parser reads it."""
+"""Validation of a text prompt's length and characters, before any parser or network reads it."""
 
 import unicodedata
 
@@ -6,7 +6,7 @@ from tempcons.errors import ConfigError
 
 MAX_LENGTH = 1000  # characters of a text; text encoders read about 50 words
 MAX_LIST_LENGTH = 20_000  # characters of a setting with several texts: a sweep, a stack, or people
-SHOWN = 8  # unknown characters that an error lists
+MAX_LISTED = 8  # unknown characters that an error lists
 
 
 def check_length(setting: str, text: str, limit: int = MAX_LENGTH) -> None:
@@ -20,18 +20,18 @@ def check_characters(text: str) -> None:
     """Raise ConfigError unless a text has words, all in Latin letters: SigLIP's tokenizer was trained on English."""
     unknown = [character for character in dict.fromkeys(text) if not _is_known(character)]
     if unknown:
-        raise unknown_to_tokenizer(text, " ".join(filter(str.isprintable, unknown[:SHOWN])) or ascii(unknown[0]))
+        raise unknown_to_tokenizer(text, " ".join(filter(str.isprintable, unknown[:MAX_LISTED])) or ascii(unknown[0]))
     if not any(character.isalnum() for character in text):
         raise unknown_to_tokenizer(text, "any word")
 
 
 def unknown_to_tokenizer(text: str, part: str) -> ConfigError:
-    """The error for a text of which the tokenizer can't read a ``part``."""
+    """Build the error for a ``part`` of a text that the tokenizer can't encode."""
     finding = f"the text model's tokenizer doesn't know {part} in {text[:60]!r}"
     return ConfigError("edit", finding, "write the text in English words, without emoji")
 
 
 def _is_known(character: str) -> bool:
-    """Latin letters and their accents; blanks and punctuation, which the tokenizer drops."""
+    """Accept Latin letters and accents, and whitespace and punctuation, which the tokenizer drops."""
     is_dropped = character.isspace() or unicodedata.category(character).startswith("P")
     return character.isascii() or is_dropped or unicodedata.name(character, "").startswith(("LATIN", "COMBINING"))

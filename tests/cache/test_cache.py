@@ -51,7 +51,7 @@ def test_a_run_that_waits_for_another_says_so(tmp_path, caplog):
     threading.Thread(target=hold).start()
     held.wait()
     with locked(tmp_path / "a.lock", "clip"):
-        assert "clip: another run is making the same; waiting for it" in caplog.text
+        assert "clip: another run is computing this stage; waiting for it" in caplog.text
 
 
 def test_a_step_is_made_once(tmp_path):

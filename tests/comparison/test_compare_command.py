@@ -100,9 +100,9 @@ def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monk
         (["talk", "square"], "another shape"),
         (["talk", "steady/000.png"], "a single picture"),
         (["talk", "steady", "clip.start=50"], "0 of the chosen frames of talk are in all videos: steady shows 0 to 9"),
-        (["talk", "steady", "edit=smile"], "no setting of this command"),
+        (["talk", "steady", "edit=smile"], "nor a setting of this command"),
         (["talk", "steady", "align.face=all"], "one face is scored at a time"),
-        (["talk", "steady", "steady"], "give each one of its own"),
+        (["talk", "steady", "steady"], "give each a unique name"),
         (["--names", "source", "--", "talk", "steady"], "other than 'source'"),
     ],
 )

@@ -39,7 +39,7 @@ def test_flags():
     assert expand_arguments(["seed=0", "-m", "alpha=1,2"])[0] == "-m"
     assert "edit=stack" in expand_arguments(["edit.stack=[smile,beard]"])
     assert expand_arguments(["edit=stack", "edit.stack=[smile]"]).count("edit=stack") == 1
-    with pytest.raises(ConfigError, match="edit=smile next to"):
+    with pytest.raises(ConfigError, match="edit=smile conflicts with"):
         expand_arguments(["edit=smile", "edit.stack=[beard]"])
     with pytest.raises(ConfigError, match="--dry-run of a sweep"):
         expand_arguments(["-m", "--dry-run"])
@@ -227,7 +227,7 @@ def test_a_text_is_one_value_in_a_sweep_too(typed, texts):
 def test_an_offered_remedy_can_be_pasted(argument):
     with pytest.raises(ConfigError) as error:
         compose([argument])
-    [pasted] = re.findall(r"quote[^:]*: (.+?)(?:, or for a job.*)?$", error.value.hint)
+    [pasted] = re.findall(r"quote[^:]*: (.+?)(?:, or add --multirun.*)?$", error.value.hint)
     assert compose(shlex.split(pasted)).output.root == argument.partition("=")[2]
 
 

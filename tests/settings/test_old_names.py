@@ -70,7 +70,7 @@ def test_the_strength_of_an_edit_has_one_name(capsys):
 
 
 def test_a_module_that_is_gone_names_its_successor():
-    with pytest.raises(ModuleNotFoundError, match=r"kept_noise came instead"):
+    with pytest.raises(ModuleNotFoundError, match=r"replaced by .*kept_noise"):
         importlib.import_module("tempcons.editing.teach")
 
 

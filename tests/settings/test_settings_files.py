@@ -48,7 +48,7 @@ def test_a_short_ending_is_one_too(tmp_path) -> None:
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        (b"# @package _global_\nrender:\n\tcrf: 18\n", r"saved\.yaml, line 3: .*; indent with blanks instead of tabs"),
+        (b"# @package _global_\nrender:\n\tcrf: 18\n", r"saved\.yaml, line 3: .*; indent with spaces instead of tabs"),
         (TEXT.encode("utf-16"), r"saved\.yaml, line 1: not UTF-8; save it"),
         (TEXT.encode("cp1252"), r"saved\.yaml, line 3: not UTF-8; save it"),
         (b"lambda_r: 3\nlambda_r: 4\n", r"saved\.yaml, line 2: found duplicate key"),

@@ -1,7 +1,7 @@
-# Every job a process of its own on this machine, all at once: what submitit_slurm does, without Slurm.
-# With GPUs each job takes one for itself, whatever gpus_per_node says; jobs beyond their number wait.
+# Run all jobs at once as local processes: like submitit_slurm, without Slurm.
+# Each job gets its own GPU, if there are any, regardless of gpus_per_node; further jobs wait for a free one.
 _target_: hydra_plugins.hydra_submitit_launcher.submitit_launcher.LocalLauncher
-# No folder for each job (%j): submitit creates that after it has started the job, which fails if it gets there first.
+# No per-job folder (%j): submitit creates it only after starting the job, which fails if it needs the folder sooner.
 submitit_folder: ${hydra.sweep.dir}/.submitit
 # a job is stopped after this long
 timeout_min: 240

@@ -1,8 +1,8 @@
-# A search for the front between the warping error and the distance to the direct edit:
+# Search for the Pareto front of the warping error and the distance to the direct edit:
 #   train.py -m hydra/sweeper=pareto 'lambda_r=tag(log,interval(20,500))' 'alpha=interval(0.01,0.15)' \
 #     'sweep.objectives=[e_warp,distance]'
-# The seed makes the search repeatable: started again with the same command it asks for the same jobs, and
-# finished ones are not run again. For n_jobs > 1 take a launcher that runs several.
+# The seed makes the search repeatable: the same command proposes the same jobs, and skips the finished ones.
+# n_jobs > 1 needs a parallel launcher.
 _target_: hydra_plugins.hydra_optuna_sweeper.optuna_sweeper.OptunaSweeper
 sampler:
   _target_: optuna.samplers.NSGAIISampler
