@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from tempcons.cache import Cache
@@ -24,3 +24,7 @@ class Context:
     seed: int = 0  # seeds initial weights, the order of frames and pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
     metrics_every: int = 0  # epochs between measurements of E_warp and LPIPS during a phase; 0 disables them
+
+    def without_logging(self) -> Context:
+        """Return a context whose phases log no training curves, for work other than the run's main edit."""
+        return replace(self, loggers=lambda phase: [], metrics_every=0)

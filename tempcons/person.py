@@ -12,10 +12,8 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.compositing.composite import composite
-from tempcons.compositing.keyframes import PER_SCENE, select_keyframes
 from tempcons.compositing.layers import Layer, LayerSource, make_layer
-from tempcons.compositing.propagation import dense_keyframes
-from tempcons.compositing.settings import LayerSpec, StitchConfig
+from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
@@ -25,8 +23,6 @@ from tempcons.family import Family
 from tempcons.inversion.invert import invert
 from tempcons.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
-
-DRAFT_SPARSER = 3.0  # factor on the keyframe spacing of a draft's replacement layer
 
 
 @dataclass(frozen=True)
@@ -73,6 +69,7 @@ class EditedPerson(NamedTuple):
     clip: Clip
     layers: list[Layer]  # from the bottom to the top
     keyframes: Rendered  # of the lowest layer that the user asked for
+    sources: list[LayerSource]  # the inputs of each layer
 
 
 def invert_person(config: Config, clip: Clip, context: Context) -> Person:
@@ -86,18 +83,6 @@ def invert_person(config: Config, clip: Clip, context: Context) -> Person:
     aligned = align(clip, settings, context)
     latents = invert(aligned, config.inversion, context, config.draft)
     return Person(clip, aligned, latents, context.family, lambda: estimate_geometry(clip, aligned, context.cache))
-
-
-def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
-    """Indices of the aligned frames that a run renders for a layer."""
-    every = np.arange(len(person.aligned.frame_ids))
-    if config.renders_every_frame:
-        return every
-    if spec.kind == "replacement":
-        chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPARSER if config.draft else 1.0)
-    else:
-        chosen = select_keyframes(person.geometry, 1 if config.draft else PER_SCENE)
-    return np.union1d(chosen, every[person.aligned.frame_ids == config.anchor])
 
 
 def edit_person(
@@ -121,11 +106,18 @@ def edit_person(
     Raises:
         TempconsError: the edit can't be applied to this face.
     """
-    layers, keyframes = [], []
+    layers, keyframes, sources = [], [], []
     for planned in plan_layers(edit, stitch, person.probe):
         rendered = render(planned)
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick, memory))
         keyframes.append(rendered)
+        sources.append(source)
     main = next(candidate for candidate, layer in zip(keyframes, layers, strict=True) if not layer.makes_room)
-    return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main)
+    return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main, sources)
+
+
+def without_phases(edited: EditedPerson, config: Config, background: Clip, context: Context) -> Clip:
+    """Composite the ablation of an edit: the same keyframes, with layers baked from their direct edit."""
+    layers = [make_layer(replace(source, last=source.edited), config.stitch, context) for source in edited.sources]
+    return composite(background, edited.sources[0].geometry.aligned.frame_ids, layers, config.edit.span)

@@ -109,7 +109,9 @@ def test_half_precision_is_close_to_single_precision(base):
 
 
 def test_identity_is_measured_if_asked_for(base, monkeypatch):
-    monkeypatch.setattr(pipeline, "load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3))))
+    monkeypatch.setattr(
+        "tempcons.stages.job.load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3)))
+    )
     folder = base.run("identity", "phase=direct", "metrics.identity=true")
     assert read(folder, "metrics.json")["direct"].keys() >= {"tl_id", "tg_id"}
     assert "facenet-vggface2" in [network["name"] for network in read(folder, "manifest.json")["weights"]]
@@ -199,7 +201,7 @@ def test_a_setting_invalidates_the_first_stage_that_reads_it(base, setting, step
 @pytest.mark.parametrize("edit", ["older", "surprised", "nada_sketch"])
 def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monkeypatch):
     rows = read(base.run(f"{edit}_ablated", f"edit={edit}"), "metrics.json")["full_frames"]
-    monkeypatch.setattr(pipeline, "run_phases", lambda *arguments: {})
+    monkeypatch.setattr("tempcons.stages.keyframes.run_phases", lambda *arguments: {})
     skipped = read(base.run(f"{edit}_skipped", f"edit={edit}"), "metrics.json")["full_frames"]
     assert list(rows) == ["source", "direct", "result"]
     assert rows["direct"] == skipped["result"] != rows["result"]

@@ -146,7 +146,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
         edits.append(edit(*arguments))
         return edits[-1]
 
-    with pretended_gpu(), patch.object(pipeline, "edit", record_edit):
+    with pretended_gpu(), patch("tempcons.stages.keyframes.edit", record_edit):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (

@@ -20,7 +20,7 @@ from tempcons.family import load_family
 from tempcons.frames import Frames
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.person import invert_person
-from tempcons.pipeline import run_person
+from tempcons.stages.people import composite_person
 from tempcons.video.clip import read_clip
 
 SETTINGS = "clip.stride=6", "inversion=encoder", "draft=true", "trainer=cpu"
@@ -41,7 +41,7 @@ def person(context):
 
 def edited_frames(person, context, edit):
     config = replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct")
-    return run_person(config, person, person.clip, context).clip.frames
+    return composite_person(config, person, person.clip, context).clip.frames
 
 
 def scores(person, frames):

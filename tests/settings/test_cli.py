@@ -184,7 +184,7 @@ def test_a_dry_run_names_the_first_step_to_make(run, tmp_path):
     assert "clip: not in the cache" in run("--dry-run").out
     assert run().code == 0
     before = sorted(tmp_path.rglob("*"))
-    assert "all steps are in the cache" in run("--dry-run").out
+    assert "all stages are in the cache" in run("--dry-run").out
     assert "edit: not in the cache" in run("--dry-run", "edit=beard").out
     assert sorted(tmp_path.rglob("*")) == before
 

@@ -52,7 +52,7 @@ COMMANDS = """
 
 @pytest.mark.parametrize("command", list(map(str.strip, COMMANDS.strip().splitlines())))
 def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, capsys):
-    monkeypatch.setattr("tempcons.pipeline.prepare_run", lambda config, folder: torch.device("cpu"))
+    monkeypatch.setattr("tempcons.stages.job.prepare_run", lambda config, folder: torch.device("cpu"))
     ended = train([*command.split(), "--dry-run", f"output.cache={tmp_path}"], capsys)
     assert ended.code == 0 and "clip: not in the cache" in ended.out, ended.err
 

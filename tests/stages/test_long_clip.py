@@ -13,7 +13,7 @@ import tempcons
 from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.filters.file import load_filter
-from tempcons.long_clip import choose_excerpt
+from tempcons.stages.long_clip import choose_excerpt
 from tempcons.video.clip import read_clip
 from tempcons.video.read import probe, read_pyav
 

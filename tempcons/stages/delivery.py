@@ -1,0 +1,73 @@
+"""Writing the outputs of a run: the edited video or photo, the filter, and the report."""
+
+import logging
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+import numpy as np
+
+from tempcons.cache import write_json
+from tempcons.filters.from_run import save_run_filter
+from tempcons.report.report import Run, print_tables, provenance, write_report
+from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.stages.job import Job
+from tempcons.stages.people import PersonEdit, composited_clip
+from tempcons.video.output import Targets, save_photo, write_edited, write_full
+
+log = logging.getLogger(__name__)
+
+
+def deliver(edits: Sequence[PersonEdit], job: Job) -> dict[str, Path]:
+    """Write the edited video or photo and the first person's filter, and return the files by name.
+
+    A dry run writes nothing, and neither does a run that ends with the aligned crops.
+    """
+    config, person, first = job.config, edits[0].person, edits[0].composited
+    if first is None or config.dry_run:
+        return {}
+    targets, title = Targets(job.folder), f"{config.edit.name}, draft" if config.draft else config.title
+    if job.is_photo:
+        files = save_photo(targets, composited_clip(edits, job), config.render)
+    elif job.excerpt is None:
+        files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
+    else:
+        edit = job.excerpt.edit_for_whole_clip(first.layers, person.aligned, config.edit.span)
+        with opencv_in_one_thread():
+            files = write_edited(targets, job.excerpt.whole, edit, config.render, title, config.draft)
+    longest_scene = int(np.argmax([len(scene) for scene in person.aligned.scenes]))
+    weights = provenance(config, job.clip, job.context)["weights"]
+    files |= save_run_filter(job.folder, config.edit.name, first.layers, longest_scene, weights)
+    if not job.is_direct:
+        log.info("%s is finished; now it is measured", files["full"])
+    return files
+
+
+def save_report(
+    report: Run | None, edits: Sequence[PersonEdit], files: Mapping[str, Path], job: Job
+) -> dict[str, Path]:
+    """Write the report and log the results, and return ``files`` with the new ones. A photo or draft has no report.
+
+    ``manifest.json`` is written in either case.
+    """
+    if report is None:
+        manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
+        write_json(job.folder / "manifest.json", manifest)
+        return dict(files)
+    phase_folders = {name: phase.folder for name, phase in edits[0].keyframes.phases.items()}
+    job.run_log.log_epochs(phase_folders, job.context.cache.reused)
+    all_files = write_report(job.folder, report, files)
+    job.run_log.log_results(report.result, all_files)
+    return all_files
+
+
+def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:
+    """Print the metrics, and the paths of the main outputs."""
+    if report is not None:
+        print_tables(report)
+        print(f"video: {files.get('full', files['side_by_side'])}\nreport: {job.folder / 'report.html'}")
+    elif job.is_photo:
+        print(f"picture: {files['full']}")
+    else:
+        print(
+            f"draft: {files['full']}\nRun the same command without draft=true for the final video; it reuses the codes"
+        )

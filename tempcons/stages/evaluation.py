@@ -1,0 +1,61 @@
+"""Evaluating a run: the aligned keyframes against baselines, and the composited video against its ablation."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from tempcons.baselines.controls import controls
+from tempcons.config import Config
+from tempcons.context import Context
+from tempcons.frames import Frames
+from tempcons.metrics.evaluate import measure
+from tempcons.metrics.full_frames import Metrics
+from tempcons.metrics.identity import with_identity
+from tempcons.person import without_phases
+from tempcons.report.full_frames import compare_composited
+from tempcons.report.report import Run, StepResults, collect_report
+from tempcons.results import Edited, Latents
+from tempcons.stages.job import Job
+from tempcons.stages.keyframes import measured_part, run_phases
+from tempcons.stages.people import PersonEdit, composited_clip
+
+
+def evaluate(edits: Sequence[PersonEdit], job: Job) -> Run | None:
+    """Measure the first person's edit, and return the contents of the report. Photos and drafts are not measured."""
+    if job.is_direct:
+        return None
+    results = evaluate_keyframes(edits[0], job)
+    composited = evaluate_composited(results, edits, job) if job.composites else {}
+    return collect_report(job.config, results, composited, job.context)
+
+
+def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
+    """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
+    config, context = edit.config, job.context
+    edited, phases = measured_part(edit.keyframes, config)
+    videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
+    baselines = run_baselines(config, edited, edit.person.latents, context.without_logging())
+    measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
+    metrics = measure(edited, measured, context)
+    if job.face_network is not None:
+        device = context.family.device
+        metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
+    return StepResults(edit.person, edited, phases, {**baselines, **videos}, metrics)
+
+
+def evaluate_composited(results: StepResults, edits: Sequence[PersonEdit], job: Job) -> dict[Path, Metrics]:
+    """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
+    direct, context = job.clip, job.context.without_logging()
+    for config, _, _, composited in edits:
+        assert composited is not None
+        direct = without_phases(composited, config, direct, context)
+    return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, job.context)
+
+
+def run_baselines(config: Config, edited: Edited, latents: Latents, context: Context) -> dict[str, Frames]:
+    """Run the baselines and the recipe in ``config.compare``, and return their frames by name."""
+    videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
+    if config.compare is not None:
+        phase = "both" if config.phase == "direct" else config.phase
+        *_, last = run_phases(phase, edited, config.compare, context).values()
+        videos[f"recipe_{config.compare.recipe}"] = last.frames
+    return videos

@@ -1,0 +1,77 @@
+"""Setting up a run: checks, the clip, the networks, the cache and the loggers."""
+
+import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from tempcons.cache import Cache
+from tempcons.config import Config
+from tempcons.context import Context
+from tempcons.editing.words import log_prompts
+from tempcons.family import load_family
+from tempcons.metrics.identity import FaceNetwork, load_face_network
+from tempcons.preflight import explain_memory, prepare_run, time_left
+from tempcons.results import Clip
+from tempcons.stages.long_clip import Excerpt, choose_excerpt
+from tempcons.training.run_log import RunLog
+from tempcons.video.clip import read_clip
+
+log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True)
+class Job:
+    """The inputs and resources of one run."""
+
+    config: Config
+    folder: Path  # for the outputs
+    clip: Clip  # the frames to invert: the whole clip, or the excerpt of a long one
+    excerpt: Excerpt | None
+    context: Context
+    run_log: RunLog
+    face_network: FaceNetwork | None  # for the identity metrics, if they are enabled
+
+    @property
+    def is_photo(self) -> bool:
+        """Whether the input has a single frame."""
+        return len(self.clip.frames) == 1
+
+    @property
+    def is_direct(self) -> bool:
+        """Whether the direct edit is delivered without phases or metrics, as for a photo or a draft."""
+        return self.is_photo or self.config.draft
+
+    @property
+    def composites(self) -> bool:
+        """Whether the edit is composited into the source. Otherwise the run ends with the aligned crops."""
+        return self.is_direct or self.config.phase == "full"
+
+
+@contextmanager
+def open_job(config: Config, folder: Path) -> Iterator[Job]:
+    """Read the clip, load the networks and start the loggers. Checks that can fail come before any slow stage.
+
+    Raises:
+        TempconsError: invalid input or settings, missing weights, or a GPU that runs out of memory inside the context.
+    """
+    device = prepare_run(config, folder)
+    cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
+    source = read_clip(config.clip, cache)
+    family = load_family(config.family, device, config.inversion.encoder)
+    face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
+    is_photo = len(source.frames) == 1
+    # Without phases there is nothing to log, and W&B takes seconds to start.
+    logger = replace(config.logger, wandb="disabled") if is_photo or config.draft else config.logger
+    with explain_memory(config.trainer.name), RunLog(logger, folder, config.composed) as run_log:
+        context = Context(family, cache, config.trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
+        config.edit.span.check(source.timestamps_s)
+        for person_config in (config, *config.others):
+            log_prompts(person_config.edit, family.name)
+        if is_photo:
+            log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
+        excerpt = choose_excerpt(config, source, context)
+        clip = source if excerpt is None else excerpt.clip
+        with time_left(config, clip, source):
+            yield Job(config, folder, clip, excerpt, context, run_log, face_network)

@@ -1,0 +1,82 @@
+"""Editing the people of a clip one after the other, each on top of the result so far."""
+
+import logging
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+import numpy as np
+
+from tempcons.config import Config
+from tempcons.context import Context
+from tempcons.faces.choice import count_people
+from tempcons.person import EditedPerson, Person, Rendered, edit_person
+from tempcons.planning.plan import PlannedLayer, warn_of_nothing_to_remove
+from tempcons.results import Clip
+from tempcons.stages.job import Job
+from tempcons.stages.keyframes import keyframe_indices, render_keyframes
+from tempcons.stages.long_clip import for_excerpt
+
+log = logging.getLogger(__name__)
+
+
+class PersonEdit(NamedTuple):
+    """The edit of one person in a run."""
+
+    config: Config
+    person: Person
+    keyframes: Rendered  # the ones that are evaluated
+    composited: EditedPerson | None  # None if the run ends with the aligned crops
+
+
+def configs_per_person(job: Job) -> list[Config]:
+    """Return the settings for each person to edit. The phases, if any, use a user-chosen anchor for the first only."""
+    config = job.config if job.excerpt is None else for_excerpt(job.config)
+    people = _all_faces(config, job) if config.align.face == "all" else [config, *config.others]
+    if job.is_direct:
+        return [replace(person, phase="direct", anchor=None) for person in people]
+    return [*people[:1], *(replace(person, anchor=None) for person in people[1:])]
+
+
+def _all_faces(config: Config, job: Job) -> list[Config]:
+    """Expand ``align.face=all`` to one configuration per face."""
+    count = count_people(job.clip, config.align, job.context)
+    log.info("align: %d people are edited, one after the other", count)
+    # People may enter and leave the frame.
+    on_missing = "keep_original" if config.align.on_missing == "error" else config.align.on_missing
+    people = [replace(config, align=replace(config.align, face=face, on_missing=on_missing)) for face in range(count)]
+    stitch = replace(config.stitch, recolour=False)  # a style must recolour the whole frame only once
+    return [*people[:1], *(replace(person, stitch=stitch) for person in people[1:])]
+
+
+def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], job: Job) -> PersonEdit:
+    """Edit an inverted person on top of the ``earlier`` people. Only the first person's phases are logged."""
+    if not job.composites:
+        indices = np.arange(len(person.latents.codes))
+        return PersonEdit(config, person, render_keyframes(person, config.edit, indices, config, job.context), None)
+    context = job.context.without_logging() if earlier else job.context
+    result = composite_person(config, person, composited_clip(earlier, job), context)
+    return PersonEdit(config, person, result.keyframes, result)
+
+
+def composited_clip(edits: Sequence[PersonEdit], job: Job) -> Clip:
+    """Return the job's clip with the edits of these people composited into it."""
+    return next((edit.composited.clip for edit in reversed(edits) if edit.composited), job.clip)
+
+
+def composite_person(config: Config, person: Person, background: Clip, context: Context) -> EditedPerson:
+    """Render the keyframes of each layer, bake the layers, and composite them onto ``background``."""
+    has_logged = False
+
+    def render(layer: PlannedLayer) -> Rendered:
+        nonlocal has_logged
+        is_logged = not has_logged and not layer.spec.makes_room  # a run has one set of training curves
+        has_logged |= is_logged
+        indices = keyframe_indices(person, layer.spec, config)
+        log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
+        return render_keyframes(
+            person, layer.edit, indices, config, context if is_logged else context.without_logging()
+        )
+
+    warn_of_nothing_to_remove(config.edit, person.geometry)
+    return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)
