@@ -13,6 +13,8 @@ from tempcons.filters.catalogue import READY_MADE, find_filter, names_filter
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
 from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.video.clip import DEMO, ClipConfig, find_source
+from tempcons.weights.fetch import fetch_packaged
 
 DESCRIPTION = """Apply filters to videos, photos and folders of them, at about the speed of a transcode.
 
@@ -20,7 +22,7 @@ tempcons apply beard talk.mp4
 tempcons apply outputs/latest/filter.safetensors take2.mp4 photos/
 tempcons apply older glasses talk.mp4 strength=1.3 from=2s to=5s
 
-Results go to outputs/applied. Running the command again skips finished files."""
+The clip "demo" is the demo clip. Results go to outputs/applied. Running the command again skips finished files."""
 
 
 def main(arguments: Sequence[str]) -> None:
@@ -41,12 +43,24 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
     positional, settings = split_settings(parser.parse_args(arguments).arguments)
     filters = [text for index, text in enumerate(positional) if index == 0 or names_filter(text)]
-    clips = [Path(os.path.expanduser(text)) for text in positional[1:] if not names_filter(text)]
+    clips = [clip_path(text) for text in positional[1:] if not names_filter(text)]
     if not clips:
         raise ConfigError("apply", "a filter and a clip are needed", "such as: tempcons apply beard talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     keep_freed_memory()
     print_outcomes(apply_to_all(stack(list(map(find_filter, filters))), clips, parse_settings(settings)))
+
+
+def clip_path(text: str) -> Path:
+    """Return the path of a clip argument. "demo" is the demo clip, unless a file or folder has that name.
+
+    Raises:
+        WeightsError: the demo clip can't be downloaded.
+    """
+    if text != DEMO or os.path.exists(text):
+        return Path(os.path.expanduser(text))
+    fetch_packaged(["demo-clip"])
+    return find_source(ClipConfig(DEMO))
 
 
 def split_settings(arguments: Sequence[str]) -> tuple[list[str], list[str]]:

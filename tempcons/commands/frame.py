@@ -2,12 +2,10 @@
 
 import argparse
 import logging
-import os
 import shlex
 from collections.abc import Sequence
-from pathlib import Path
 
-from tempcons.commands.apply import split_settings
+from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
 from tempcons.painting.canvas import write_frames
 from tempcons.painting.settings import EXPECTED, OF_FRAME, parse_paint_settings
@@ -39,7 +37,7 @@ def main(arguments: Sequence[str]) -> None:
     if len(clips) != 1:
         raise ConfigError("frame", f"{len(clips)} clips are given", "one is needed: tempcons frame talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    paths = write_frames(Path(os.path.expanduser(clips[0])), parse_paint_settings(settings, OF_FRAME))
+    paths = write_frames(clip_path(clips[0]), parse_paint_settings(settings, OF_FRAME))
     for path in paths:
         print(f"frame: {path}")
     shared = [setting for setting in settings if not setting.startswith(("frame=", "poses="))]

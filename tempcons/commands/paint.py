@@ -6,7 +6,7 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.commands.apply import split_settings
+from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
 from tempcons.painting.run import paint
 from tempcons.painting.settings import EXPECTED, OF_PAINT, parse_paint_settings
@@ -43,7 +43,7 @@ def main(arguments: Sequence[str]) -> None:
         )
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     keep_freed_memory()
-    clip, *pictures = (Path(os.path.expanduser(text)) for text in files)
+    clip, pictures = clip_path(files[0]), [Path(os.path.expanduser(text)) for text in files[1:]]
     painted = paint(clip, pictures, parse_paint_settings(settings, OF_PAINT))
     for path in filter(None, (painted.result, painted.layer)):
         print(f"result: {path}")

@@ -14,6 +14,7 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
+from tempcons.commands.apply import clip_path
 from tempcons.compositing.displacement import Displacement
 from tempcons.compositing.surface import CHART, Surface
 from tempcons.errors import ConfigError
@@ -142,3 +143,12 @@ def test_the_command_needs_no_torch(tmp_path, frames, half):
     assert done.stdout.splitlines()[-1] == "set()"
     with av.open(tmp_path / "outputs" / "applied" / "talk_half.mp4") as video:
         assert "filter half" in video.metadata["comment"]
+
+
+def test_demo_is_the_demo_clip_unless_a_file_has_that_name(tmp_path, capsys, monkeypatch):
+    source = demo_clip()
+    ended = train(["apply", "beard", "demo", "clip.num_frames=2"], capsys, tmp_path)
+    assert ended.code == 0 and f"{source.stem}_beard.mp4" in ended.out, ended.err
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "demo").mkdir()
+    assert clip_path("demo").resolve() == tmp_path / "demo"
