@@ -9,6 +9,7 @@ from contextlib import nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import av
 import pytest
@@ -22,6 +23,7 @@ from tempcons import pipeline
 from tempcons.cache import find_damage
 from tempcons.config import PHASES
 from tempcons.errors import NotCachedError
+from tempcons.stages import keyframes
 
 FRAMES = 6
 VIDEOS = {
@@ -205,6 +207,12 @@ def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monk
     skipped = read(base.run(f"{edit}_skipped", f"edit={edit}"), "metrics.json")["full_frames"]
     assert list(rows) == ["source", "direct", "result"]
     assert rows["direct"] == skipped["result"] != rows["result"]
+
+
+def test_the_evaluation_reuses_the_direct_edit(base):
+    with patch.object(keyframes, "edit", wraps=keyframes.edit) as edit:
+        base.run("edited_once", "edit=older")
+    assert edit.call_count == 1
 
 
 def test_controls_do_not_change_the_result(base):
