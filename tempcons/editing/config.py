@@ -1,4 +1,4 @@
-"""Settings of edits: what an edit is in each family, and several at once."""
+"""Edit settings: how an edit is defined for each generator family, and stacks of edits."""
 
 from __future__ import annotations
 
@@ -26,28 +26,27 @@ KINDS: dict[str, Domain] = dict.fromkeys(
     ("direction", "ganspace", "sefa", "words", "style", "style_text", "mapper", "mapper_text", "transformer"), "in"
 )
 KINDS |= dict.fromkeys(("generator", "generator_text", "checkpoint"), "out")
-MOST_STRENGTH = 100  # far beyond any face
-TIMES = ("from", "to", "fade")  # together they are the span
-STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels in its features
-WORDS = ("siglip-text", "siglip-pieces")
+MAX_STRENGTH = 100  # far beyond any value that still gives a face
+TIMES = ("from", "to", "fade")  # the settings that make up the span
+STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels with this model
+WORDS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
 
 
 @dataclass(frozen=True)
 class EditSource:
-    """What an edit is in one family."""
+    """The definition of an edit for one generator family."""
 
-    # in-domain "direction" in W+, "ganspace" or "sefa" (a component), "words" (what a text says), "style" (a direction
-    # in style space), "style_text" (one from two texts), "mapper" (StyleCLIP), "mapper_text" (trained here) or
-    # "transformer" (Latent Transformer); out-of-domain "generator" (weight differences), "generator_text" (trained
-    # here) or "checkpoint" (a whole adapted generator)
+    # In-domain: "direction" (in W+), "ganspace" or "sefa" (a component), "words" (a text prompt), "style" (a direction
+    # in style space), "style_text" (the same from two prompts), "mapper" (StyleCLIP), "mapper_text" (trained here),
+    # "transformer" (Latent Transformer). Out-of-domain: "generator" (weight differences), "generator_text" (trained
+    # here), "checkpoint" (a whole adapted generator).
     kind: str
-    weights: str = ""  # name of its file; empty: the user's own, ``edit.file``
-    strength: float = 1.0  # usual factor of the change
-    # what it edits: glasses, with what is around the "eyes", the "face", or the "head" with its hair
+    weights: str = ""  # name of the weights; empty for the user's own file, ``edit.file``
+    strength: float = 1.0  # default scale of the change
+    # The part that it changes: the band around the "eyes" (glasses), the "face", or the "head" with its hair.
     part: Part = "face"
-    own_lips: bool = False  # in a file that names no ``layer``: it is a surface edit
-    # a training towards a text changes the generator from this row of the codes on; those before it hold the person's
-    # shape
+    own_lips: bool = False  # makes it a surface edit if its file sets no ``layer``
+    # Text-driven training changes only the layers from this W+ row on; earlier rows define the person's shape.
     first_layer: int = 0
 
     def __post_init__(self) -> None:
@@ -58,20 +57,20 @@ class EditSource:
 
 @dataclass(frozen=True)
 class TextTrainingConfig:
-    """How a generator or a mapper is trained towards a text."""
+    """Settings for training a generator or a mapper towards a text prompt."""
 
     steps: int
-    batch: int  # images in a step
+    batch: int  # images per step
     lr: float
-    lambda_direction: float = 0.0  # images change as ``edit.source`` does to ``edit.target`` (StyleGAN-NADA)
-    lambda_global: float = 0.0  # images are like ``edit.target`` (StyleCLIP)
-    lambda_l2: float = 0.0  # mean squared change of the codes, of a mapper
+    lambda_direction: float = 0.0  # directional CLIP loss from ``edit.source`` to ``edit.target`` (StyleGAN-NADA)
+    lambda_global: float = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
+    lambda_l2: float = 0.0  # mean squared change of the codes; only for a mapper
     schedule: Schedule = "constant"  # of the learning rate
-    clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # weights of the CLIP networks by name
+    clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight of each CLIP model
 
     def __post_init__(self) -> None:
-        for name, least in {"steps": 1, "batch": 1, "lambda_direction": 0, "lambda_global": 0, "lambda_l2": 0}.items():
-            check_number(f"edit.training.{name}", getattr(self, name), least)
+        for name, low in {"steps": 1, "batch": 1, "lambda_direction": 0, "lambda_global": 0, "lambda_l2": 0}.items():
+            check_number(f"edit.training.{name}", getattr(self, name), low)
         check_number("edit.training.lr", self.lr, 0, above=True)
         if not self.clip or not self.lambda_direction + self.lambda_global:
             hint = "set clip, and lambda_direction or lambda_global"
@@ -80,56 +79,55 @@ class TextTrainingConfig:
 
 @dataclass(frozen=True)
 class EditConfig:
-    """An edit, or several at once."""
+    """A single edit, or a stack of edits."""
 
     name: str
     description: str
-    # what it is in these families; None: it doesn't exist there
+    # Its definition for each family; None if the family doesn't have it.
     mobile: EditSource | None = None
     ffhq: EditSource | None = None
-    strength: float = 1.0  # factor of the usual strength; a negative one goes the other way
+    strength: float = 1.0  # multiplies the default strength; a negative value reverses the edit
     file: str | None = None  # the user's own direction, mapper or generator
     component: int = 0  # of GANSpace or SeFa, from 0
-    rows: list[int] | None = None  # rows of the codes that a direction moves; None: all
-    # texts that say what changes to what
+    rows: list[int] | None = None  # W+ rows that a direction moves; None for all
+    # Text prompts that describe the face before and after the edit.
     source: str = ""
     target: str = ""
-    threshold: float = 0.1  # style channels of smaller relevance to a text stay as they are
+    threshold: float = 0.1  # style channels that are less relevant to the prompt are left unchanged
     training: TextTrainingConfig | None = None
-    stack: list[EditConfig] = field(default_factory=list)  # edits applied one after the other, in place of one
-    # how it is composited; "auto": a surface unless ``target`` names hair, headwear, eyes or teeth; None: an
-    # accessory if it adds glasses, else a replacement
+    stack: list[EditConfig] = field(default_factory=list)  # if set, these edits are applied in order instead
+    # How the edit is composited. "auto" is a surface, unless ``target`` names hair, headwear, eyes or teeth. None is an
+    # accessory if the edit adds glasses, and otherwise a replacement.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
-    reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = (
-        None  # another, for a negative strength
-    )
-    tinted: bool = False  # an accessory's lenses are dark, even where the generator's can't be told from dark skin
+    # Overrides ``layer`` when the strength is negative.
+    reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
+    tinted: bool = False  # force dark lenses, since the generator's can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
-    span: Span = field(default_factory=Span)  # when the change shows in whole frames; of a stack, that of all
+    span: Span = field(default_factory=Span)  # when the edit is visible in the video; a stack has one span
 
     def __post_init__(self) -> None:
-        if not abs(self.strength) <= MOST_STRENGTH:
-            raise ConfigError("config", f"edit.strength = {self.strength:g}", f"up to {MOST_STRENGTH}, 1 is usual")
+        if not abs(self.strength) <= MAX_STRENGTH:
+            raise ConfigError("config", f"edit.strength = {self.strength:g}", f"up to {MAX_STRENGTH}, 1 is usual")
         check_number("edit.component", self.component, 0)
         check_number("edit.threshold", self.threshold, 0)
         if [part.domain for part in self.stack].count("out") > 1:
-            found = f"{self.name}: two of these bring a generator of their own"
-            raise ConfigError("config", found, "leave one of them")
+            finding = f"{self.name}: more than one of these edits brings its own generator"
+            raise ConfigError("config", finding, "keep only one of them")
 
     @property
     def domain(self) -> Domain:
-        """Out-of-domain if an adapted generator takes part, else in-domain."""
+        """The domain: "out" if any part uses an adapted generator, otherwise "in"."""
         kinds = [source.kind for part in self.parts for source in (part.mobile, part.ffhq) if source]
         return "out" if any(KINDS[kind] == "out" for kind in kinds) else "in"
 
     @property
     def parts(self) -> list[EditConfig]:
-        """The edits to apply, one after the other; one that brings its own generator comes first."""
+        """The single edits in the order of application; an edit with its own generator comes first."""
         stack = [replace(part, strength=self.strength * part.strength) for part in self.stack]
         return sorted(stack, key=lambda part: part.domain, reverse=True) or [self]
 
     def source_for(self, family: str) -> EditSource:
-        """What a single edit is in a family.
+        """Return the definition of a single edit for a family.
 
         Raises:
             ConfigError: the family has no such edit, or a file or text is missing.
@@ -137,33 +135,33 @@ class EditConfig:
         sources = {"mobile": self.mobile, "ffhq": self.ffhq}
         source = sources.get(family)
         if source is None:
-            known = ", ".join(f"family={name}" for name, found in sources.items() if found)
+            known = ", ".join(f"family={name}" for name, other in sources.items() if other)
             raise ConfigError("edit", f"{self.name} does not exist for family={family}", f"choose {known}")
         if self.file is not None and not Path(self.file).is_file():
             raise ConfigError("edit", f"no file {self.file}", "set edit.file to a path")
         texts = self.source.strip(), self.target.strip()
         if source.kind.endswith(("_text", "words")) and (not all(texts) or texts[0] == texts[1]):
-            found = f"edit.source = {self.source!r}, edit.target = {self.target!r}"
-            raise ConfigError("edit", found, "two different texts, such as photo and sketch")
+            finding = f"edit.source = {self.source!r}, edit.target = {self.target!r}"
+            raise ConfigError("edit", finding, "two different texts, such as photo and sketch")
         return source
 
     def cache_key(self, family: str) -> dict[str, Any]:
-        """What a single edit depends on, apart from the contents of its files."""
-        read = ("strength", "component", "rows", "source", "target", "threshold")
-        return {name: getattr(self, name) for name in read} | {"kind": asdict(self.source_for(family))}
+        """Return the values that a single edit's result depends on, apart from the contents of its files."""
+        fields = ("strength", "component", "rows", "source", "target", "threshold")
+        return {name: getattr(self, name) for name in fields} | {"kind": asdict(self.source_for(family))}
 
     def check(self, family: str, inversion: str) -> None:
-        """Raise ConfigError unless a family has the edit, all settings are there and the inversion fits."""
+        """Raise ConfigError unless the family has the edit, its settings are complete, and the inversion suits it."""
         kinds = [part.source_for(family).kind for part in self.parts]
         if "checkpoint" in kinds and inversion == "pti":
-            found = f"edit={self.name} brings its own generator, inversion=pti tunes another"
-            raise ConfigError("config", found, "take inversion=restyle_psp, as the paper does (Section 4.2)")
+            finding = f"edit={self.name} brings its own generator, inversion=pti tunes another"
+            raise ConfigError("config", finding, "take inversion=restyle_psp, as the paper does (Section 4.2)")
 
     def official_weights(self, family: str) -> list[str]:
-        """Names of the downloads it needs.
+        """Return the names of the weights that the edit needs to download.
 
         Raises:
-            WeightsError: it needs CLIP's package too, which isn't installed.
+            WeightsError: the edit also needs the CLIP package, which isn't installed.
         """
         names: list[str] = []
         for part in self.parts:
@@ -178,27 +176,27 @@ class EditConfig:
 
 
 def parse_edit(values: dict[str, Any], build: Callable[[type, dict[str, Any], str], Any]) -> EditConfig:
-    """The chosen edit; those of ``edit.stack=[smile,beard:0.5]`` are read from their files in conf/edit.
+    """Build the chosen edit. The parts of ``edit.stack=[smile,beard:0.5]`` are read from their files in conf/edit.
 
     Raises:
-        ConfigError: an unknown edit, or wrong settings.
+        ConfigError: an unknown edit, or invalid settings.
     """
     span = Span.parse(values)
     values = {name: value for name, value in values.items() if name not in TIMES} | {"span": span}
     if "stack" not in values:
         return build(EditConfig, values, "edit")
     stack = [values["stack"]] if isinstance(values["stack"], str) else values["stack"]
-    parts = [part for item in stack for part in _stacked(str(item), values)]
+    parts = [part for item in stack for part in _parse_stack_item(str(item), values)]
     if not parts:
         raise ConfigError("config", "edit.stack names no edits", "such as edit.stack=[smile,beard:0.5]")
     name = "+".join(part["name"] for part in parts)
     return build(EditConfig, {**values, "name": name, "stack": parts}, "edit")
 
 
-def _stacked(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]:
-    """Settings of the edits that NAME or NAME:STRENGTH asks for; ``shared`` overrides those that an edit has.
+def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return the settings of the edits that NAME or NAME:STRENGTH asks for; ``shared`` overrides their own values.
 
-    A text in place of the name stands for the edits that it names in everyday words, else for ``edit=words``.
+    If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``.
     """
     check_length("an edit", item)
     name, _, strength = item.partition(":")

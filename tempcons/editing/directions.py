@@ -1,7 +1,7 @@
-"""Directions in W+ and in style space: read from files, or computed from the generator's weights.
+"""Directions in W+ and in style space, read from files or computed from the generator's weights.
 
-A direction in W+ is (L, D), one row per row of the codes. One in style space is (S,), over the outputs of the
-affine layers that turn codes into styles.
+A direction in W+ is (L, D), like a latent code. A direction in style space is (S,), over the outputs of the affine
+layers that map codes to styles.
 """
 
 import copy
@@ -16,30 +16,30 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.weights.load import load_state_dict
 
 
-def as_rows(direction: Tensor, generator: FaceGenerator, rows: Sequence[int] | None = None) -> Tensor:
-    """Bring a direction to (L, D): InterFaceGAN's and STIT's are (D,), (1, D), (L, D) or (1, L, D).
+def to_w_plus(direction: Tensor, generator: FaceGenerator, rows: Sequence[int] | None = None) -> Tensor:
+    """Expand a direction to (L, D). Those of InterFaceGAN and STIT are (D,), (1, D), (L, D) or (1, L, D).
 
-    All but ``rows`` become zero, where they are given.
+    If ``rows`` is given, all other rows are set to zero.
 
     Raises:
-        WeightsError: another shape (a wrong number of rows is never guessed), or a row that doesn't exist.
+        WeightsError: any other shape (rows are never padded or dropped), or a row that doesn't exist.
     """
     count, width = generator.n_latent, generator.style_dim
     shapes = [(width,), (1, width), (count, width), (1, count, width)]
     if tuple(direction.shape) not in shapes:
         known = ", ".join(map(str, shapes))
         raise WeightsError("edit", f"a direction of shape {tuple(direction.shape)}", f"known: {known}")
-    chosen = chosen_rows(generator, rows)
-    kept = torch.zeros(count, width)
-    kept[chosen] = direction.float().reshape(-1, width).expand(count, width)[chosen]
-    return kept
+    chosen = validate_rows(generator, rows)
+    result = torch.zeros(count, width)
+    result[chosen] = direction.float().reshape(-1, width).expand(count, width)[chosen]
+    return result
 
 
-def chosen_rows(generator: FaceGenerator, rows: Sequence[int] | None) -> list[int]:
-    """``rows`` of W+, all for None.
+def validate_rows(generator: FaceGenerator, rows: Sequence[int] | None) -> list[int]:
+    """Return ``rows`` as a list of W+ rows, or all rows for None.
 
     Raises:
-        WeightsError: none, or one that doesn't exist.
+        WeightsError: the list is empty, or a row doesn't exist.
     """
     chosen = list(range(generator.n_latent) if rows is None else rows)
     if not chosen or min(chosen) < 0 or max(chosen) >= generator.n_latent:
@@ -48,14 +48,14 @@ def chosen_rows(generator: FaceGenerator, rows: Sequence[int] | None) -> list[in
 
 
 def ganspace_direction(path: Path, component: int) -> Tensor:
-    """(1, D) principal direction of W, as long as one standard deviation of the codes along it.
+    """Read a principal direction (1, D) of W, scaled to one standard deviation of the codes along it.
 
     Args:
         path: file with "comp" (N, D) or (N, 1, D) and "std" (N,).
-        component: which one, from 0.
+        component: index of the component, from 0.
 
     Raises:
-        WeightsError: another file, or no such component.
+        WeightsError: the file has other contents, or no such component.
 
     Source: Härkönen et al., "GANSpace: Discovering Interpretable GAN Controls", NeurIPS 2020.
     """
@@ -69,15 +69,15 @@ def ganspace_direction(path: Path, component: int) -> Tensor:
 
 @torch.no_grad()
 def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int] | None = None) -> Tensor:
-    """(1, D) direction of W that changes the styles most, from the affine layers' weights alone; unit length.
+    """Compute a unit direction (1, D) of W that changes the styles most, from the affine layers' weights alone.
 
-    It is an eigenvector of the sum over ``rows`` of A^T A, where A are the weights of the affine layer that a
-    row drives, each output channel scaled to unit length. Its largest number is positive.
+    It is an eigenvector of the sum of A^T A over ``rows``, where A is the weight of the affine layer that a row feeds,
+    with each output channel normalised. The sign makes its largest entry positive.
 
     Args:
-        generator: its weights are read.
+        generator: the generator whose affine layers are analysed.
         component: 0 is the strongest.
-        rows: rows of W+ to analyse; None: all.
+        rows: rows of W+ to analyse; None for all.
 
     Raises:
         WeightsError: no such component or row.
@@ -87,7 +87,7 @@ def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int]
     if component >= generator.style_dim:
         raise WeightsError("edit", f"edit.component = {component}", f"0 to {generator.style_dim - 1}")
     styles = generator.row_styles()
-    layers = [styles[row] for row in chosen_rows(generator, rows) if row < len(styles)]
+    layers = [styles[row] for row in validate_rows(generator, rows) if row < len(styles)]
     weights = torch.cat([torch.nn.functional.normalize(layer.weight.double().cpu()) for layer in layers])
     vector = torch.linalg.eigh(weights.T @ weights).eigenvectors[:, -1 - component]
     return (vector * vector[vector.abs().argmax()].sign()).float()[None]
@@ -95,7 +95,7 @@ def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int]
 
 @torch.no_grad()
 def shift_styles(generator: FaceGenerator, direction: Tensor, strength: float) -> FaceGenerator:
-    """A copy of the generator whose styles are moved by ``strength * direction``, through the layers' biases.
+    """Return a copy of the generator whose styles are shifted by ``strength * direction``, via the affine biases.
 
     The direction is (S,) over the convolutions (6048 at 1024 px), or over these and the RGB outputs (9088).
 
@@ -106,32 +106,32 @@ def shift_styles(generator: FaceGenerator, direction: Tensor, strength: float) -
     """
     edited = copy.deepcopy(generator)
     spaces = [[layer.bias for layer in edited.style_space(with_rgb)] for with_rgb in (False, True)]
-    known = {sum(map(len, biases)): biases for biases in spaces}
-    if direction.ndim != 1 or len(direction) not in known:
-        found = f"a style direction of shape {tuple(direction.shape)}"
-        raise WeightsError("edit", found, f"its length must be {' or '.join(map(str, known))}")
-    biases = known[len(direction)]
+    biases_by_length = {sum(map(len, biases)): biases for biases in spaces}
+    if direction.ndim != 1 or len(direction) not in biases_by_length:
+        finding = f"a style direction of shape {tuple(direction.shape)}"
+        raise WeightsError("edit", finding, f"its length must be {' or '.join(map(str, biases_by_length))}")
+    biases = biases_by_length[len(direction)]
     for bias, change in zip(biases, direction.split([len(bias) for bias in biases]), strict=True):
         bias.add_(strength * change.to(bias))
     return edited
 
 
 @torch.no_grad()
-def style_spread(generator: FaceGenerator, count: int = 2048, seed: int = 0) -> Tensor:
-    """(S,) standard deviation of the convolutions' style channels over ``count`` mapped codes."""
+def style_std(generator: FaceGenerator, count: int = 2048, seed: int = 0) -> Tensor:
+    """Estimate the standard deviation (S,) of the convolutions' style channels from ``count`` sampled codes."""
     random = torch.Generator().manual_seed(seed)
     codes = generator.sample_codes(count, random)[:, 0]
     return torch.cat([layer(codes).std(dim=0) for layer in generator.style_space(with_rgb=False)]).cpu()
 
 
-def global_direction(relevance: Tensor, text: Tensor, threshold: float, spread: Tensor) -> Tensor:
-    """(S,) style direction of a change between two texts.
+def global_direction(relevance: Tensor, text: Tensor, threshold: float, std: Tensor) -> Tensor:
+    """Compute the style direction (S,) of the change between two text prompts.
 
     Args:
         relevance: (S, C) change of the CLIP embedding that each style channel causes.
         text: (C,) difference of two text embeddings.
-        threshold: channels of smaller relevance stay as they are (beta; STIT takes 0.2).
-        spread: (S,) standard deviation of each channel, the unit of the result.
+        threshold: less relevant channels are left unchanged (beta; STIT uses 0.2).
+        std: (S,) standard deviation of each channel, the unit of the result.
 
     Raises:
         WeightsError: a threshold that leaves no channel.
@@ -142,4 +142,4 @@ def global_direction(relevance: Tensor, text: Tensor, threshold: float, spread: 
     change = torch.where(change.abs() < threshold, 0, change)
     if not change.any():
         raise WeightsError("edit", f"no style channel reaches edit.threshold = {threshold}", "lower it")
-    return change / change.abs().max() * spread
+    return change / change.abs().max() * std

@@ -1,4 +1,4 @@
-"""Latents to the direct edit, frame by frame: in-domain the codes move, out-of-domain the generator."""
+"""The direct edit, frame by frame: an in-domain edit changes the codes, an out-of-domain edit the generator."""
 
 import copy
 from pathlib import Path
@@ -19,7 +19,7 @@ from tempcons.results import Aligned, Edited, Latents, Rendering, anchor_windows
 from tempcons.video.render import render_frames
 from tempcons.weights.assets import load_state, save_state
 
-BEFORE, KEPT = "unedited", "kept_noise.safetensors"
+UNEDITED, NOISE_WEIGHT_FILE = "unedited", "kept_noise.safetensors"
 
 
 def edit(
@@ -30,11 +30,11 @@ def edit(
     anchor: int | None = None,
     anchor_window: int | None = None,
 ) -> Edited:
-    """The direct edit of an inverted clip: codes, generator and frames, which the phases read.
+    """Apply the direct edit to an inverted clip; return the codes, generator and frames that the phases start from.
 
     Args:
-        anchor: frame id of the anchor; None: the middle frame of each scene.
-        anchor_window: frames that share an anchor; None: all of a scene.
+        anchor: frame id of the anchor; None uses the middle frame of each scene.
+        anchor_window: number of frames that share an anchor; None for a whole scene.
 
     Raises:
         ConfigError: the anchor is not among the frames.
@@ -42,29 +42,32 @@ def edit(
     """
     family, ids = context.family, latents.frame_ids.tolist()
     if anchor is not None and anchor not in ids:
-        found = f"anchor = {anchor} is not a frame of the clip"
-        raise ConfigError("edit", found, f"its frames are {ids[0]} to {ids[-1]}")
+        finding = f"anchor = {anchor} is not a frame of the clip"
+        raise ConfigError("edit", finding, f"its frames are {ids[0]} to {ids[-1]}")
     windows = anchor_windows(aligned.scenes, anchor_window, None if anchor is None else ids.index(anchor))
     edits = []
     for part in config.parts:
         trained = train_towards_text(part, context) if part.training else None
         edits.append(load_edit(part, family, trained))
-    files = [record for one in edits for record in one.files]
+    files = [record for part_edit in edits for record in part_edit.files]
 
     @torch.no_grad()
-    def applied(folder: Path) -> tuple[FaceGenerator, Tensor, FaceGenerator]:
-        """The generator without the edit; codes and generator with it. They are made as fast as they would be read."""
-        kept = load_state(folder / KEPT)[0]["kept"]
-        plain = copy.deepcopy(kept_noise.attenuate_noise(latents.generator, family.generator, kept)).cpu()
-        codes, generator = latents.codes, plain
-        for one in edits:
-            codes, generator = one.apply(codes, generator)
-        return plain, codes, generator
+    def apply_edits(folder: Path) -> tuple[FaceGenerator, Tensor, FaceGenerator]:
+        """Return the unedited generator, and the edited codes and generator.
+
+        They aren't cached, because computing them is as fast as reading them.
+        """
+        weight = load_state(folder / NOISE_WEIGHT_FILE)[0]["kept"]
+        base = copy.deepcopy(kept_noise.attenuate_noise(latents.generator, family.generator, weight)).cpu()
+        codes, generator = latents.codes, base
+        for part_edit in edits:
+            codes, generator = part_edit.apply(codes, generator)
+        return base, codes, generator
 
     def make(folder: Path) -> dict[str, Any]:
-        save_state(folder / KEPT, {"kept": kept_noise.noise_weight(config, latents, family)}, {})
-        plain, codes, generator = applied(folder)
-        render_frames(plain, latents.codes, folder / f"{BEFORE}.npy", family.device)
+        save_state(folder / NOISE_WEIGHT_FILE, {"kept": kept_noise.noise_weight(config, latents, family)}, {})
+        base, codes, generator = apply_edits(folder)
+        render_frames(base, latents.codes, folder / f"{UNEDITED}.npy", family.device)
         render_frames(generator, codes, folder / "frames.npy", family.device)
         return {"weights": files}
 
@@ -75,11 +78,11 @@ def edit(
         **family.cache_key("networks"),
     }
     folder = context.cache.get("edit", depends, make)
-    plain, codes, generator = applied(folder)
+    base, codes, generator = apply_edits(folder)
     unedited = Rendering(
         codes=latents.codes,
-        generator=plain,
-        frames=Frames.open(folder / f"{BEFORE}.npy"),
+        generator=base,
+        frames=Frames.open(folder / f"{UNEDITED}.npy"),
         folder=folder,
     )
     return Edited(

@@ -1,4 +1,4 @@
-"""An edit as a function of codes and generator, loaded with its weights."""
+"""Load an edit and its weights as a function of codes and generator."""
 
 import copy
 from collections.abc import Callable
@@ -22,14 +22,15 @@ from tempcons.weights import registry
 from tempcons.weights.assets import Asset, load_asset
 from tempcons.weights.load import load_clip, load_generator, load_latent_transformer, load_mapper, load_tensor
 
-ADDS = {"eyeglasses": "glasses", "sunglasses": "glasses", "beard": "beard"}  # directions, and the files of readouts
+# Directions that add an attribute, and the asset with that attribute's linear probes.
+PROBE_ASSETS = {"eyeglasses": "glasses", "sunglasses": "glasses", "beard": "beard"}
 
 
 @dataclass(frozen=True)
 class Edit:
-    """An edit at its strength, and the records of the weights that it reads.
+    """An edit at a fixed strength, with the records of the weights that it reads.
 
-    ``apply`` takes codes (T, L, D) and the clip's generator to the edited ones; neither is changed in place.
+    ``apply`` maps codes (T, L, D) and the clip's generator to the edited ones. It changes neither in place.
     """
 
     apply: Callable[[Tensor, FaceGenerator], tuple[Tensor, FaceGenerator]]
@@ -37,7 +38,7 @@ class Edit:
 
 
 def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) -> Edit:
-    """A single edit, of what :func:`~tempcons.editing.text.train_towards_text` made or of files.
+    """Load a single edit from its files, or from the result of :func:`~tempcons.editing.text.train_towards_text`.
 
     Raises:
         WeightsError: a file is missing, damaged, or made for another generator.
@@ -50,36 +51,37 @@ def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) 
     if source.kind == "checkpoint":
         path, files = find_weights(config, family)
         adapted = load_generator(path, family.size).generator.requires_grad_(False)
-        check_codes(adapted, family.generator, path)
-        return Edit(lambda codes, generator: (codes, blend(family.generator, adapted, strength)), files)
+        check_code_shape(adapted, family.generator, path)
+        return Edit(lambda codes, generator: (codes, blend_generators(family.generator, adapted, strength)), files)
     if source.kind in ("generator", "generator_text"):
         asset = trained or load_asset(source.weights, "generator_difference")
         return Edit(lambda codes, generator: (codes, add_difference(generator, asset, strength)), [asset.record])
-    if source.kind == "direction" and source.weights in ADDS and isinstance(family.generator, MobileStyleGAN):
+    if source.kind == "direction" and source.weights in PROBE_ASSETS and isinstance(family.generator, MobileStyleGAN):
         return replace_attribute(config, family)
     change, files = load_change(config, family, trained)
     return Edit(lambda codes, generator: (add_change(codes, strength * change(codes), generator), generator), files)
 
 
 def replace_attribute(config: EditConfig, family: Family) -> Edit:
-    """Glasses or a beard, put on or taken off: the face first loses its own, by as much as the edit is strong.
+    """Add or remove glasses or a beard, after first removing the face's own in proportion to the strength.
 
-    So every frame gets the same ones, and who has some gets others: twice as much would break the picture.
+    Every frame therefore gets the same attribute, and a person who already has one gets it replaced. Adding it on top
+    would double it and break the image.
     """
     source, (direction, files) = config.source_for(family.name), load_direction(config, family)
-    asset, strength = load_asset(ADDS[source.weights]), config.strength * source.strength
-    bare, share = LinearProbes(**asset.tensors), min(1.0, abs(config.strength))
+    asset, strength = load_asset(PROBE_ASSETS[source.weights]), config.strength * source.strength
+    remove_attribute, weight = LinearProbes(**asset.tensors), min(1.0, abs(config.strength))
 
     def apply(codes: Tensor, generator: FaceGenerator) -> tuple[Tensor, FaceGenerator]:
-        less = codes + min(strength, 0.0) * direction
-        edited = torch.lerp(less, bare(less), share) + max(strength, 0.0) * direction
+        reduced = codes + min(strength, 0.0) * direction
+        edited = torch.lerp(reduced, remove_attribute(reduced), weight) + max(strength, 0.0) * direction
         return add_change(codes, edited - codes, generator), generator
 
     return Edit(apply, [*files, asset.record])
 
 
 def add_change(codes: Tensor, change: Tensor, generator: FaceGenerator) -> Tensor:
-    """Codes (T, L, D) and their change; a last row that the network doesn't read stays, as the clip's noise does."""
+    """Add a change to codes (T, L, D). A last row that the network doesn't read is kept, as the clip's noise is."""
     edited = codes + change
     if generator.spare_row:
         edited[:, -1] = codes[:, -1]
@@ -87,7 +89,7 @@ def add_change(codes: Tensor, change: Tensor, generator: FaceGenerator) -> Tenso
 
 
 def find_weights(config: EditConfig, family: Family) -> tuple[Path, Records]:
-    """The edit's download, or the user's own file, and its record."""
+    """Return the path and the record of the edit's download, or of the user's own file."""
     source = config.source_for(family.name)
     if source.weights:
         return registry.require([source.weights])[source.weights], [registry.record(source.weights)]
@@ -99,7 +101,7 @@ def find_weights(config: EditConfig, family: Family) -> tuple[Path, Records]:
 
 
 def load_direction(config: EditConfig, family: Family) -> tuple[Tensor, Records]:
-    """A direction in W+ (L, D), 0 in all but ``edit.rows``."""
+    """Load a direction (L, D) in W+ that is zero outside ``edit.rows``."""
     source, files = config.source_for(family.name), []
     if source.kind == "sefa":
         direction = directions.sefa_direction(family.generator, config.component, config.rows)
@@ -112,28 +114,28 @@ def load_direction(config: EditConfig, family: Family) -> tuple[Tensor, Records]
         path, files = find_weights(config, family)
         is_component = source.kind == "ganspace"
         direction = directions.ganspace_direction(path, config.component) if is_component else load_tensor(path)
-    return directions.as_rows(direction, family.generator, config.rows), files
+    return directions.to_w_plus(direction, family.generator, config.rows), files
 
 
 def load_style_direction(config: EditConfig, family: Family) -> tuple[Tensor, Records]:
-    """A direction in style space (S,): the user's own, or StyleCLIP's global direction between two texts."""
+    """Load a direction (S,) in style space: the user's own, or StyleCLIP's global direction between two prompts."""
     path, files = find_weights(config, family)
     array = load_tensor(path)
     if config.source_for(family.name).kind == "style":
         return array, files
     clip = load_clip(registry.require([STYLE_CLIP])[STYLE_CLIP])
     text = clip.text(config.target) - clip.text(config.source)
-    spread = directions.style_spread(family.generator)
-    if array.shape != (len(spread), len(text)):
-        hint = f"{(len(spread), len(text))} expected"
+    std = directions.style_std(family.generator)
+    if array.shape != (len(std), len(text)):
+        hint = f"{(len(std), len(text))} expected"
         raise WeightsError("edit", f"{path} has shape {tuple(array.shape)}", hint)
-    return directions.global_direction(array, text, config.threshold, spread), [*files, registry.record(STYLE_CLIP)]
+    return directions.global_direction(array, text, config.threshold, std), [*files, registry.record(STYLE_CLIP)]
 
 
 def load_change(
     config: EditConfig, family: Family, trained: Asset | None
 ) -> tuple[Callable[[Tensor], Tensor], Records]:
-    """A function from codes (T, L, D) to what an edit adds to them at strength 1."""
+    """Return a function from codes (T, L, D) to the change that the edit adds at strength 1, and its records."""
     generator, kind = family.generator, config.source_for(family.name).kind
     if kind in ("direction", "ganspace", "sefa"):
         direction, files = load_direction(config, family)
@@ -146,23 +148,25 @@ def load_change(
         return mapper.eval(), [trained.record]
     path, files = find_weights(config, family)
     network = load_mapper(path, generator.n_latent) if kind == "mapper" else load_latent_transformer(path)
-    check_codes(network, generator, path)
+    check_code_shape(network, generator, path)
     if isinstance(network, LevelsMapper):
         return network, files
     return lambda codes: network(codes, codes.new_ones(len(codes)), EDITED_ROWS) - codes, files
 
 
-def check_codes(network: FaceGenerator | LevelsMapper | LatentTransformer, base: FaceGenerator, path: Path) -> None:
-    """Raise WeightsError unless a network reads the codes of the family's generator."""
+def check_code_shape(
+    network: FaceGenerator | LevelsMapper | LatentTransformer, base: FaceGenerator, path: Path
+) -> None:
+    """Raise WeightsError unless a network takes codes of the same shape as the family's generator."""
     if (network.n_latent, network.style_dim) != (base.n_latent, base.style_dim):
-        found = f"{path} is for codes of {network.n_latent}x{network.style_dim}"
-        raise WeightsError("edit", found, f"the generator reads {base.n_latent}x{base.style_dim}")
+        finding = f"{path} is for codes of {network.n_latent}x{network.style_dim}"
+        raise WeightsError("edit", finding, f"the generator reads {base.n_latent}x{base.style_dim}")
 
 
 def add_difference(generator: FaceGenerator, asset: Asset, strength: float) -> FaceGenerator:
-    """A copy of the clip's generator with an adapted one's differences to the base added to its weights.
+    """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
 
-    What the clip's generator has learned of the person stays. Source: Wu et al., "StyleAlign", ICLR 2022.
+    This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
     """
     edited = copy.deepcopy(generator)
     state = edited.state_dict()
@@ -173,16 +177,16 @@ def add_difference(generator: FaceGenerator, asset: Asset, strength: float) -> F
     return edited
 
 
-def blend(base: FaceGenerator, adapted: FaceGenerator, strength: float) -> FaceGenerator:
-    """The adapted generator for strength 1, else one between it and ``base``, or beyond.
+def blend_generators(base: FaceGenerator, adapted: FaceGenerator, strength: float) -> FaceGenerator:
+    """Interpolate or extrapolate the weights from ``base`` (strength 0) to ``adapted`` (strength 1).
 
     Raises:
-        WeightsError: their layers have other widths, so that only strength 1 is possible.
+        WeightsError: their layers differ in width, so only strength 1 is possible.
     """
     if strength == 1:
         return adapted
     if base.channels != adapted.channels:
-        raise WeightsError("edit", "the adapted generator has layers of its own", "set edit.strength=1")
+        raise WeightsError("edit", "the adapted generator's layers differ from the base's", "set edit.strength=1")
     blended, state = copy.deepcopy(adapted), base.state_dict()
     for name, value in blended.state_dict().items():
         value.lerp_(state[name].to(value), 1 - strength)

@@ -1,7 +1,7 @@
-"""A generator or a mapper trained towards a text, once for all clips.
+"""Train a generator or a mapper towards a text prompt, once for all clips.
 
-Sources: Gal et al., "StyleGAN-NADA", SIGGRAPH 2022 (generators); Patashnik et al., "StyleCLIP", ICCV 2021,
-Section 5 (mappers; without its identity loss).
+Sources: Gal et al., "StyleGAN-NADA", SIGGRAPH 2022 (generators); Patashnik et al., "StyleCLIP", ICCV 2021, Section 5
+(mappers; without its identity loss).
 """
 
 import copy
@@ -27,31 +27,31 @@ from tempcons.weights.assets import Asset, read_asset, save_asset
 from tempcons.weights.load import load_clip
 
 EPOCH_STEPS = 50  # between two checkpoints
-# Below this length a change of features has no direction yet; without a floor the first steps, in which both
-# generators still draw alike, would dwarf all later ones in Adam's memory.
-SHORTEST = 0.1
+# A shorter change of the CLIP features has no meaningful direction. Without this floor, the gradients of the first
+# steps, when both generators still render the same images, would dominate Adam's moments.
+MIN_CHANGE_NORM = 0.1
 
 
 def global_loss(features: Tensor, target: Tensor) -> Tensor:
-    """1 - cosine between the features of images (B, C) and of a text (C,), mean over images."""
+    """Return the mean of 1 - cosine similarity between image features (B, C) and a text's features (C,)."""
     return 1 - F.cosine_similarity(features, target[None], dim=1).mean()
 
 
 def directional_loss(before: Tensor, after: Tensor, direction: Tensor) -> Tensor:
-    """1 - cosine between the change of images and that of texts (C,), mean over images.
+    """Return the mean of 1 - cosine similarity between the change of the images and that of the texts (C,).
 
-    Features (B, C) of the images before and after the edit have unit length, and so has the change of the texts.
+    The image features (B, C) before and after the edit have unit length, and so does ``direction``.
 
-    Source: Gal 2022; differs: changes shorter than ``SHORTEST`` count as less than aligned.
+    Source: Gal 2022. Unlike there, a change shorter than ``MIN_CHANGE_NORM`` never counts as fully aligned.
     """
     change = after - before
-    return 1 - ((change @ direction) / change.norm(dim=1).clamp_min(SHORTEST)).mean()
+    return 1 - ((change @ direction) / change.norm(dim=1).clamp_min(MIN_CHANGE_NORM)).mean()
 
 
 class TextTraining(PartialCheckpointModule):
-    """Trains a mapper, or a copy of the generator, until images change as one text does to another.
+    """Trains a mapper, or a copy of the generator, so that images change in the direction from one prompt to another.
 
-    Codes and noise depend on the seed and the step alone: a resumed run sees the same.
+    Codes and noise depend only on the seed and the step, so a resumed run sees the same data.
     """
 
     trained = ("network",)
@@ -72,7 +72,7 @@ class TextTraining(PartialCheckpointModule):
                 parameter.requires_grad_(True)
             self.network.input.requires_grad_(source.first_layer == 0)
             for name, parameter in self.network.named_parameters():
-                # Colours stay as they are, and so do styles, which hardly change (Wu et al., "StyleAlign", 2022).
+                # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
                 if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
                     parameter.requires_grad_(False)
 
@@ -82,7 +82,7 @@ class TextTraining(PartialCheckpointModule):
 
     def training_step(self, batch: list[Tensor], batch_idx: int) -> Tensor:
         random = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
-        # Not truncated, which would hide from training what it cuts off.
+        # No truncation, so that training also sees unusual faces.
         codes = self.generator.sample_codes(self.settings.batch, random)
         shapes = [(len(codes), *noise.shape[1:]) for noise in self.generator.const_noises()]
         noise = [torch.randn(shape, generator=random).to(codes) for shape in shapes]
@@ -97,24 +97,24 @@ class TextTraining(PartialCheckpointModule):
         return loss
 
     def text_loss(self, before: Tensor, after: Tensor) -> Tensor:
-        """Both losses of images (B, 3, S, S) in [-1, 1], summed over the CLIP networks with their weights."""
+        """Sum the directional and global loss of images (B, 3, S, S) in [-1, 1] over the weighted CLIP models."""
         settings, loss = self.settings, after.new_zeros(())
         weights = settings.clip.values()
-        for model, weight, way, target in zip(self.clip, weights, self.directions, self.targets, strict=True):
+        for model, weight, text_change, target in zip(self.clip, weights, self.directions, self.targets, strict=True):
             features = model.images(after)
-            change = directional_loss(model.images(before), features, way)
-            away = global_loss(features, target)
-            loss = loss + weight * (settings.lambda_direction * change + settings.lambda_global * away)
+            directional = directional_loss(model.images(before), features, text_change)
+            global_term = global_loss(features, target)
+            loss = loss + weight * (settings.lambda_direction * directional + settings.lambda_global * global_term)
         return loss
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
         trained = [p for p in self.network.parameters() if p.requires_grad]
-        # StyleGAN2's (0, 0.99) with lazy regularisation, as StyleGAN-NADA has them.
+        # StyleGAN2's betas (0, 0.99), corrected for lazy regularisation as in StyleGAN-NADA.
         optimiser = torch.optim.Adam(trained, lr=self.settings.lr, betas=(0.0, 0.992))
         return scheduled(optimiser, self.settings.steps, self.settings.schedule)
 
     def result(self) -> dict[str, Tensor]:
-        """The mapper's weights, or what has changed in the generator's: trained minus base."""
+        """Return the mapper's weights, or the generator's changed weights as trained minus base."""
         state, base = self.network.state_dict(), self.generator.state_dict()
         if not isinstance(self.network, FaceGenerator):
             return state
@@ -122,10 +122,10 @@ class TextTraining(PartialCheckpointModule):
 
 
 def train_towards_text(config: EditConfig, context: Context) -> Asset:
-    """The mapper, or the generator's weight differences, for ``edit.target``; kept for all clips.
+    """Train the mapper or the generator's weight differences for ``edit.target``. The result is cached for all clips.
 
     Raises:
-        WeightsError: CLIP's package or weights are missing, or it sees no change between the texts.
+        WeightsError: the CLIP package or weights are missing, or CLIP finds no difference between the prompts.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family, trainer, seed = context.family, context.trainer.alone(), context.seed
@@ -153,5 +153,5 @@ def train_towards_text(config: EditConfig, context: Context) -> Asset:
         save_asset(folder / "trained.safetensors", module.result(), source.kind, {}, licence, half=False)
 
     asset = read_asset(context.cache.get("text", depends, make, resumable=True) / "trained.safetensors", source.kind)
-    about = {"name": config.name, "card": f"trained from {config.source!r} to {config.target!r}"}
-    return replace(asset, record=asset.record | about)
+    description = {"name": config.name, "card": f"trained from {config.source!r} to {config.target!r}"}
+    return replace(asset, record=asset.record | description)

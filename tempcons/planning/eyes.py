@@ -1,4 +1,7 @@
-"""Whether an edit is about the eyes. The average face tells: on narrow eyes even a beard's direction closes them."""
+"""Decide whether an edit targets the eyes.
+
+The test uses the average face, because on narrow eyes even a beard direction closes them.
+"""
 
 from dataclasses import replace
 from math import copysign
@@ -12,18 +15,18 @@ from tempcons.faces.region import rectangle
 from tempcons.family import Family
 from tempcons.frames import to_frames
 
-BOTH_EYES = (0.445, 0.5), (0.32, 0.68)  # rows and columns of the average face, as shares of the side
-MOST_CHANGE = 0.345  # of their structure: the words "closed eyes" change 0.36
-STRONGEST = 2.0  # beyond it, what an edit does at strength 1 says little
+EYES_BOX = (0.445, 0.5), (0.32, 0.68)  # rows and columns on the average face, as fractions of the side
+MAX_EYE_CHANGE = 0.345  # fraction of the eyes' structure; the prompt "closed eyes" changes 0.36
+MAX_PROBED_STRENGTH = 2.0  # above this strength, the effect at strength 1 is a poor predictor
 
 
 @torch.no_grad()
 def spares_eyes(part: EditConfig, family: Family) -> bool:
-    """Whether a single edit at its usual strength leaves the eyes about as they are; not known of trained ones."""
-    if part.domain == "out" or part.training or abs(part.strength) > STRONGEST:
+    """Return whether a single edit at its default strength hardly changes the eyes; False for trained edits."""
+    if part.domain == "out" or part.training or abs(part.strength) > MAX_PROBED_STRENGTH:
         return False
     before = family.mean_code[None].cpu(), family.generator.to("cpu")
     after = load_edit(replace(part, strength=copysign(1, part.strength)), family).apply(*before)
     faces = (to_frames(generator.synthesis(code))[0].astype("float32") for code, generator in (before, after))
-    old, new = (high_pass(resized(face, GRID))[rectangle(BOTH_EYES, GRID)] for face in faces)
-    return bool(((new - old) ** 2).sum() < MOST_CHANGE * (old**2).sum())
+    old, new = (high_pass(resized(face, GRID))[rectangle(EYES_BOX, GRID)] for face in faces)
+    return bool(((new - old) ** 2).sum() < MAX_EYE_CHANGE * (old**2).sum())

@@ -1,4 +1,4 @@
-"""Which layers an edit, or a stack of edits, is composited as."""
+"""Plan which layers an edit, or a stack of edits, is composited as."""
 
 import logging
 import re
@@ -19,9 +19,10 @@ from tempcons.results import Part
 
 log = logging.getLogger(__name__)
 
-ORDER = "replacement", "surface", "accessory"  # from the bottom to the top
-# What a surface can't show. Measuring doesn't tell: every text moves the generator's hair and background about as much.
-BEYOND_SKIN = re.compile(
+LAYER_ORDER = "replacement", "surface", "accessory"  # from the bottom to the top
+# Prompts that a surface can't show. A measurement can't replace this list, because every prompt changes the generator's
+# hair and background by a similar amount.
+NEEDS_REPLACEMENT = re.compile(
     r"\b(hair\w*|bald\w*|bangs|fringe|curl\w*|braid\w*|afro|\w*locks|locs|ponytail|wig|blonde?|brunette|redhead"
     r"|hat|cap|beanie|hood|helmet|\w*scarf|\w*glasses|ears?|earrings?|eyes?|wink\w*"
     r"|teeth|tongue|open mouth|surprised)\b",
@@ -38,80 +39,89 @@ class PlannedLayer(NamedTuple):
 
 @dataclass(frozen=True)
 class EditProbe:
-    """What planning asks of a person and a family; each edit is tried once for each whole strength."""
+    """Answers the planner's questions about a person and a family. Each edit is tested once per integer strength."""
 
     geometry: Geometry
     family: Family
-    _known: dict[str, bool] = field(default_factory=dict)
+    _results: dict[str, bool] = field(default_factory=dict)
 
     def spares_eyes(self, part: EditConfig) -> bool:
         """See :func:`~tempcons.planning.eyes.spares_eyes`."""
-        usual = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
-        if (key := repr(usual)) not in self._known:
-            self._known[key] = spares_eyes(usual, self.family)
-        return self._known[key]
+        rounded = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
+        if (key := repr(rounded)) not in self._results:
+            self._results[key] = spares_eyes(rounded, self.family)
+        return self._results[key]
 
 
 def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> list[PlannedLayer]:
-    """The layers of an edit on one person, from the bottom to the top; alike edits of a stack share one."""
+    """Plan the layers of an edit on one person, bottom to top. Compatible edits of a stack share a layer."""
     geometry, family = probe.geometry, probe.family.name
-    if edit.domain == "out" or not stitch.detail:  # the generator's image is shown as it is, with all edits in it
-        return [_merged([PlannedLayer(part, _spec(part, "replacement", family)) for part in edit.parts], edit)]
+    if edit.domain == "out" or not stitch.detail:  # the generator's image is pasted whole, with all edits in it
+        return [
+            _merge_layers([PlannedLayer(part, _layer_spec(part, "replacement", family)) for part in edit.parts], edit)
+        ]
     layers = []
     for part in (part for part in edit.parts if part.strength):
-        kind = _kind_of(part, family)
-        is_confined = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
-        spec = _spec(part, "replacement" if is_confined else kind, family)
+        kind = _layer_kind(part, family)
+        has_region = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
+        spec = _layer_spec(part, "replacement" if has_region else kind, family)
         if spec.kind == "replacement" and not spec.removes_glasses:
             spec = replace(spec, spares_eyes=probe.spares_eyes(part))
         layers.append(PlannedLayer(part, spec))
-    if outdone := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
-        log.warning("edit: a face wears one pair of glasses; the last edit of the stack chooses it")
-        layers = [layer for layer in layers if all(layer is not other for other in outdone)]
+    if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
+        log.warning("edit: the stack adds several pairs of glasses; only the last one is used")
+        layers = [layer for layer in layers if all(layer is not other for other in superseded)]
     wears_glasses = any(geometry.wears(scene[0], "glasses") for scene in geometry.aligned.scenes)
-    adds, removes = any(one.spec.kind == "accessory" for one in layers), any(one.spec.removes_glasses for one in layers)
+    adds, removes = (
+        any(layer.spec.kind == "accessory" for layer in layers),
+        any(layer.spec.removes_glasses for layer in layers),
+    )
     if wears_glasses and adds and not removes:
         layers.append(
-            PlannedLayer(_glasses_off(), LayerSpec("replacement", part="eyes", removes_glasses=True, makes_room=True))
+            PlannedLayer(
+                _load_glasses_off(), LayerSpec("replacement", part="eyes", removes_glasses=True, makes_room=True)
+            )
         )
 
-    def group(layer: PlannedLayer) -> tuple:
+    def merge_key(layer: PlannedLayer) -> tuple:
         spec = layer.spec
-        return ORDER.index(spec.kind), not spec.removes_glasses, astuple(spec.surface)
+        return LAYER_ORDER.index(spec.kind), not spec.removes_glasses, astuple(spec.surface)
 
-    merged = [_merged(list(alike), edit) for _, alike in groupby(sorted(layers, key=group), group)]
-    return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0 it is empty, and changes nothing
+    merged = [
+        _merge_layers(list(compatible), edit) for _, compatible in groupby(sorted(layers, key=merge_key), merge_key)
+    ]
+    return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
 def warn_of_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
-    """Log where an edit takes off what the person doesn't wear in any scene."""
+    """Warn if an edit removes something that the person doesn't wear in any scene."""
     for part in edit.parts:
         if part.name in TAKE_OFF and not any(
-            geometry.wears(s[0], TAKE_OFF[part.name]) for s in geometry.aligned.scenes
+            geometry.wears(scene[0], TAKE_OFF[part.name]) for scene in geometry.aligned.scenes
         ):
-            log.warning("edit: %s finds nothing to take off, and changes the face", part.name)
+            log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
 
 
-def _kind_of(part: EditConfig, family: str) -> LayerKind:
+def _layer_kind(part: EditConfig, family: str) -> LayerKind:
     source = part.source_for(family)
-    named = (part.reversed_layer if part.strength < 0 else None) or part.layer
-    if named is None:
+    requested = (part.reversed_layer if part.strength < 0 else None) or part.layer
+    if requested is None:
         adds_glasses = source.part == "eyes" and part.strength * source.strength > 0
         return "accessory" if adds_glasses else "surface" if source.own_lips else "replacement"
-    if named != "auto":
-        return named
-    return "replacement" if BEYOND_SKIN.search(part.target) else "surface"
+    if requested != "auto":
+        return requested
+    return "replacement" if NEEDS_REPLACEMENT.search(part.target) else "surface"
 
 
-def _spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
+def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
     if kind != "replacement":
         return LayerSpec(kind, surface=part.surface, tinted=part.tinted)
     source = part.source_for(family)
-    removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # nothing else is that small
+    removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part
     return LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
 
 
-def _merged(layers: list[PlannedLayer], whole: EditConfig) -> PlannedLayer:
+def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLayer:
     edits, specs = zip(*layers, strict=True)
     spec = replace(
         specs[0],
@@ -120,10 +130,10 @@ def _merged(layers: list[PlannedLayer], whole: EditConfig) -> PlannedLayer:
         removes_glasses=all(spec.removes_glasses for spec in specs),
     )
     return PlannedLayer(
-        replace(whole, name="+".join(edit.name for edit in edits), strength=1.0, stack=list(edits)), spec
+        replace(parent, name="+".join(edit.name for edit in edits), strength=1.0, stack=list(edits)), spec
     )
 
 
-def _glasses_off() -> EditConfig:
+def _load_glasses_off() -> EditConfig:
     values = yaml.safe_load((FILES / "glasses_off.yaml").read_text(encoding="utf-8"))
     return EditConfig(**values | {family: EditSource(**values[family]) for family in ("mobile", "ffhq")})

@@ -7,11 +7,11 @@ from tempcons.errors import check_number
 
 @dataclass(frozen=True)
 class SurfaceConfig:
-    """What a surface layer takes over from the generator's edit."""
+    """How much of the generator's edit a surface layer keeps."""
 
-    displacement: float = 1.0  # factor of its change of shape; 0 keeps the person's own
-    contrast: float = 1.0  # factor of the structure that it adds, such as wrinkles
-    keep_tone: bool = False  # without its change of the whole face's colour
+    displacement: float = 1.0  # factor for the change of shape; 0 keeps the person's own shape
+    contrast: float = 1.0  # factor for added structure, such as wrinkles
+    keep_tone: bool = False  # leave out the edit's change of the overall skin colour
 
     def __post_init__(self) -> None:
         check_number("edit.surface.displacement", self.displacement, 0)

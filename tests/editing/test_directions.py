@@ -6,11 +6,11 @@ import torch
 from tiny import STYLE_DIM, tiny_codes, tiny_generator
 
 from tempcons.editing.directions import (
-    as_rows,
     ganspace_direction,
     global_direction,
     sefa_direction,
     shift_styles,
+    to_w_plus,
 )
 from tempcons.errors import WeightsError
 from tempcons.networks.stylegan2 import Generator
@@ -23,20 +23,20 @@ ROWS = 8
 def test_accepted_shapes_become_rows(shape):
     value = torch.randn(shape)
     expected = value.reshape(-1, STYLE_DIM).expand(ROWS, STYLE_DIM)
-    torch.testing.assert_close(as_rows(value, tiny_generator()), expected)
+    torch.testing.assert_close(to_w_plus(value, tiny_generator()), expected)
 
 
 @pytest.mark.parametrize("shape", [(ROWS,), (ROWS - 1, STYLE_DIM), (2, ROWS, STYLE_DIM), ()])
-def test_a_wrong_number_of_rows_is_never_guessed(shape):
+def test_a_wrong_number_of_rows_is_refused(shape):
     with pytest.raises(WeightsError, match="shape"):
-        as_rows(torch.zeros(shape), tiny_generator())
+        to_w_plus(torch.zeros(shape), tiny_generator())
 
 
 def test_only_the_chosen_rows_move():
-    direction = as_rows(torch.ones(STYLE_DIM), tiny_generator(), rows=[1, 3])
+    direction = to_w_plus(torch.ones(STYLE_DIM), tiny_generator(), rows=[1, 3])
     assert direction.sum(dim=1).nonzero().flatten().tolist() == [1, 3]
     with pytest.raises(WeightsError, match="from 0 to 7"):
-        as_rows(torch.ones(STYLE_DIM), tiny_generator(), rows=[ROWS])
+        to_w_plus(torch.ones(STYLE_DIM), tiny_generator(), rows=[ROWS])
 
 
 def test_damaged_arrays_are_refused(tmp_path):
@@ -48,7 +48,7 @@ def test_damaged_arrays_are_refused(tmp_path):
             load_tensor(tmp_path / name)
 
 
-def test_a_ganspace_component_is_as_long_as_the_spread_of_codes(tmp_path):
+def test_a_ganspace_component_is_one_standard_deviation_long(tmp_path):
     torch.save({"comp": torch.eye(4)[:3, None], "std": torch.tensor([2.0, 3.0, 4.0])}, tmp_path / "pca.pt")
     assert ganspace_direction(tmp_path / "pca.pt", 1).tolist() == [[0, 3, 0, 0]]
     with pytest.raises(WeightsError, match="0 to 2"):
@@ -90,7 +90,7 @@ def test_style_space_of_the_official_generator_has_the_published_length():
 
 def test_a_global_direction_keeps_relevant_channels_only():
     relevance, text = torch.tensor([[0.5, 0.0], [-0.1, 0.0], [-0.25, 9.0]]), torch.tensor([2.0, 0.0])
-    spread = torch.tensor([1.0, 2.0, 4.0])
-    assert global_direction(relevance, text, 0.2, spread).tolist() == [1.0, 0.0, -2.0]
+    std = torch.tensor([1.0, 2.0, 4.0])
+    assert global_direction(relevance, text, 0.2, std).tolist() == [1.0, 0.0, -2.0]
     with pytest.raises(WeightsError, match="threshold"):
-        global_direction(relevance, text, 0.9, spread)
+        global_direction(relevance, text, 0.9, std)

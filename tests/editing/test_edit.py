@@ -1,4 +1,4 @@
-"""Every kind of edit from its file to the edited clip, and several at once."""
+"""Every kind of edit, from its file to the edited clip, and stacks of edits."""
 
 import copy
 import shutil
@@ -13,7 +13,7 @@ from tiny import STYLE_DIM, tiny_generator, tiny_mobile
 
 from tempcons.cache import Cache
 from tempcons.editing.config import EditConfig
-from tempcons.editing.directions import sefa_direction, style_spread
+from tempcons.editing.directions import sefa_direction, style_std
 from tempcons.editing.edit import edit
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.frames import to_frames
@@ -45,12 +45,12 @@ def run(config: EditConfig, cache: Cache, family: str = "ffhq", anchor: int | No
 
 
 def saved(path: Path, contents: object) -> str:
-    """A file of the user's own."""
+    """Save a user's weights file and return its path."""
     torch.save(contents, path)
     return str(path)
 
 
-def test_an_own_direction_moves_the_codes_and_is_in_the_record(cache, tmp_path):
+def test_a_users_direction_moves_the_codes_and_is_recorded(cache, tmp_path):
     np.save(tmp_path / "own.npy", np.arange(STYLE_DIM))
     config = one_edit("direction", file=str(tmp_path / "own.npy"), rows=[2], strength=-0.5)
     result = run(config, cache, "mobile")
@@ -101,11 +101,11 @@ def test_style_directions_change_the_generator_and_leave_the_codes(cache, tmp_pa
     result = run(one_edit("style_text", file=str(tmp_path / "relevance.npy"), **texts, strength=2.0), cache)
     change = result.generator.state_dict()[BIAS] - generator.state_dict()[BIAS]
     assert change.nonzero().tolist() == [[3]]  # the one channel that matters to the texts
-    assert change[3] == pytest.approx(2 * style_spread(generator)[3].item(), rel=1e-4)
+    assert change[3] == pytest.approx(2 * style_std(generator)[3].item(), rel=1e-4)
 
 
 @torch.no_grad()
-def test_a_checkpoint_takes_the_generators_place(cache, tmp_path):
+def test_a_checkpoint_replaces_the_generator(cache, tmp_path):
     base, adapted = tiny_generator(), tiny_generator(seed=3)
     file = saved(tmp_path / "elf.pt", {"g_ema": adapted.state_dict()})
     result = run(one_edit("checkpoint", file=file), cache)
@@ -118,15 +118,15 @@ def test_a_checkpoint_takes_the_generators_place(cache, tmp_path):
 def test_a_generator_difference_is_added_to_the_clips_generator(cache, tmp_path, own_assets):
     state, name = tiny_generator().state_dict(), "conv1.conv.weight"
     tensors = {name: torch.ones_like(state[name])}
-    assets.save_asset(tmp_path / "look.safetensors", tensors, "generator_difference", {}, half=False)
-    edited = run(one_edit("generator", "look", strength=0.5), cache, "mobile").generator.state_dict()
+    assets.save_asset(tmp_path / "style.safetensors", tensors, "generator_difference", {}, half=False)
+    edited = run(one_edit("generator", "style", strength=0.5), cache, "mobile").generator.state_dict()
     torch.testing.assert_close(edited[name], state[name] + 0.5)
     assert torch.equal(edited[BIAS], state[BIAS])
 
 
 @torch.no_grad()
-def test_the_clips_noise_goes_where_an_edit_changes_the_picture(cache, tmp_path):
-    """The generator knows the person's noise; the edit only brightens, so that all of it goes, or none."""
+def test_learned_noise_is_removed_where_an_edit_changes_the_image(cache, tmp_path):
+    """The generator has learned noise. The edit changes the whole image, so all of the noise is removed, or none."""
     np.save(tmp_path / "own.npy", np.random.default_rng(0).normal(size=STYLE_DIM))
     family = replace(small_family(), generator=tiny_mobile())
     latents, aligned = small_clip(family)
@@ -138,10 +138,10 @@ def test_the_clips_noise_goes_where_an_edit_changes_the_picture(cache, tmp_path)
     for strength, kept in {0.0: 1.0, 50.0: 0.0}.items():
         config = one_edit("direction", file=str(tmp_path / "own.npy"), strength=strength)
         result = edit(latents, aligned, config, small_context(cache, family))
-        [found] = [each for each in result.generator.const_noises() if each.shape[1] > 1]
-        torch.testing.assert_close(found, before + kept)
-        drawn = to_frames(result.generator.synthesis(latents.codes))
-        np.testing.assert_allclose(result.unedited.frames.array.astype(int), drawn, atol=1)
+        [edited_noise] = [layer_noise for layer_noise in result.generator.const_noises() if layer_noise.shape[1] > 1]
+        torch.testing.assert_close(edited_noise, before + kept)
+        rendered = to_frames(result.generator.synthesis(latents.codes))
+        np.testing.assert_allclose(result.unedited.frames.array.astype(int), rendered, atol=1)
 
 
 def test_a_mapper_for_other_codes_is_refused(cache, tmp_path):
@@ -168,9 +168,9 @@ def test_the_anchor_is_a_frame_of_the_clip(cache):
         run(one_edit("sefa"), cache, anchor=9)
 
 
-def test_settings_are_in_the_key_and_nothing_is_done_twice(cache):
+def test_settings_are_in_the_cache_key_and_results_are_reused(cache):
     configs = [one_edit("sefa", **changes) for changes in ({}, {"component": 1}, {"rows": [1]}, {"strength": 2})]
     assert len({run(config, cache).key for config in configs}) == len(configs)
-    made = list(cache.records)
+    records = list(cache.records)
     run(configs[0], cache)
-    assert cache.records == made
+    assert cache.records == records

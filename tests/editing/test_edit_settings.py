@@ -1,4 +1,4 @@
-"""Edits as they are asked for on the command line."""
+"""Edit settings as given on the command line."""
 
 import importlib.util
 import re
@@ -10,7 +10,7 @@ from tempcons.errors import ConfigError, WeightsError
 from tempcons.results import Span
 
 
-def test_a_strength_is_a_factor_of_the_usual_one():
+def test_strength_multiplies_the_default_strength():
     config = parsed("family=ffhq", "edit=eyeglasses", "edit.strength=2").edit
     assert (config.strength, config.source_for("ffhq").strength) == (2.0, 0.15)
     assert config.official_weights("ffhq") == ["styleclip-eyeglasses"]
@@ -25,14 +25,14 @@ def test_a_stack_names_edits_with_their_strengths():
     assert (config.edit.name, config.edit.domain) == ("direction+nada_sketch+smile", "out")
 
 
-def test_texts_stand_among_names():
+def test_a_stack_mixes_names_and_text_prompts():
     smile, hat = parsed("edit=stack", "edit.stack=[smile,a red hat:0.5]").edit.parts
     assert (hat.name, hat.target, hat.strength) == ("a red hat", "a red hat", 0.5) and smile.name == "smile"
     assert hat.official_weights("mobile") == ["siglip-text", "siglip-pieces"]
     assert parsed("edit=words", "edit.target=bald").edit.name == "bald"
 
 
-def test_an_edit_has_a_beginning_and_an_end():
+def test_from_to_and_fade_set_the_span():
     assert parsed("edit=smile").edit.span == Span()
     given = "edit.from=2s", "edit.to=1:05", "edit.fade=0.25"
     assert parsed("edit=smile", *given).edit.span == Span(2, 65, 0.25)
@@ -40,12 +40,12 @@ def test_an_edit_has_a_beginning_and_an_end():
 
 
 @pytest.mark.parametrize("given", ["edit.from=soon", "edit.fade=-1s", "edit.to=nan", "edit.from=-1"])
-def test_what_is_no_time_is_refused_by_name(given):
+def test_an_invalid_time_is_refused_with_its_setting_named(given):
     with pytest.raises(ConfigError, match=re.escape(given.split("=")[0])):
         parsed(given)
 
 
-def test_without_the_package_the_extra_is_named(monkeypatch):
+def test_a_missing_clip_package_names_the_extra_to_install(monkeypatch):
     find = importlib.util.find_spec
     monkeypatch.setattr(importlib.util, "find_spec", lambda name: None if name == "open_clip" else find(name))
     with pytest.raises(WeightsError, match=re.escape("pip install 'tempcons[clip]'")):

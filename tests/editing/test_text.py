@@ -1,4 +1,4 @@
-"""Training towards a text, with a small stand-in for CLIP."""
+"""Training towards a text prompt, with a small stand-in for CLIP."""
 
 from dataclasses import replace
 from typing import Any
@@ -13,7 +13,7 @@ from tempcons.cache import Cache
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig, TextTrainingConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.text import SHORTEST, directional_loss, global_loss
+from tempcons.editing.text import MIN_CHANGE_NORM, directional_loss, global_loss
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.networks.generator import FaceGenerator
 from tempcons.results import Edited
@@ -23,18 +23,18 @@ def unit(*values: float) -> torch.Tensor:
     return torch.nn.functional.normalize(torch.tensor(values), dim=0)
 
 
-def test_losses_are_angles():
+def test_losses_are_cosine_distances():
     before, direction = unit(1.0, 0, 0)[None], unit(0.0, 1, 0)
     for change, expected in ((direction, 0.0), (-direction, 2.0), (unit(0.0, 0, 1), 1.0)):
         assert directional_loss(before, before + change, direction).item() == pytest.approx(expected)
     assert global_loss(torch.stack([unit(1.0, 0), unit(0.0, 1)]), unit(1.0, 0)).item() == pytest.approx(0.5)
 
 
-def test_the_directional_loss_is_tame_where_nothing_has_changed_yet():
+def test_the_directional_loss_has_a_bounded_gradient_at_zero_change():
     before = unit(1.0, 2, 3)[None]
     after = before.clone().requires_grad_(True)
-    [slope] = torch.autograd.grad(directional_loss(before, after, unit(0.0, 1, 0)), [after])
-    assert slope.norm().item() == pytest.approx(1 / SHORTEST, rel=1e-4)
+    [gradient] = torch.autograd.grad(directional_loss(before, after, unit(0.0, 1, 0)), [after])
+    assert gradient.norm().item() == pytest.approx(1 / MIN_CHANGE_NORM, rel=1e-4)
 
 
 @pytest.fixture
@@ -73,7 +73,7 @@ def test_a_generator_learns_the_text_for_codes_that_it_has_not_seen(cache, loss)
     assert not [name for name in changed if name.startswith(("style.", "to_rgb", "noises."))]
 
 
-def test_so_does_a_mobile_generator(cache):
+def test_a_mobile_generator_learns_the_text(cache):
     base = tiny_mobile()
     codes = sample_codes(8, torch.Generator().manual_seed(5))
     result = run(towards("red"), cache, generator=base)
@@ -84,7 +84,7 @@ def test_so_does_a_mobile_generator(cache):
     assert not [name for name in changed if name.startswith(("style.", "output.", "noises.")) or "modulation" in name]
 
 
-def test_layers_that_hold_a_persons_shape_can_stay_as_they_are(cache):
+def test_layers_before_first_layer_are_frozen(cache):
     config, base = towards("red", steps=2), tiny_mobile()
     config = replace(config, mobile=replace(config.mobile, first_layer=3))
     result = run(config, cache, generator=base)
@@ -100,7 +100,7 @@ def test_a_mapper_learns_the_text_and_leaves_the_generator(cache):
     assert redness(result.generator, result.codes) > redness(result.generator, latents.codes) + 0.03
 
 
-def test_it_is_trained_once_for_texts_settings_and_seed(cache):
+def test_training_is_cached_by_prompts_settings_and_seed(cache):
     first, again = run(towards("red", steps=2), cache), run(towards("red", steps=2), cache)
     assert first.key == again.key
     weaker = run(
@@ -137,11 +137,11 @@ class StopAtTheEnd(pl.Callback):
 
 
 @pytest.mark.parametrize("stop", [StopInSecondEpoch, StopAtTheEnd])
-def test_a_stopped_training_ends_like_an_unbroken_one(cache, tmp_path, monkeypatch, stop):
+def test_a_resumed_training_equals_an_uninterrupted_one(cache, tmp_path, monkeypatch, stop):
     monkeypatch.setattr(text, "EPOCH_STEPS", 3)
     unbroken = run(towards("red", steps=6), Cache(tmp_path / "unbroken"))
     fit = text.fit
-    monkeypatch.setattr(text, "fit", lambda *args, **how: fit(*args, **how, callbacks=[stop()]))
+    monkeypatch.setattr(text, "fit", lambda *args, **options: fit(*args, **options, callbacks=[stop()]))
     with pytest.raises(KeyboardInterrupt):
         run(towards("red", steps=6), cache)
     monkeypatch.setattr(text, "fit", fit)
@@ -149,7 +149,7 @@ def test_a_stopped_training_ends_like_an_unbroken_one(cache, tmp_path, monkeypat
     assert torch.equal(resumed.generator.conv1.conv.weight, unbroken.generator.conv1.conv.weight)
 
 
-def test_what_can_not_be_learned_is_refused(cache):
+def test_divergence_and_indistinguishable_prompts_are_refused(cache):
     with pytest.raises(ConfigError, match="lower learning rate"):
         run(towards("red", steps=3, lr=1e30), cache)
     with pytest.raises(WeightsError, match="no change from 'green' to 'gray'"):

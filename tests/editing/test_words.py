@@ -1,21 +1,21 @@
-"""Edits in words, with a function from codes to features that is known."""
+"""Text prompt edits, with a known linear function from codes to features."""
 
 import pytest
 import torch
 from composed import parsed
 
 from tempcons.editing import words
-from tempcons.editing.words import FARTHEST, GOAL, LEAST, LinearTextModel, load_change
+from tempcons.editing.words import MAX_CHANGE_NORM, MIN_SCORE_GAIN, TARGET_SCORE, LinearTextModel, load_change
 from tempcons.weights import assets, registry
 from tempcons.weights.assets import save_asset
 
 LEVELS, WIDTH = (2, 6), 4  # rows of the codes, and their width
-MUSTACHE, HAT = torch.eye(4)[:2]  # features, of which the last is in no face
+MUSTACHE, HAT = torch.eye(4)[:2]  # features; no face varies along the last one
 
 
 @pytest.fixture(autouse=True)
-def function(tmp_path, monkeypatch):
-    """The first level's first number is seen as a mustache, the second level's second as a hat."""
+def linear_model(tmp_path, monkeypatch):
+    """Install a model in which entry 0 of the first level is a mustache, and entry 1 of the second is a hat."""
     slope = torch.zeros(2, WIDTH, 3)
     slope[0, 0, 0] = slope[1, 1, 1] = 1
     tensors = {
@@ -30,31 +30,33 @@ def function(tmp_path, monkeypatch):
     monkeypatch.setattr(registry, "record", lambda name: {"name": name})
 
 
-def test_codes_change_until_the_text_is_true_and_nowhere_else():
+def test_only_relevant_entries_change_until_the_target_score():
     codes = torch.zeros(3, 8, WIDTH)
     change, _ = load_change("a man", "a man with a mustache", backwards=False)
     expected = torch.zeros(8, WIDTH)
-    expected[:2, 0] = GOAL
+    expected[:2, 0] = TARGET_SCORE
     torch.testing.assert_close(change(codes), expected)
-    torch.testing.assert_close(LinearTextModel().change(codes, HAT)[:, 1], torch.tensor([0.0] * 2 + [GOAL] * 6))
+    torch.testing.assert_close(LinearTextModel().change(codes, HAT)[:, 1], torch.tensor([0.0] * 2 + [TARGET_SCORE] * 6))
 
 
-def test_what_is_already_true_changes_little():
+def test_a_face_that_already_matches_changes_little():
     codes = torch.zeros(3, 8, WIDTH)
-    codes[:, :2, 0] = GOAL
-    assert load_change("a man", "a mustache", backwards=False)[0](codes)[0, 0].item() == pytest.approx(LEAST)
+    codes[:, :2, 0] = TARGET_SCORE
+    assert load_change("a man", "a mustache", backwards=False)[0](codes)[0, 0].item() == pytest.approx(MIN_SCORE_GAIN)
     codes[:, :2, 0] = 0.5
-    forwards, backwards = (load_change("a man", "a mustache", way)[0](codes)[0, 0].item() for way in (False, True))
-    assert forwards == pytest.approx(GOAL - 0.5) and backwards == pytest.approx(GOAL + 0.5)
+    forwards, backwards = (
+        load_change("a man", "a mustache", is_reversed)[0](codes)[0, 0].item() for is_reversed in (False, True)
+    )
+    assert forwards == pytest.approx(TARGET_SCORE - 0.5) and backwards == pytest.approx(TARGET_SCORE + 0.5)
 
 
-def test_codes_go_no_farther_than_faces_bear():
+def test_the_length_of_a_change_is_capped():
     codes = torch.full((3, 8, WIDTH), -10.0)
-    assert load_change("a man", "a mustache", backwards=False)[0](codes)[0, 0].item() == pytest.approx(FARTHEST)
+    assert load_change("a man", "a mustache", backwards=False)[0](codes)[0, 0].item() == pytest.approx(MAX_CHANGE_NORM)
 
 
 @pytest.mark.parametrize(
-    ("text", "strange", "is_seen"),
+    ("text", "off_face", "is_renderable"),
     [
         ("curly hair", 1, True),
         ("a parrot", 9, False),
@@ -62,7 +64,7 @@ def test_codes_go_no_farther_than_faces_bear():
         ("blue eyes and blond hair", 1, True),
     ],
 )
-def test_a_text_that_faces_hardly_show_is_said_to_be_one(text, strange, is_seen, monkeypatch, caplog):
-    monkeypatch.setattr(words, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, strange]))
+def test_a_prompt_that_faces_cannot_show_gets_a_warning(text, off_face, is_renderable, monkeypatch, caplog):
+    monkeypatch.setattr(words, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, off_face]))
     words.log_prompts(parsed("edit=words", f"edit.target='{text}'").edit, "mobile")
-    assert ("edit=nada_text 'edit.target=" in caplog.text) != is_seen
+    assert ("edit=nada_text 'edit.target=" in caplog.text) != is_renderable

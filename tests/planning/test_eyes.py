@@ -1,4 +1,4 @@
-"""Which edits leave a person their own eyes."""
+"""Which edits keep the person's own eyes."""
 
 import torch
 

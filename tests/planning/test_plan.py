@@ -1,4 +1,4 @@
-"""Which layers edits become."""
+"""Which layers an edit is composited as."""
 
 from dataclasses import replace
 from types import SimpleNamespace
@@ -35,7 +35,7 @@ def test_a_stack_composes_the_layers_of_its_edits(stack, layers):
     assert plan("edit=stack", f"edit.stack=[{stack}]") == layers
 
 
-def test_own_glasses_make_room_for_new_ones():
+def test_worn_glasses_are_removed_before_new_ones_are_added():
     assert plan("edit=sunglasses", worn=(True, False, False)) == [
         ("glasses_off", "replacement"),
         ("sunglasses", "accessory"),
@@ -49,7 +49,7 @@ def test_a_text_is_a_surface_only_if_it_stays_on_the_skin():
     ]
 
 
-def test_files_that_name_no_layer_keep_their_meaning():
+def test_edits_without_a_layer_setting_get_their_default_kind():
     assert plan("edit=eyeglasses", "edit.layer=null")[0][1] == "accessory"
     assert plan("edit=beard", "edit.layer=null", "+edit.mobile.own_lips=true")[0][1] == "surface"
     assert plan("edit=older", "stitch.region=head")[0][1] == "replacement"
