@@ -11,4 +11,4 @@ __version__ = "0.1.0"
 
 # Must be set before torch loads. Spinning threads waste the cores when other programs are running.
 os.environ.setdefault("OMP_WAIT_POLICY", "passive")
-sys.meta_path.append(old_names)  # resolves the import paths of earlier releases
+sys.meta_path.insert(0, old_names)  # resolves the import paths of earlier releases

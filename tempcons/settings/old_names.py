@@ -2,12 +2,12 @@
 
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from importlib import import_module
 from importlib.abc import Loader
-from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
 import yaml
@@ -74,6 +74,9 @@ MOVED = {
     "compositing.one_pair": "compositing.accessory",
     "compositing.placement": "compositing.glasses_fit",
     "compositing.temples": "compositing.glasses_removal",
+    "faces.detail": "compositing.detail",
+    "faces.full_frames": "compositing.layers",
+    "muon": "training.muon",
     "networks.readouts": "networks.linear_probes",
     "old_names": "settings.old_names",
     "people_settings": "settings.people",
@@ -85,6 +88,57 @@ MOVED = {
     "time_left": "runtime.time_left",
     "weights_command": "commands.weights",
 }
+# Renamed functions and classes of the modules that released docs name, by current module. A name with dots is in
+# another module.
+RENAMED = {
+    "compositing.detail": {
+        "share_kept": "detail_weight",
+        "stubble_that_goes": "removed_stubble_mask",
+        "without_noise": "denoise_change",
+    },
+    "compositing.propagation": {"changes_over_time": "frame_differences", "frames_to_draw": "dense_keyframes"},
+    "consistency.flow_masks": {"colour_map": "colour_difference"},
+    "consistency.latent_phase": {"new_mapper": "build_mapper"},
+    "consistency.target": {
+        "consistent_change": "solve_correction",
+        "small_video": "downscale_video",
+        "with_change": "add_change",
+    },
+    "deflicker.detail": {"fine": "high_pass", "look_up": "sample_at"},
+    "editing.kept_noise": {
+        "for_edit": "generator_for_edit",
+        "share_left": "noise_weight",
+        "with_less_noise": "attenuate_noise",
+    },
+    "editing.load": {"from_bare_face": "replace_attribute"},
+    "faces.crop": {"outside_share": "outside_fraction"},
+    "faces.steady": {"head_path": "solve_head_path"},
+    "family": {"hashes": "file_hashes"},
+    "frames": {"around": "centred_range", "spread": "evenly_spaced"},
+    "inversion.glasses": {"settle_glasses": "glasses_prior"},
+    "inversion.invert": {"find_codes": "cached_codes"},
+    "inversion.joint_codes": {"with_gradient_share": "scale_gradient"},
+    "inversion.learned_noise": {
+        "learn_noise": "fit_noise",
+        "length_of": "length_factor",
+        "with_motion": "encode_motion",
+    },
+    "inversion.motion": {"kinds_of_motion": "motion_rank"},
+    "metrics.ewarp": {"MeanOver": "NanMean", "mean_of": "running_mean", "share": "safe_ratio"},
+    "networks.linear_probes": {"Readouts": "LinearProbes"},
+    "networks.raft": {"sharpen": "refine_flow"},
+    "pipeline": {
+        "leads_to_run": "runtime.latest.leads_to_run",
+        "run_baselines": "stages.evaluation.run_baselines",
+        "run_phases": "stages.keyframes.run_phases",
+    },
+    "results": {"key_of_some": "subset_key", "seconds_of": "parse_seconds"},
+    "runtime.threads": {"ahead": "read_ahead", "opencv_in_one_thread": "runtime.streams.opencv_in_one_thread"},
+    "sweep.page": {"front": "pareto_front"},
+    "sweep.results": {"describe": "describe_job", "planned": "planned_jobs"},
+    "warp": {"at_size": "downscale", "inside": "in_bounds_mask", "length": "flow_magnitude"},
+    "weights.load": {"checkpoint": "open_checkpoint", "fill": "load_into", "reading": "explain_read_errors"},
+}
 # Removed modules, and the successor that the import error names.
 SUCCESSORS = {"tempcons.editing.teach": "tempcons.editing.kept_noise"}
 
@@ -95,13 +149,41 @@ class _Alias(Loader):
     def exec_module(self, module: ModuleType) -> None:
         sys.modules[module.__name__] = import_module(f"tempcons.{MOVED[module.__name__.removeprefix('tempcons.')]}")
 
+    def get_code(self, name: str) -> CodeType:
+        """Return the code that ``python -m`` runs: the ``main`` of the current module."""
+        return compile(f"from tempcons.{MOVED[name.removeprefix('tempcons.')]} import main; main()", name, "exec")
 
-def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
-    """Find a module of ``MOVED`` or ``MODULES``. tempcons/__init__.py adds this module to ``sys.meta_path``."""
+
+class _WithOldNames(SourceFileLoader):
+    """A loader that lets a module of ``RENAMED`` resolve its old names through a module-level ``__getattr__``."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        renamed = RENAMED[self.name.removeprefix("tempcons.")]
+
+        def resolve(name: str) -> Any:
+            if name not in renamed:
+                raise AttributeError(f"module {self.name!r} has no attribute {name!r}", name=name, obj=module)
+            other_module, _, current = renamed[name].rpartition(".")
+            return getattr(import_module(f"tempcons.{other_module}") if other_module else module, current)
+
+        super().exec_module(module)
+        vars(module)["__getattr__"] = resolve
+
+
+def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
+    """Find a module that is in one of the tables. tempcons/__init__.py adds this module to ``sys.meta_path``."""
+    package, _, module = name.partition(".")
+    if package != "tempcons":
+        return None
     if name in SUCCESSORS:
         raise ModuleNotFoundError(f"{name} was replaced by {SUCCESSORS[name]}", name=name)
-    if name.startswith("tempcons.") and name.removeprefix("tempcons.") in MOVED:
+    if module in MOVED:
         return ModuleSpec(name, _Alias())
+    if module in RENAMED:
+        spec = PathFinder.find_spec(name, path)
+        if spec is not None and isinstance(spec.loader, SourceFileLoader):
+            spec.loader = _WithOldNames(name, spec.loader.path)
+        return spec
     code = str(Path(__file__).parents[1] / "sweep" / "old_notebooks.py")
     return ModuleSpec(name, SourceFileLoader(name, code)) if name in MODULES else None
 
