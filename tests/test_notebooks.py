@@ -1,6 +1,7 @@
-"""The notebooks run from top to bottom, and are kept without outputs."""
+"""The notebooks run from top to bottom, and are stored with their outputs."""
 
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,10 @@ nbformat = pytest.importorskip("nbformat", reason='notebooks need the extra "dev
 nbclient = pytest.importorskip("nbclient", reason='notebooks need the extra "dev"')
 
 FOLDER = Path(__file__).parent.parent / "notebooks"
-PATIENCE_S = 900
+TIMEOUT_S = 900
+MAX_BYTES = 300_000
+TINY = ["clip.num_frames=6", "inversion.codes.steps=4", "inversion.noise.steps=4", "phase1.steps=2", "phase2.steps=3"]
+PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml"}
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
     "02_read_a_sweep": ["sweeps/notebook/report.html", "sweeps/notebook/pareto.svg"],
@@ -21,11 +25,15 @@ def test_every_notebook_is_known():
 
 
 @pytest.mark.parametrize("name", RESULTS)
-def test_outputs_are_not_kept(name):
-    notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
+def test_stored_outputs_are_complete_small_and_portable(name):
+    path = FOLDER / f"{name}.ipynb"
+    notebook = nbformat.read(path, as_version=4)
     nbformat.validate(notebook)
-    for cell in notebook.cells:
-        assert not cell.get("outputs") and cell.get("execution_count") is None, cell.id
+    counts = [cell.execution_count for cell in notebook.cells if cell.cell_type == "code"]
+    assert counts == list(range(1, len(counts) + 1))
+    assert PLOTS[name] in output_types(notebook)
+    assert path.stat().st_size < MAX_BYTES
+    assert not re.search(r"Traceback|Warning|(^|\s)/\w+/", printed_text(notebook))
 
 
 @pytest.mark.slow
@@ -35,21 +43,24 @@ def test_it_runs(name, tmp_path, monkeypatch):
     monkeypatch.setenv("JUPYTER_RUNTIME_DIR", str(tmp_path / "runtime"))
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
-    place = {"metadata": {"path": str(FOLDER)}}
-    nbclient.NotebookClient(notebook, timeout=PATIENCE_S, resources=place).execute(env=dict(os.environ))
-    said = [text for cell in notebook.cells for text in texts(cell)]
-    assert not any("Traceback" in text for text in said)
+    settings = next(cell for cell in notebook.cells if cell.id == "settings")
+    settings.source += f"\nQUICK = {TINY}"
+    resources = {"metadata": {"path": str(FOLDER)}}
+    nbclient.NotebookClient(notebook, timeout=TIMEOUT_S, resources=resources).execute(env=dict(os.environ))
+    assert "Traceback" not in printed_text(notebook)
     for result in RESULTS[name]:
         assert (tmp_path / result).stat().st_size > 0, result
-    shown = {kind for cell in notebook.cells for kind in kinds(cell)}
-    assert {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml"}[name] in shown
+    assert PLOTS[name] in output_types(notebook)
 
 
-def texts(cell) -> list[str]:
-    """What a cell printed."""
-    return [output.text for output in cell.get("outputs", []) if output.output_type == "stream"]
+def outputs(notebook) -> list:
+    return [output for cell in notebook.cells for output in cell.get("outputs", [])]
 
 
-def kinds(cell) -> set[str]:
-    """Kinds of what a cell displayed."""
-    return {kind for output in cell.get("outputs", []) for kind in output.get("data", {})}
+def printed_text(notebook) -> str:
+    return "".join(output.text for output in outputs(notebook) if output.output_type == "stream")
+
+
+def output_types(notebook) -> set[str]:
+    """Return the MIME types of everything that the notebook displays."""
+    return {mime_type for output in outputs(notebook) for mime_type in output.get("data", {})}
