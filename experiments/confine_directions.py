@@ -18,7 +18,7 @@ from tempcons.family import Family, load_family
 from tempcons.networks.raft import gaussian_blur
 from tempcons.networks.thumbnail import SIZE
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import rate_factor
+from tempcons.training.module import lr_factor
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import typical_codes
 from tempcons.warp import warp
@@ -95,7 +95,7 @@ def optimise_direction(
         expected = target(*(proxy.synthesis(codes + change).clamp(-1, 1) for change in (0, initial)))
         rendered = proxy.synthesis(codes + direction(preconditioner(offset.expand(BATCH, -1, -1)))).clamp(-1, 1)
         loss = family.perceptual(rendered, expected).mean() + ((rendered - expected).abs() * weight).mean()
-        rate = peak_lr * BATCH * offset.numel() * rate_factor(step, STEPS, "cosine", rise=10)
+        rate = peak_lr * BATCH * offset.numel() * lr_factor(step, STEPS, "cosine", rise=10)
         offset.data -= rate * torch.autograd.grad(loss, offset)[0]
     return direction(offset.detach())
 

@@ -17,7 +17,7 @@ from torch import Tensor
 from experiments.fit_words import load_image_tower
 from experiments.judge import in_batches, read_faces, ridge
 from tempcons.editing.words import text_change
-from tempcons.faces.attributes import PLACES, SIZE, attribute_features
+from tempcons.faces.attributes import REGIONS, SIZE, attribute_features
 from tempcons.family import load_own_encoder
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import save_asset
@@ -66,7 +66,7 @@ def main() -> None:
     keep_freed_memory()
     (portraits, rows), weights = read_faces(args.portraits), {}
     siglip = F.pad(F.normalize(in_batches(load_image_tower(args.siglip, SIZE), portraits)), (0, 1), value=1.0)
-    for name in PLACES:
+    for name in REGIONS:
         features = in_batches(partial(attribute_features, name, load_own_encoder()[0]), portraits)
         labels = hat_labels(siglip, features) if name == "hat" else torch.tensor([LABELS[name](row) for row in rows])
         weights[name] = fit_classifier(features[HELD_OUT:, :-1], labels[HELD_OUT:].float())

@@ -22,7 +22,7 @@ from tempcons.inversion.face_distance import face_distance
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.thumbnail import Thumbnails
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import rate_factor
+from tempcons.training.module import lr_factor
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import atypicality, typical_codes
 from tempcons.weights.assets import load_asset, save_asset
@@ -94,7 +94,7 @@ def train(x: Tensor, start: Tensor, photographs: Tensor, proxy: Thumbnails, fami
         batch = torch.randint(HELD_OUT, len(x), (TRAIN_BATCH,))
         offsets = torch.tensordot(x[batch] @ axes, weights, dims=1).requires_grad_()
         loss = distance(batch, preconditioner(offsets)) + LAMBDA_TYPICAL * atypicality(offsets)
-        rate = LEARNING_RATE * offsets.numel() * rate_factor(step, STEPS, "cosine")
+        rate = LEARNING_RATE * offsets.numel() * lr_factor(step, STEPS, "cosine")
         weights -= rate * torch.tensordot(scores[batch].T, torch.autograd.grad(loss, offsets)[0], dims=1)
         if step % 100 == 0:
             offsets = torch.tensordot(x[:HELD_OUT] @ axes, weights, dims=1)

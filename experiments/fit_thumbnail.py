@@ -15,7 +15,7 @@ from tempcons.family import load_lpips
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.thumbnail import FEATURE_SIZE, SIZE, WIDTHS, ThumbnailHead
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import rate_factor
+from tempcons.training.module import lr_factor
 from tempcons.training.muon import Muon, parameter_groups
 from tempcons.weights.assets import save_asset
 
@@ -70,7 +70,7 @@ def main() -> None:
     samples = torch.load(args.faces, weights_only=True)
     head = initialise_head(generator, mean, *samples[0][:2])
     optimiser = Muon(parameter_groups((p for p in head.parameters() if p.requires_grad), LEARNING_RATE, KERNEL_RATE))
-    rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, STEPS, "cosine"))
+    rates = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: lr_factor(step, STEPS, "cosine"))
     for step in range(1, STEPS + 1):
         crops = (random_crop(*samples[index]) for index in torch.randint(HELD_OUT, len(samples), (BATCH,)))
         codes, features, images = map(torch.cat, zip(*crops, strict=True))
@@ -83,7 +83,7 @@ def main() -> None:
         optimiser.step()
         rates.step()
         for styled in (head.conv2, head.conv3, head.output):  # weight decay, or they memorise the few codes
-            styled.modulation.weight.data.mul_(1 - DECAY * rate_factor(step, STEPS, "cosine"))
+            styled.modulation.weight.data.mul_(1 - DECAY * lr_factor(step, STEPS, "cosine"))
         if step % 1000 == 0:
             codes, features, images = map(torch.cat, zip(*samples[:HELD_OUT], strict=True))
             rendered = head(features.float(), codes).detach().clamp(-1, 1)

@@ -123,9 +123,9 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
         TempconsError: invalid input or settings.
     """
     from tempcons.painting.canvas import write_frames
-    from tempcons.painting.settings import OF_FRAME, parse_paint_settings
+    from tempcons.painting.settings import FRAME_SETTINGS, parse_paint_settings
 
-    return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, OF_FRAME))
+    return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, FRAME_SETTINGS))
 
 
 def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
@@ -139,10 +139,10 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
         TempconsError: invalid input, such as a picture that is not a frame of the clip.
     """
     from tempcons.painting import run
-    from tempcons.painting.settings import OF_PAINT, parse_paint_settings
+    from tempcons.painting.settings import PAINT_COMMAND_SETTINGS, parse_paint_settings
 
     paths = [Path(path).expanduser() for path in ([pictures] if isinstance(pictures, str | Path) else pictures)]
-    return run.paint(Path(clip).expanduser(), paths, parse_paint_settings(settings, OF_PAINT))
+    return run.paint(Path(clip).expanduser(), paths, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))
 
 
 def new_folder(root: str, name: str) -> Path:

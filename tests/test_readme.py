@@ -8,7 +8,7 @@ from composed import parsed
 from tiny import ROOT
 
 from tempcons.settings.cli import expand_arguments
-from tempcons.sweep.names import jobs_of
+from tempcons.sweep.names import expand_jobs
 
 # Files of the reader's that must exist.
 FILES = ("edit.file=", "baselines.folder=")
@@ -28,7 +28,7 @@ def test_a_command_is_accepted(command):
     arguments = expand_arguments(shlex.split(command, comments=True)[2:])
     settings = [a for a in arguments if not a.startswith("-") and "=" in a and not a.startswith("hydra")]
     there = [f"{a.partition('=')[0]}={ROOT}/README.md" if a.startswith(FILES) else a for a in settings]
-    jobs = jobs_of(there)
+    jobs = expand_jobs(there)
     for job in (jobs[0], jobs[-1]):
         parsed(*job)
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tempcons.errors import ConfigError
 from tempcons.filters.batch import Applied, apply_to_all
-from tempcons.filters.catalogue import READY_MADE, find_filter, names_filter
+from tempcons.filters.catalogue import READY_MADE, find_filter, is_filter_name
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
 from tempcons.runtime.allocator import keep_freed_memory
@@ -42,8 +42,8 @@ def main(arguments: Sequence[str]) -> None:
     )
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
     positional, settings = split_settings(parser.parse_args(arguments).arguments)
-    filters = [text for index, text in enumerate(positional) if index == 0 or names_filter(text)]
-    clips = [clip_path(text) for text in positional[1:] if not names_filter(text)]
+    filters = [text for index, text in enumerate(positional) if index == 0 or is_filter_name(text)]
+    clips = [clip_path(text) for text in positional[1:] if not is_filter_name(text)]
     if not clips:
         raise ConfigError("apply", "a filter and a clip are needed", "such as: tempcons apply beard talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
 from tempcons.painting.canvas import write_frames
-from tempcons.painting.settings import EXPECTED, OF_FRAME, parse_paint_settings
+from tempcons.painting.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
 
 DESCRIPTION = """Write a good frame to paint on: frontal, sharp, unoccluded, with open eyes.
 
@@ -29,7 +29,7 @@ def main(arguments: Sequence[str]) -> None:
         "tempcons frame",
         usage="tempcons frame CLIP [NAME=VALUE]...",
         description=DESCRIPTION,
-        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in OF_FRAME)]),
+        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in FRAME_SETTINGS)]),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
@@ -37,7 +37,7 @@ def main(arguments: Sequence[str]) -> None:
     if len(clips) != 1:
         raise ConfigError("frame", f"{len(clips)} clips are given", "one is needed: tempcons frame talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    paths = write_frames(clip_path(clips[0]), parse_paint_settings(settings, OF_FRAME))
+    paths = write_frames(clip_path(clips[0]), parse_paint_settings(settings, FRAME_SETTINGS))
     for path in paths:
         print(f"frame: {path}")
     shared = [setting for setting in settings if not setting.startswith(("frame=", "poses="))]

@@ -9,7 +9,7 @@ from pathlib import Path
 from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
 from tempcons.painting.run import paint
-from tempcons.painting.settings import EXPECTED, OF_PAINT, parse_paint_settings
+from tempcons.painting.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
 from tempcons.runtime.allocator import keep_freed_memory
 
 DESCRIPTION = """Propagate paint from a frame's face to the whole video: make-up, a scar, a tattoo, a mole removed.
@@ -32,7 +32,7 @@ def main(arguments: Sequence[str]) -> None:
         "tempcons paint",
         usage="tempcons paint CLIP PICTURE... [NAME=VALUE]...",
         description=DESCRIPTION,
-        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in OF_PAINT)]),
+        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in PAINT_COMMAND_SETTINGS)]),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
@@ -44,7 +44,7 @@ def main(arguments: Sequence[str]) -> None:
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     keep_freed_memory()
     clip, pictures = clip_path(files[0]), [Path(os.path.expanduser(text)) for text in files[1:]]
-    painted = paint(clip, pictures, parse_paint_settings(settings, OF_PAINT))
+    painted = paint(clip, pictures, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))
     for path in filter(None, (painted.result, painted.layer)):
         print(f"result: {path}")
     print(f"filter: {painted.filter}")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from tempcons.settings import old_names
 from tempcons.settings.cli import report_errors
-from tempcons.sweep.results import command_line, count, read_jobs, read_metrics
+from tempcons.sweep.results import command_line, count_states, read_jobs, read_metrics
 from tempcons.sweep.tables import FORMATS, jobs_table, paper_table, to_text
 
 DESCRIPTION = """Read the folder of a sweep.
@@ -55,4 +55,4 @@ def main(arguments: Sequence[str]) -> None:
                     path = options.out / f"{options.folder.resolve().name}.{kind}"
                     path.write_text(to_text(table, kind, command), encoding="utf-8")
                     print(path)
-        print(count(jobs), file=sys.stderr)
+        print(count_states(jobs), file=sys.stderr)

@@ -10,7 +10,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.raster import silhouette
 
-PER_SCENE, PER_CLIP = 10, 40  # maximum numbers of keyframes; the scenes of a clip share its budget
+MAX_PER_SCENE, PER_CLIP = 10, 40  # maximum numbers of keyframes; the scenes of a clip share its budget
 MIN_PER_SCENE = 2  # keyframes that each scene gets even when the budget is exceeded
 BLUR_SPEED = 2.0  # eye distances per second at which motion blur halves a frame's quality
 FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first keyframe
@@ -62,7 +62,7 @@ def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
     return chosen
 
 
-def select_keyframes(geometry: Geometry, per_scene: int = PER_SCENE) -> np.ndarray:
+def select_keyframes(geometry: Geometry, per_scene: int = MAX_PER_SCENE) -> np.ndarray:
     """Return the ascending indices of the frames to render. Their number doesn't grow with the length of a scene."""
     scenes = geometry.aligned.scenes
     count = min(per_scene, max(MIN_PER_SCENE, PER_CLIP // len(scenes)))

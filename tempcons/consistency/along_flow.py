@@ -17,7 +17,7 @@ from tempcons.warp import FixedWarp, Mode, round_trip_error
 # k of the visibility mask. Softer than the losses' k = 10, so a round-trip error of 1 px lowers a weight but keeps it.
 VISIBILITY_K = 1.0
 # The source doesn't flicker, so a larger difference (on [-1, 1]) between its frames is real, such as an opening mouth.
-CHANGED = 0.08
+CHANGE_THRESHOLD = 0.08
 BATCH = 8
 
 
@@ -61,7 +61,7 @@ class PairsAlongFlow:
         """Return (P, 1, H, W) weights, low where the flow is wrong or leaves the image, or the source changes."""
         visible = visibility_mask(round_trip_error(flow, reverse_flow), VISIBILITY_K) * warp_other.valid
         change = F.avg_pool2d((frame - warp_other(other)).square().mean(1, keepdim=True), 5, stride=1, padding=2)
-        return (visible * torch.exp(-change / CHANGED**2)).sqrt()
+        return (visible * torch.exp(-change / CHANGE_THRESHOLD**2)).sqrt()
 
     def gradients(self, video: Tensor) -> tuple[Tensor, ...]:
         """Return the gradients (P, 3, H, W) of the warping error at the pairs' first and second frames.
@@ -88,7 +88,7 @@ class PairsAlongFlow:
 
 
 @torch.no_grad()
-def steady_video(
+def solve_consistent_video(
     video: Tensor, pairs: PairsAlongFlow, steps: int, data_weight: float, known: Tensor | None = None
 ) -> Tensor:
     """Remove flicker: make each frame the weighted mean of its warped paired frames and of its original value.

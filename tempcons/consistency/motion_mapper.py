@@ -9,7 +9,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.training.preconditioner import Preconditioner
-from tempcons.training.typical_codes import TypicalCodes
+from tempcons.training.typical_codes import WhitenedLatentSpace
 
 COMPONENTS = 16  # principal components in the input
 HIDDEN_UNITS = 64
@@ -28,7 +28,7 @@ class MotionMapper(nn.Module):
         init: "zero", or "random" to start with small residuals.
     """
 
-    def __init__(self, codes: Tensor, typical: TypicalCodes, init: str = "zero") -> None:
+    def __init__(self, codes: Tensor, typical: WhitenedLatentSpace, init: str = "zero") -> None:
         super().__init__()
         centred = (codes - codes.mean(0)).flatten(1)
         _, singular_values, axes = torch.linalg.svd(centred, full_matrices=False)

@@ -12,7 +12,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.consistency.along_flow import CHANGED, PairsAlongFlow
+from tempcons.consistency.along_flow import CHANGE_THRESHOLD, PairsAlongFlow
 from tempcons.consistency.pairs import neighbour_pairs
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
@@ -42,7 +42,7 @@ def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | N
 
     depends = {
         "edited": edited.key,
-        "weights": [recipe.target_anchor, recipe.target_data, CHANGED],
+        "weights": [recipe.target_anchor, recipe.target_data, CHANGE_THRESHOLD],
         **family.cache_key("measuring_flow"),
     }
     return Frames.open(context.cache.get("target", depends, make) / "frames.npy")

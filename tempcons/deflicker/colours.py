@@ -13,7 +13,7 @@ import torch.nn.functional as F
 from kornia.filters import gaussian_blur2d
 from torch import Tensor
 
-from tempcons.consistency.along_flow import PairsAlongFlow, steady_video
+from tempcons.consistency.along_flow import PairsAlongFlow, solve_consistent_video
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow, FlowNetwork
 from tempcons.warp import Mode
@@ -60,7 +60,7 @@ def keyframe_colours(edited: Frames, guide: Guide, scenes: Sequence[range]) -> I
         if same_scene:
             images = guide.images([position for position, _ in window])
             keyframe_pairs = flow_pairs(images, same_scene, KEYFRAME_FLOW, "bilinear")
-            colours = steady_video(colours, keyframe_pairs, KEYFRAME_STEPS, KEYFRAME_DATA_WEIGHT, known=known)
+            colours = solve_consistent_video(colours, keyframe_pairs, KEYFRAME_STEPS, KEYFRAME_DATA_WEIGHT, known=known)
         yield from colours[0 if known is None else len(known) :].split(1)
         known = colours[WINDOW - OVERLAP :]
         if start + WINDOW >= len(keyframes):
@@ -151,7 +151,7 @@ def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range,
     video = confidence * video + (1 - confidence) * expected
     if len(chunk) > 1:
         neighbours = flow_pairs(images, [(i, i + 1) for i in range(len(chunk) - 1)], FLOW)
-        video = steady_video(video, neighbours, STEPS, DATA_WEIGHT)
+        video = solve_consistent_video(video, neighbours, STEPS, DATA_WEIGHT)
     return torch.cat([video - direct, confidence], 1)
 
 

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.smoothing import estimate_motion, warp_image
-from tempcons.consistency.along_flow import CHANGED
+from tempcons.consistency.along_flow import CHANGE_THRESHOLD
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair
 from tempcons.frames import evenly_spaced
@@ -101,7 +101,7 @@ class Detail:
             change += cv2.blur((difference**2).mean(2), (5, 5))
         height, width = self.flow_size
         inside = ((coordinates >= 0) & (coordinates <= (width - 1, height - 1))).all(2)
-        visibility = np.exp(-np.hypot(*np.moveaxis(flow + backward, 2, 0)) - change / CHANGED**2) * inside
+        visibility = np.exp(-np.hypot(*np.moveaxis(flow + backward, 2, 0)) - change / CHANGE_THRESHOLD**2) * inside
         return cv2.resize(visibility, self.size[::-1])
 
 

@@ -15,7 +15,7 @@ from tempcons.metrics.full_frames import FaceMetrics, Metrics
 from tempcons.metrics.table import print_table
 from tempcons.networks.flow import DISFlow
 from tempcons.preflight import check_folder
-from tempcons.report.page import Video, templates, write_copy
+from tempcons.report.page import Video, templates, write_preview
 from tempcons.report.report import environment, table
 from tempcons.runtime.latest import point_latest
 from tempcons.runtime.progress import track
@@ -78,7 +78,7 @@ def _measure(path: Path, frames: Iterable[np.ndarray], result: DeflickerResult) 
     """Write a small copy of a video for the report, and compute its metrics in the same pass."""
     metrics, count = full_frame_metrics(result), len(result.pair.edited)
     measured = track(metrics.watch(frames), f"measuring, {path.stem}", count)
-    write_copy(path, measured, result.pair.edited.size, result.settings.fps)
+    write_preview(path, measured, result.pair.edited.size, result.settings.fps)
     return metrics.compute()
 
 

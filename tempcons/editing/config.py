@@ -20,7 +20,7 @@ from tempcons.settings.surface import SurfaceConfig
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
 
-FILES = CONF / "edit"
+EDIT_CONF_DIR = CONF / "edit"
 # Kinds of edits, and whether they leave the generator's domain.
 KINDS: dict[str, Domain] = dict.fromkeys(
     ("direction", "ganspace", "sefa", "words", "style", "style_text", "mapper", "mapper_text", "transformer"), "in"
@@ -29,7 +29,7 @@ KINDS |= dict.fromkeys(("generator", "generator_text", "checkpoint"), "out")
 MAX_STRENGTH = 100  # far beyond any value that still gives a face
 TIMES = ("from", "to", "fade")  # the settings that make up the span
 STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels with this model
-WORDS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
+TEXT_MODEL_WEIGHTS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
 
 
 @dataclass(frozen=True)
@@ -170,7 +170,7 @@ class EditConfig:
                 require_package()
             names += [source.weights] if source.weights in entries() else []
             names += [STYLE_CLIP] if source.kind == "style_text" else []
-            names += WORDS if source.kind == "words" else []
+            names += TEXT_MODEL_WEIGHTS if source.kind == "words" else []
             names += part.training.clip if part.training else []
         return list(dict.fromkeys(names))
 
@@ -204,12 +204,12 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         factor = float(strength or 1)
     except ValueError as error:
         raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
-    known = [path.stem for path in FILES.glob("*.yaml") if path.stem != "stack"]
+    known = [path.stem for path in EDIT_CONF_DIR.glob("*.yaml") if path.stem != "stack"]
     parts = []
     for edit, is_prompt, sign in resolve(name, known) or [Request(name, is_description(name, known))]:
         if edit not in known and not is_prompt:
             raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
-        values = yaml.safe_load((FILES / f"{'words' if is_prompt else edit}.yaml").read_text(encoding="utf-8"))
+        values = yaml.safe_load((EDIT_CONF_DIR / f"{'words' if is_prompt else edit}.yaml").read_text(encoding="utf-8"))
         values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():

@@ -39,7 +39,7 @@ class Geometry(HeadSequence):
     """T aligned frames with the head geometry of each. Methods take the index of a frame."""
 
     aligned: Aligned
-    worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.PLACES``
+    worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.REGIONS``
     key: str
 
     def select(self, indices: Positions) -> Geometry:
@@ -61,7 +61,7 @@ class Geometry(HeadSequence):
 
     def wears(self, index: int, attribute: str) -> bool:
         """Return whether the person has "glasses", a "beard" or a "hat" in the frame's scene."""
-        return bool(self.worn[index, list(attributes.PLACES).index(attribute)])
+        return bool(self.worn[index, list(attributes.REGIONS).index(attribute)])
 
 
 def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
@@ -110,4 +110,4 @@ def _scene_arrays(clip: Clip, aligned: Aligned) -> dict[str, np.ndarray]:
         pack_heads(track(heads(), "fitting the mesh", len(clip.frames))),
         attributes.detect_attributes(aligned.frames),
     )
-    return arrays | {"worn": np.tile([name in worn for name in attributes.PLACES], (len(clip.frames), 1))}
+    return arrays | {"worn": np.tile([name in worn for name in attributes.REGIONS], (len(clip.frames), 1))}

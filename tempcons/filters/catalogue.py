@@ -41,7 +41,7 @@ OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
 MISSPELLING_CUTOFF = 0.8  # similarity above which a word that isn't a file counts as a misspelt filter name
 
 
-def names_filter(text: str) -> bool:
+def is_filter_name(text: str) -> bool:
     """Return whether an argument names a filter rather than a clip; misspellings and names of edits count too."""
     if text.endswith(SUFFIX):
         return True

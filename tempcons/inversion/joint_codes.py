@@ -31,10 +31,10 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
 from tempcons.runtime.threads import sum_in_threads
-from tempcons.training.fit import LAST, fit
+from tempcons.training.fit import LAST_CHECKPOINT, fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner
-from tempcons.training.typical_codes import TypicalCodes, atypicality, typical_codes
+from tempcons.training.typical_codes import WhitenedLatentSpace, atypicality, typical_codes
 from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state
 
@@ -97,7 +97,7 @@ def project_clip(
     stop_step = min(steps, len(loader)) if stage == "draft_codes" else steps
     fit(module, loader, folder, context.trainer.alone(), stage.replace("_", " "), steps=stop_step, metric="distance")
     if stage == "draft_codes":
-        shutil.copy(folder / LAST, folder / DRAFT)
+        shutil.copy(folder / LAST_CHECKPOINT, folder / DRAFT)
     elif is_coarse:
         save_state(folder / STATE, module.trained_state(), {})
     module.requires_grad_(False)
@@ -106,10 +106,10 @@ def project_clip(
 
 def resume_draft(draft: Path, folder: Path) -> None:
     """Copy a draft's checkpoint into the coarse pass's folder; the result is the same as without the draft."""
-    if not (folder / LAST).exists():
-        (folder / LAST).parent.mkdir(exist_ok=True)
+    if not (folder / LAST_CHECKPOINT).exists():
+        (folder / LAST_CHECKPOINT).parent.mkdir(exist_ok=True)
         shutil.copy(draft / DRAFT, folder)
-        (folder / DRAFT).replace(folder / LAST)  # atomic
+        (folder / DRAFT).replace(folder / LAST_CHECKPOINT)  # atomic
 
 
 def scale_gradient(values: Tensor, factors: Tensor) -> Tensor:
@@ -133,7 +133,7 @@ class JointCodes(PartialCheckpointModule):
         self,
         generator: FaceGenerator | Thumbnails,
         lpips: FeatureDistance,
-        typical: TypicalCodes,
+        typical: WhitenedLatentSpace,
         constraint: nn.Module,
         scores: Tensor,
         config: JointConfig,

@@ -9,8 +9,8 @@ from tempcons.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, pars
 FOLDER = "painted"  # in ``output.root``
 PAINT_SETTINGS = {"frame": "frame ids or times, such as 12,4.5s", "poses": "true: also the head turned to either side"}
 EXPECTED = PAINT_SETTINGS | {name: expected for name, (_, expected) in SETTINGS.items()}
-OF_FRAME = [name for name in EXPECTED if not name.startswith(("edit.", "render."))]
-OF_PAINT = [name for name in EXPECTED if name != "poses"]
+FRAME_SETTINGS = [name for name in EXPECTED if not name.startswith(("edit.", "render."))]
+PAINT_COMMAND_SETTINGS = [name for name in EXPECTED if name != "poses"]
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ from typing import NamedTuple, get_args
 import yaml
 
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
-from tempcons.editing.config import FILES, EditConfig, EditSource
+from tempcons.editing.config import EDIT_CONF_DIR, EditConfig, EditSource
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
@@ -93,7 +93,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
-def warn_of_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
+def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
     """Warn if an edit removes something that the person doesn't wear in any scene."""
     for part in edit.parts:
         if part.name in TAKE_OFF and not any(
@@ -135,5 +135,5 @@ def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLaye
 
 
 def _load_glasses_off() -> EditConfig:
-    values = yaml.safe_load((FILES / "glasses_off.yaml").read_text(encoding="utf-8"))
+    values = yaml.safe_load((EDIT_CONF_DIR / "glasses_off.yaml").read_text(encoding="utf-8"))
     return EditConfig(**values | {family: EditSource(**values[family]) for family in ("mobile", "ffhq")})

@@ -12,7 +12,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.frames import centred_range
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
-from tempcons.report.page import write_copy
+from tempcons.report.page import write_preview
 from tempcons.report.report import StepResults
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
@@ -68,7 +68,7 @@ def compare_full_frames(
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
             measured = track(metrics.watch(read_ahead(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
-            write_copy(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
+            write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
             absolute[name] = metrics.compute()
         scores = scorer.compute()
         rows = [

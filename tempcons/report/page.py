@@ -76,7 +76,7 @@ class Video:
         )
 
 
-def write_copy(path: Path, frames: Iterable[np.ndarray], size: tuple[int, int], fps: float) -> None:
+def write_preview(path: Path, frames: Iterable[np.ndarray], size: tuple[int, int], fps: float) -> None:
     """Write full frames of ``size`` (H, W) as a preview video that is small enough to embed in a page."""
     small = even_size(reduced_size(size, LONGEST_PX))
     copies = (cv2.resize(frame, small[::-1], interpolation=cv2.INTER_AREA) for frame in frames)

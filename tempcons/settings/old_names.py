@@ -135,7 +135,8 @@ RENAMED = {
     "results": {"key_of_some": "subset_key", "seconds_of": "parse_seconds"},
     "runtime.threads": {"ahead": "read_ahead", "opencv_in_one_thread": "runtime.streams.opencv_in_one_thread"},
     "sweep.page": {"front": "pareto_front"},
-    "sweep.results": {"describe": "describe_job", "planned": "planned_jobs"},
+    "sweep.results": {"count": "count_states", "describe": "describe_job", "planned": "planned_jobs"},
+    "training.typical_codes": {"TypicalCodes": "WhitenedLatentSpace"},
     "warp": {"at_size": "downscale", "inside": "in_bounds_mask", "length": "flow_magnitude"},
     "weights.load": {"checkpoint": "open_checkpoint", "fill": "load_into", "reading": "explain_read_errors"},
 }

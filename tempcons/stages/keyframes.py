@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from tempcons.compositing.keyframes import PER_SCENE, select_keyframes
+from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
 from tempcons.compositing.propagation import dense_keyframes
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
@@ -29,7 +29,7 @@ def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndar
     if spec.kind == "replacement":
         chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPACING if config.draft else 1.0)
     else:
-        chosen = select_keyframes(person.geometry, 1 if config.draft else PER_SCENE)
+        chosen = select_keyframes(person.geometry, 1 if config.draft else MAX_PER_SCENE)
     return np.union1d(chosen, indices[person.aligned.frame_ids == config.anchor])
 
 

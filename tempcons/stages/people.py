@@ -11,7 +11,7 @@ from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.choice import count_people
 from tempcons.person import EditedPerson, Person, Rendered, edit_person
-from tempcons.planning.plan import PlannedLayer, warn_of_nothing_to_remove
+from tempcons.planning.plan import PlannedLayer, warn_if_nothing_to_remove
 from tempcons.results import Clip
 from tempcons.stages.job import Job
 from tempcons.stages.keyframes import keyframe_indices, render_keyframes
@@ -78,5 +78,5 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
             person, layer.edit, indices, config, context if is_logged else context.without_logging()
         )
 
-    warn_of_nothing_to_remove(config.edit, person.geometry)
+    warn_if_nothing_to_remove(config.edit, person.geometry)
     return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)

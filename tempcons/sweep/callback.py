@@ -33,14 +33,14 @@ class SweepCallback(Callback):
         """Print which jobs failed and write the sweep's page; exit code 1 unless all jobs are done."""
         # Imported here because they load pandas and torch, which --help doesn't need.
         from tempcons.sweep.page import write_sweep_page
-        from tempcons.sweep.results import count, describe_job, read_jobs
+        from tempcons.sweep.results import count_states, describe_job, read_jobs
 
         folder = Path(config.hydra.sweep.dir)
         with report_errors():
             jobs = read_jobs(folder, latest=True)
         for _, job in jobs[jobs.state == "failed"].iterrows():
             print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
-        print(f"sweep {folder}: {count(jobs)}", file=sys.stderr)
+        print(f"sweep {folder}: {count_states(jobs)}", file=sys.stderr)
         try:
             print(f"report: {write_sweep_page(folder)}", flush=True)
         except (InputError, OSError) as error:

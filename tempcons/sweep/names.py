@@ -34,13 +34,13 @@ def hash_files(path: Path) -> dict[str, str]:
     return {file.name: hash_file(file) for file in files if file.is_file()}
 
 
-def jobs_of(arguments: Sequence[str]) -> list[tuple[str, ...]]:
+def expand_jobs(arguments: Sequence[str]) -> list[tuple[str, ...]]:
     """Expand a multirun's arguments into jobs as Hydra does. Each job is a tuple of ``setting=value``."""
     [jobs] = BasicSweeper.split_arguments(OverridesParser.create().parse_overrides(list(arguments)), None)
     return [tuple(job) for job in jobs]
 
 
-def combine(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
+def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
     """Return the ``setting=values`` arguments of a sweeper's grid, followed by those of the command line."""
     return [*(f"{key}={value}" for key, value in (grid or {}).items()), *task]
 
@@ -48,7 +48,7 @@ def combine(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
 def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, task: Sequence[str]) -> str:
     """Return ``ROOT/sweeps/NAME``. The default name lists the swept settings and a hash of the arguments."""
     if name is None:
-        arguments = combine(grid, task)
+        arguments = sweep_arguments(grid, task)
         relevant = sorted(a for a in arguments if not a.lstrip("+").startswith(("output.", "sweep.", "logger.")))
         parsed = OverridesParser.create().parse_overrides(arguments)
         swept = sorted({override.key_or_group for override in parsed if override.is_sweep_override()})

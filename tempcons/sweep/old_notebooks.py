@@ -50,7 +50,7 @@ def table(jobs: Sequence[Job]) -> pd.DataFrame:
 
 
 def count(jobs: Sequence[Job]) -> str:
-    return results.count(table(jobs))
+    return results.count_states(table(jobs))
 
 
 def swept(jobs: Sequence[Job]) -> list[str]:

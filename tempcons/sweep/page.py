@@ -9,7 +9,7 @@ from matplotlib import style
 from matplotlib.figure import Figure
 
 from tempcons.report.page import Video, data_url, templates, title_of
-from tempcons.sweep.results import command_line, count, describe_job, read_jobs, read_metrics
+from tempcons.sweep.results import command_line, count_states, describe_job, read_jobs, read_metrics
 from tempcons.sweep.tables import format_cells, jobs_table
 
 # Below this fraction of the direct edit's sharpness, a low e_warp is attributed to blur.
@@ -29,7 +29,7 @@ def write_sweep_page(folder: Path) -> Path:
     videos = read_videos(folder, jobs, metrics[metrics.is_result])
     html = templates.get_template("sweep.html").render(
         title=f"Sweep {folder.resolve().name}",
-        subtitle=count(jobs),
+        subtitle=count_states(jobs),
         clock=videos[0] if videos else None,
         light=plot_url(metrics, "default"),
         dark=plot_url(metrics, "dark_background"),

@@ -13,7 +13,7 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.errors import InputError
 from tempcons.sweep.job import METRICS, read_status
-from tempcons.sweep.names import NOT_IN_KEY, combine, jobs_of
+from tempcons.sweep.names import NOT_IN_KEY, expand_jobs, sweep_arguments
 
 # change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion"]
@@ -68,7 +68,7 @@ def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
     command = read_command(folder)
     if command is None or not command.sweeper._target_.endswith(".BasicSweeper"):
         return []
-    return jobs_of(combine(command.sweeper.params, command.overrides.task))
+    return expand_jobs(sweep_arguments(command.sweeper.params, command.overrides.task))
 
 
 def command_line(folder: Path) -> str:
@@ -78,7 +78,7 @@ def command_line(folder: Path) -> str:
     return f"python train.py -m {shlex.join(a for a in arguments if not a.startswith('output.'))}"
 
 
-def count(jobs: pd.DataFrame) -> str:
+def count_states(jobs: pd.DataFrame) -> str:
     """Count the jobs by state, as in '4 done, 1 failed'."""
     return ", ".join(f"{number} {state}" for state, number in jobs.state.value_counts().sort_index().items())
 

@@ -26,7 +26,7 @@ from tempcons.training.settings import TrainerConfig
 
 log = logging.getLogger(__name__)
 
-LAST = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a fit
+LAST_CHECKPOINT = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a fit
 IGNORED_WARNINGS = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")
 
 
@@ -55,7 +55,7 @@ def fit(
     Raises:
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
-    checkpoint = folder / LAST
+    checkpoint = folder / LAST_CHECKPOINT
     progress: list[pl.Callback] = [RichProgressBar(leave=False)] if sys.stderr.isatty() else []
     with warnings.catch_warnings():
         for message in IGNORED_WARNINGS:

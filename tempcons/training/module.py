@@ -26,7 +26,7 @@ class PartialCheckpointModule(pl.LightningModule):
         checkpoint["state_dict"] = {**self.state_dict(), **checkpoint["state_dict"]}
 
 
-def rate_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> float:
+def lr_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> float:
     """Return the learning rate's factor: linear warm-up over at least ``rise`` steps, then constant or cosine."""
     warm_up = min(1.0, (step + 1) / max(rise, steps // 20))
     return warm_up if schedule == "constant" else warm_up * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
@@ -34,5 +34,5 @@ def rate_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> flo
 
 def scheduled(optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule, rise: int = 1) -> OptimizerLRScheduler:
     """Return the result of ``configure_optimizers`` for a learning rate that is updated at every step."""
-    scheduler = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: rate_factor(step, steps, schedule, rise))
+    scheduler = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: lr_factor(step, steps, schedule, rise))
     return {"optimizer": optimiser, "lr_scheduler": {"scheduler": scheduler, "interval": "step"}}

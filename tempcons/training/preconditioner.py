@@ -11,7 +11,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.training.typical_codes import TypicalCodes
+from tempcons.training.typical_codes import WhitenedLatentSpace
 
 DAMPING = 1e-3  # per stored gradient; stored gradients have unit length
 
@@ -32,7 +32,7 @@ class Preconditioner(nn.Module):
     products: Tensor
     seen: Tensor
 
-    def __init__(self, typical: TypicalCodes, rows: int, memory: int) -> None:
+    def __init__(self, typical: WhitenedLatentSpace, rows: int, memory: int) -> None:
         super().__init__()
         self.register_buffer("scale", typical.axes.norm(dim=0).rsqrt())
         self.register_buffer("gradients", torch.zeros(memory, rows * len(self.scale)))

@@ -18,7 +18,7 @@ SAMPLES = 10_000
 MIN_VARIANCE = 1e-4  # relative to the largest variance; limits how far rare directions are stretched
 
 
-class TypicalCodes(nn.Module):
+class WhitenedLatentSpace(nn.Module):
     """Converts between codes (..., D) and whitened coordinates (..., D).
 
     Args:
@@ -46,16 +46,16 @@ class TypicalCodes(nn.Module):
             return F.leaky_relu(coordinates @ self.axes.T + self.mean, LEAKY_SLOPE)
 
 
-_cache: dict[int, TypicalCodes] = {}  # keyed by a hash of the mapping network's weights
+_cache: dict[int, WhitenedLatentSpace] = {}  # keyed by a hash of the mapping network's weights
 
 
 @torch.no_grad()
-def typical_codes(generator: FaceGenerator) -> TypicalCodes:
+def typical_codes(generator: FaceGenerator) -> WhitenedLatentSpace:
     """Return the whitened latent space of a generator, on the CPU. The result is deterministic."""
     mapping = b"".join(weight.cpu().numpy().tobytes() for weight in generator.style.parameters())
     if (key := hash(mapping)) not in _cache:  # each stage has its own copy of the generator
         noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
-        _cache[key] = TypicalCodes(generator.style(noise.to(generator.input.input)).cpu())
+        _cache[key] = WhitenedLatentSpace(generator.style(noise.to(generator.input.input)).cpu())
     return copy.deepcopy(_cache[key])
 
 

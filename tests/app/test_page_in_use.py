@@ -6,7 +6,7 @@ import pytest
 from chromium import Chromium
 from videos import demo_clip, encode, moving_square
 
-from tempcons.editing.config import WORDS
+from tempcons.editing.config import TEXT_MODEL_WEIGHTS
 from tempcons.weights import registry
 
 pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
@@ -69,7 +69,7 @@ def test_edits_are_chosen_by_pictures_and_sliders_and_undone(reset):
 
 
 def test_an_edit_in_words_becomes_a_slider(reset):
-    if not all(registry.entry(name).path.is_file() for name in WORDS):
+    if not all(registry.entry(name).path.is_file() for name in TEXT_MODEL_WEIGHTS):
         pytest.skip("what reads words isn't here: python -m tempcons.weights fetch siglip-text siglip-pieces")
     reset.page.fill("#text", "curly hair")
     reset.page.keyboard.press("Enter")

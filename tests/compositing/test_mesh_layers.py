@@ -11,7 +11,7 @@ from tempcons.compositing.accessory import NOSE, Glasses
 from tempcons.compositing.displacement import fit_displacement
 from tempcons.compositing.glasses_fit import X, Y, fit_lens
 from tempcons.compositing.glasses_model import GlassesModel, LensShape
-from tempcons.compositing.keyframes import PER_SCENE, select_keyframes
+from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
 from tempcons.compositing.surface import CHART, Surface
 from tempcons.faces import mesh
 from tempcons.faces.pose import Pose
@@ -117,4 +117,4 @@ def test_the_shape_of_a_rim_is_recovered():
 
 def test_keyframes_are_few_and_cover_the_poses():
     chosen = select_keyframes(geometry_at_yaws(*np.linspace(-40, 40, 81))).tolist()
-    assert len(chosen) == PER_SCENE and {0, 40, 80} <= set(chosen)
+    assert len(chosen) == MAX_PER_SCENE and {0, 40, 80} <= set(chosen)

@@ -26,7 +26,7 @@ from tempcons.consistency.settings import Recipe
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
 from tempcons.results import Domain
-from tempcons.training.module import rate_factor
+from tempcons.training.module import lr_factor
 from tempcons.warp import round_trip_error, warp
 
 LPIPS = tiny_lpips()
@@ -227,5 +227,5 @@ def test_flow_is_computed_at_its_own_resolution():
 
 
 def test_learning_rate_warms_up_and_decays():
-    assert [rate_factor(step, 100, "constant") for step in (0, 4, 99)] == pytest.approx([0.2, 1, 1])
-    assert [rate_factor(step, 100, "cosine") for step in (50, 100)] == pytest.approx([0.5, 0])
+    assert [lr_factor(step, 100, "constant") for step in (0, 4, 99)] == pytest.approx([0.2, 1, 1])
+    assert [lr_factor(step, 100, "cosine") for step in (50, 100)] == pytest.approx([0.5, 0])

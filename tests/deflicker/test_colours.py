@@ -5,7 +5,7 @@ import pytest
 import torch
 from tiny import ZeroFlow
 
-from tempcons.consistency.along_flow import PairsAlongFlow, steady_video
+from tempcons.consistency.along_flow import PairsAlongFlow, solve_consistent_video
 from tempcons.deflicker import colours
 from tempcons.frames import Frames
 
@@ -80,5 +80,5 @@ def test_known_frames_are_not_changed():
     video = torch.rand(4, 3, 8, 8)
     pairs = PairsAlongFlow(torch.zeros_like(video), torch.zeros_like(video), [(0, 1), (1, 2), (2, 3)], ZeroFlow())
     known = torch.zeros(2, 3, 8, 8)
-    solution = steady_video(video, pairs, 200, 0.01, known=known)
+    solution = solve_consistent_video(video, pairs, 200, 0.01, known=known)
     assert torch.equal(solution[:2], known) and solution[2:].abs().max() < 0.1

@@ -11,7 +11,7 @@ import pytest
 
 from tempcons.commands.sweep import main
 from tempcons.config import parse
-from tempcons.sweep.names import combine, jobs_of
+from tempcons.sweep.names import expand_jobs, sweep_arguments
 
 ROOT = Path(__file__).parents[2]
 NAMES = sorted(path.stem for path in (ROOT / "conf" / "experiment").glob("*.yaml"))
@@ -23,7 +23,7 @@ def jobs(experiment: str) -> list[tuple[str, ...]]:
     with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
         given = [f"experiment={experiment}", "hydra.mode=MULTIRUN"]
         config = hydra.compose("config", given, return_hydra_config=True)
-        return jobs_of(combine(config.hydra.sweeper.params, config.hydra.overrides.task))
+        return expand_jobs(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
 
 
 @pytest.mark.parametrize("experiment", [*NAMES, *RAVDESS])

@@ -16,7 +16,7 @@ from tempcons.faces import mesh
 from tempcons.faces.following import Follower, PersonChoice
 from tempcons.faces.head_tracking import trained_parser
 from tempcons.faces.raster import fill_polygon
-from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, names_filter, parse_colour
+from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name, parse_colour
 from tempcons.filters.filter import stack
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
@@ -103,12 +103,12 @@ def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
     ],
 )
 def test_aliases(text, name):
-    assert names_filter(text) and find_filter(text).name == name
+    assert is_filter_name(text) and find_filter(text).name == name
 
 
 @pytest.mark.parametrize("text", ["crimson", "Crimson", "#DC143C", "dc143c", "rgb(220, 20, 60)"])
 def test_colours(text):
-    assert names_filter(f"lipstick:{text}")
+    assert is_filter_name(f"lipstick:{text}")
     assert 255 * find_filter(f"lipstick:{text}").layers[0].colour == pytest.approx([220, 20, 60])
     assert parse_colour("dark red") == pytest.approx(parse_colour("#8b0000"))
 
@@ -132,7 +132,7 @@ def test_colours(text):
     ],
 )
 def test_wrong_names_say_what_to_do(text, message):
-    assert names_filter(text)
+    assert is_filter_name(text)
     with pytest.raises(ConfigError, match=message):
         find_filter(text)
 
@@ -140,7 +140,7 @@ def test_wrong_names_say_what_to_do(text, message):
 def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "smile").mkdir()
-    assert not any(map(names_filter, ["smile", "beard.mp4", "photos", "takes/beard", "C:\\beard"]))
+    assert not any(map(is_filter_name, ["smile", "beard.mp4", "photos", "takes/beard", "C:\\beard"]))
 
 
 @pytest.mark.slow

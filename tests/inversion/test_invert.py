@@ -25,7 +25,7 @@ from tempcons.inversion.settings import InversionConfig, PivotalConfig, Projecti
 from tempcons.results import Aligned, Latents
 from tempcons.training.callbacks import SaveEpoch
 from tempcons.training.preconditioner import DAMPING, Preconditioner
-from tempcons.training.typical_codes import TypicalCodes
+from tempcons.training.typical_codes import WhitenedLatentSpace
 
 
 @pytest.fixture(scope="module")
@@ -139,7 +139,7 @@ def test_a_long_clip_is_fitted_to_its_most_diverse_frames(tmp_path, monkeypatch,
 
 def test_typical_codes_are_a_unit_ball(family):
     codes = family.generator.sample_codes(4000, torch.Generator().manual_seed(1))[:, 0]
-    typical = TypicalCodes(codes)
+    typical = WhitenedLatentSpace(codes)
     coordinates = typical.whiten(codes)
     assert coordinates.mean().abs() < 0.01 and 0.5 < coordinates.std() < 1.05
     torch.testing.assert_close(typical(coordinates), codes, atol=1e-3, rtol=1e-3)
@@ -200,7 +200,10 @@ def test_resumed_codes_equal_uninterrupted_ones(tmp_path, monkeypatch, family, a
 
 
 def test_gradients_are_divided_by_the_second_moment_of_the_latest():
-    preconditioner, gradients = Preconditioner(TypicalCodes(torch.randn(99, 6)), 2, memory=4), torch.randn(7, 2, 6)
+    preconditioner, gradients = (
+        Preconditioner(WhitenedLatentSpace(torch.randn(99, 6)), 2, memory=4),
+        torch.randn(7, 2, 6),
+    )
     for gradient in gradients:
         coordinates = torch.zeros(1, 2, 6, requires_grad=True)
         (preconditioner(coordinates) * gradient).sum().backward()

@@ -23,7 +23,7 @@ from tempcons.__main__ import main
 from tempcons.errors import ConfigError, InputError, TempconsError, near_names
 from tempcons.preflight import explain_memory
 from tempcons.settings.cli import compose, expand_arguments, report_errors
-from tempcons.sweep.names import jobs_of
+from tempcons.sweep.names import expand_jobs
 
 CONF = ROOT / "conf"
 Run = Callable[..., Ended]
@@ -219,7 +219,7 @@ TEXT = "oil painting, thick strokes"
 )
 def test_a_text_is_one_value_in_a_sweep_too(typed, texts):
     arguments = expand_arguments(["-m", "edit=nada_text", f"edit.target={typed}"])[1:]
-    assert [compose(job).edit.target for job in jobs_of(arguments)] == texts
+    assert [compose(job).edit.target for job in expand_jobs(arguments)] == texts
     assert compose(["edit=nada_text", f"edit.target={typed}"]).edit.target == typed.strip("'")
 
 

@@ -12,7 +12,7 @@ import pytest
 from tempcons.api import compose
 from tempcons.settings.cli import CONF, expand_arguments
 from tempcons.settings.old_names import RENAMED
-from tempcons.sweep.names import jobs_of
+from tempcons.sweep.names import expand_jobs
 
 MODULES = """
     api app baselines.methods cache errors family frames pipeline report results threads video warp weights_command
@@ -126,7 +126,7 @@ def test_options_exist(group):
 def test_settings_are_accepted(line):
     arguments = [argument.format(file=__file__) for argument in shlex.split(line)]
     if arguments[0] == "-m":
-        arguments = jobs_of(expand_arguments(arguments)[1:])[-1]
+        arguments = expand_jobs(expand_arguments(arguments)[1:])[-1]
     assert compose(*arguments).edit.name
 
 

@@ -16,7 +16,7 @@ from tempcons.errors import InputError
 from tempcons.sweep import results
 from tempcons.sweep.page import pareto_front, write_sweep_page
 from tempcons.sweep.plot import plot_settings
-from tempcons.sweep.results import count, read_jobs, read_metrics
+from tempcons.sweep.results import count_states, read_jobs, read_metrics
 from tempcons.sweep.tables import PAPER, jobs_table, paper_table
 
 
@@ -45,7 +45,7 @@ def row(table: pd.DataFrame, **values: str) -> pd.Series:
 def test_jobs_have_the_settings_that_differ(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     jobs = read_jobs(folder)
     assert list(jobs.columns) == ["state", "error", "lambda_r", "alpha"]
-    assert count(jobs) == "4 done, 1 failed"
+    assert count_states(jobs) == "4 done, 1 failed"
     main(["status", str(folder)])
     assert "clip: no such file" in capsys.readouterr().out
 
@@ -55,16 +55,16 @@ def test_named_sweep_reports_the_jobs_of_its_latest_command(tmp_path: Path, monk
     write_json(write_job(tmp_path / "b", "alpha=-1") / "status.json", {"state": "failed"})
     write_job(tmp_path / "c", "alpha=2")
     monkeypatch.setattr(results, "planned_jobs", lambda folder: [("alpha=1", "logger.wandb=disabled"), ("alpha=2",)])
-    assert count(read_jobs(tmp_path)) == "2 done, 1 failed"
+    assert count_states(read_jobs(tmp_path)) == "2 done, 1 failed"
     latest = read_jobs(tmp_path, latest=True)
-    assert count(latest) == "2 done" and list(latest.columns) == ["state", "error", "alpha"]
+    assert count_states(latest) == "2 done" and list(latest.columns) == ["state", "error", "alpha"]
 
 
 @pytest.mark.parametrize("damaged", ["status.json", "metrics.json"])
 def test_a_job_with_a_damaged_file_is_missing(tmp_path: Path, damaged: str) -> None:
     write_job(tmp_path / "a", "alpha=1")
     (write_job(tmp_path / "b", "alpha=2") / damaged).write_text("{ broken", encoding="utf-8")
-    assert count(read_jobs(tmp_path)) == "1 done, 1 missing"
+    assert count_states(read_jobs(tmp_path)) == "1 done, 1 missing"
 
 
 def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:

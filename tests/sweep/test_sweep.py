@@ -21,8 +21,8 @@ from tempcons.errors import ConfigError
 from tempcons.sweep import callback, job
 from tempcons.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
 from tempcons.sweep.job import select_objectives
-from tempcons.sweep.names import combine, job_key, jobs_of, sweep_folder
-from tempcons.sweep.results import count, read_jobs
+from tempcons.sweep.names import expand_jobs, job_key, sweep_arguments, sweep_folder
+from tempcons.sweep.results import count_states, read_jobs
 
 ROOT = Path(__file__).parent.parent.parent
 APP = ROOT / "tests" / "helpers" / "sweep_app.py"
@@ -112,7 +112,7 @@ def test_runs_that_start_together_have_folders_of_their_own() -> None:
 
 def test_the_command_line_replaces_an_experiments_grid() -> None:
     grid = compose("experiment=table3").hydra.sweeper.params
-    jobs = jobs_of(combine(grid, ["experiment=table3", "phase=both,full"]))
+    jobs = expand_jobs(sweep_arguments(grid, ["experiment=table3", "phase=both,full"]))
     assert len(jobs) == 4 and ("edit=surprised", "phase=full", "experiment=table3") in jobs
 
 
@@ -188,7 +188,7 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
             os.kill(int((waiting.parent / "ran.txt").read_text(encoding="utf-8")), signal.SIGKILL)
     started.communicate()
     finished = {path: path.stat().st_mtime_ns for path in folder.glob("*/status.json")}
-    assert "missing" in count(read_jobs(folder))
+    assert "missing" in count_states(read_jobs(folder))
     code, output = sweep(tmp_path, *arguments)
     assert code == 0 and "3 done" in output, output
     assert {path: path.stat().st_mtime_ns for path in finished} == finished
