@@ -12,7 +12,8 @@ nbclient = pytest.importorskip("nbclient", reason='notebooks need the extra "dev
 FOLDER = Path(__file__).parent.parent / "notebooks"
 TIMEOUT_S = 900
 MAX_BYTES = 300_000
-TINY = ["clip.num_frames=6", "inversion.codes.steps=4", "inversion.noise.steps=4", "phase1.steps=2", "phase2.steps=3"]
+# Enough frames for e_long, which the first notebook prints.
+TINY = ["clip.num_frames=9", "inversion.codes.steps=4", "inversion.noise.steps=4", "phase1.steps=2", "phase2.steps=3"]
 PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml"}
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
