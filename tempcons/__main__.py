@@ -1,77 +1,22 @@
 """The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; see ``--help``."""
 
 import io
-import os
 import sys
-import time
-from contextlib import suppress
-from pathlib import Path
-
-import hydra
-from hydra._internal.hydra import Hydra
-from hydra.core.hydra_config import HydraConfig
-from hydra.types import RunMode
-from omegaconf import DictConfig
 
 from tempcons import commands
-from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
-from tempcons.settings.hydra_parser import patch_hydra_parser
-from tempcons.sweep.job import Objectives, run, run_job
-
-LOAD_SAMPLES = 9
-LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
-
-
-@hydra.main(version_base=None, config_path=str(CONF), config_name="config")
-def train(config: DictConfig) -> Objectives | None:
-    """Run the pipeline for one composed configuration. In a sweep, return the objectives for the sweeper."""
-    folder = Path(HydraConfig.get().runtime.output_dir)
-    if HydraConfig.get().mode == RunMode.MULTIRUN:
-        return run_job(config, folder)
-    with report_errors():
-        run(config, folder)
-    return None
-
-
-def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
-    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the edit as in a run."""
-    sanitized = _get_sanitized_cfg(hydra, config, part)
-    if part == "job":
-        from tempcons.config import choose_values  # slow to import
-
-        choose_values(sanitized)
-    return sanitized
-
-
-_get_sanitized_cfg, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
-
-
-def spin_if_idle() -> None:
-    """Let PyTorch's threads spin briefly before they sleep, unless another program is running.
-
-    Waking a thread costs a quarter of a training step or more. On a busy machine, spinning costs more than that.
-    """
-    with suppress(OSError):  # only Linux has this file
-        idle_samples = 0
-        for _ in range(LOAD_SAMPLES):  # sample repeatedly: the parent shell may still be running
-            idle_samples += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
-            time.sleep(0.01)
-        if idle_samples > LOAD_SAMPLES / 2 and not os.nice(0):
-            os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
+from tempcons.runtime.exit_codes import exit_on_error
 
 
 def main() -> None:
-    """Run a subcommand, or else the pipeline through Hydra."""
+    """Run a subcommand; without one, ``train``. Only that one loads Hydra, so filters start sooner."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # the terminal may not be able to encode a clip's name
-    with report_errors():
-        if sys.argv[1:] and sys.argv[1] in commands.names():
-            return commands.run(sys.argv[1], sys.argv[2:])
-        sys.argv[1:] = expand_arguments(sys.argv[1:])
-        if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
-            spin_if_idle()
-        patch_hydra_parser()
-        train()
+    arguments = sys.argv[1:]
+    with exit_on_error():
+        if arguments and arguments[0] in commands.names():
+            commands.run(arguments[0], arguments[1:])
+        else:
+            commands.run("train", arguments)
 
 
 if __name__ == "__main__":

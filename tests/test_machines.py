@@ -131,7 +131,7 @@ def test_the_hydra_requirement_excludes_the_vulnerable_version():
     ("load", "spins"), [("0.1 0.1 0.1 1/131 9", True), ("0.1 0.1 0.1 11/131 9", False), ("", False)]
 )
 def test_threads_spin_only_where_nothing_else_runs(tmp_path, monkeypatch, load, spins):
-    from tempcons import __main__ as command
+    from tempcons.commands import train as command
 
     if load:
         (tmp_path / "load").write_text(load, encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Preprocessing of command-line arguments for Hydra, and one-line error messages with exit codes."""
+"""Preprocessing of command-line arguments for Hydra, and one-line messages for its errors."""
 
 import os
 import re
@@ -6,7 +6,6 @@ import sys
 import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from errno import EACCES, EDQUOT, EEXIST, ELOOP, ENAMETOOLONG, ENOSPC, ENOTDIR, EPERM, EROFS
 from pathlib import Path
 
 import hydra
@@ -14,7 +13,8 @@ from hydra.errors import HydraException, MissingConfigException, OverrideParseEx
 from omegaconf import DictConfig, OmegaConf
 from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
-from tempcons.errors import ConfigError, NotCachedError, TempconsError, near_names
+from tempcons.errors import ConfigError, near_names
+from tempcons.runtime.exit_codes import exit_on_error
 from tempcons.settings import files as settings_files  # noqa: F401  registers our YAML reader with Hydra
 from tempcons.settings.old_names import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
@@ -23,45 +23,19 @@ from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, q
 # conf/ is inside an installed package, and next to the package in a checkout.
 PACKAGE = Path(__file__).parents[1]
 CONF = next(parent / "conf" for parent in (PACKAGE, PACKAGE.parent) if (parent / "conf").is_dir())
-INTERRUPT_EXIT_CODE = 130
 SWEEP_FLAGS = ("-m", "--multirun")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
 DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout", "logger.wandb=disabled")
 COMPOSE_LOCK = threading.Lock()  # Hydra's state is global, and the app has several threads
-# The error numbers of an unwritable folder, each with the remedy to suggest besides choosing another folder.
-UNWRITABLE = {
-    **dict.fromkeys((ENOSPC, EDQUOT), "free some space, or "),
-    **dict.fromkeys((EACCES, EPERM), "ask its owner for write permission, or "),
-    **dict.fromkeys((EEXIST, ELOOP, ENAMETOOLONG, ENOTDIR, EROFS), ""),
-}
 
 
 @contextmanager
 def report_errors() -> Iterator[None]:
-    """Turn errors that users can fix into one message on stderr and exit code 1.
-
-    A dry run ends at the first stage that isn't cached. Ctrl-C exits with 130 and says how to resume. Any other
-    exception is a bug and keeps its traceback.
-    """
+    """Like :func:`~tempcons.runtime.exit_codes.exit_on_error`, for Hydra's errors too."""
     os.environ["HYDRA_FULL_ERROR"] = "1"  # else Hydra reports its errors itself, over many lines
-    try:
-        with explain_settings():
-            yield
-    except TempconsError as error:
-        print(f"error: {error}", file=sys.stderr)
-        sys.exit(1)
-    except NotCachedError as stage:
-        print(f"{stage}: not in the cache; a run would start at this stage")
-    except KeyboardInterrupt:
-        print("stopped; the same command resumes from here", file=sys.stderr)
-        sys.exit(INTERRUPT_EXIT_CODE)
-    except OSError as error:
-        if error.errno not in UNWRITABLE:
-            raise
-        remedy = f"{UNWRITABLE[error.errno]}set output.root and output.cache to another folder"
-        print(f"error: output: {error.strerror} ({error.filename or 'while writing'}); {remedy}", file=sys.stderr)
-        sys.exit(1)
+    with exit_on_error(), explain_settings():
+        yield
 
 
 @contextmanager

@@ -5,6 +5,7 @@ header: |
   ${program:} clip.path=talk.mp4 edit=beard     edit a video or photo; the result is in outputs/latest
 
   == other commands, each with its own --help ==
+  ${program:} train edit=beard                  the same as without a command
   ${program:} apply beard talk.mp4              apply a ready-made filter, or a run's, to videos and photos
   ${program:} frame talk.mp4                    write a frame to paint on
   ${program:} paint talk.mp4 painted.png        apply a painted frame to the whole video

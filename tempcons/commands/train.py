@@ -1,0 +1,69 @@
+"""``tempcons train``, the default command: run the pipeline through Hydra."""
+
+import os
+import sys
+import time
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import hydra
+from hydra._internal.hydra import Hydra
+from hydra.core.hydra_config import HydraConfig
+from hydra.types import RunMode
+from omegaconf import DictConfig
+
+from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
+from tempcons.settings.hydra_parser import patch_hydra_parser
+from tempcons.sweep.job import Objectives, run, run_job
+
+LOAD_SAMPLES = 9
+LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
+
+
+@hydra.main(version_base=None, config_path=str(CONF), config_name="config")
+def train(config: DictConfig) -> Objectives | None:
+    """Run the pipeline for one composed configuration. In a sweep, return the objectives for the sweeper."""
+    folder = Path(HydraConfig.get().runtime.output_dir)
+    if HydraConfig.get().mode == RunMode.MULTIRUN:
+        return run_job(config, folder)
+    with report_errors():
+        run(config, folder)
+    return None
+
+
+def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
+    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the edit as in a run."""
+    sanitized = _get_sanitized_cfg(hydra, config, part)
+    if part == "job":
+        from tempcons.config import choose_values  # slow to import
+
+        choose_values(sanitized)
+    return sanitized
+
+
+_get_sanitized_cfg, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
+
+
+def spin_if_idle() -> None:
+    """Let PyTorch's threads spin briefly before they sleep, unless another program is running.
+
+    Waking a thread costs a quarter of a training step or more. On a busy machine, spinning costs more than that.
+    """
+    with suppress(OSError):  # only Linux has this file
+        idle_samples = 0
+        for _ in range(LOAD_SAMPLES):  # sample repeatedly: the parent shell may still be running
+            idle_samples += LOAD.read_text(encoding="utf-8").split()[3].startswith("1/")
+            time.sleep(0.01)
+        if idle_samples > LOAD_SAMPLES / 2 and not os.nice(0):
+            os.environ.setdefault("GOMP_SPINCOUNT", "10000")  # read when torch loads
+
+
+def main(arguments: Sequence[str]) -> None:
+    """Run the pipeline, or a sweep of it."""
+    with report_errors():
+        sys.argv[1:] = expand_arguments(arguments)  # Hydra reads them from there
+        if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
+            spin_if_idle()
+        patch_hydra_parser()
+        train()
