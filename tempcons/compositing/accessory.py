@@ -120,10 +120,11 @@ class Glasses:
         blocked = np.maximum(opacity, lens * np.float32(1 - self.transmission.mean()))
         shadow = cv2.warpAffine(blocked, np.array([[1, 0, 0], [0, 1, SHADOW_OFFSET * pose.scale]]), view.size[::-1])
         shading = 1 - SHADOW_OPACITY * grid.upsample(occlusion.skin) * coarse_blur(shadow, SHADOW_BLUR * pose.scale)
-        image = cv2.multiply(before, cv2.merge([shading] * 3), dtype=cv2.CV_32F)
+        shifted = cv2.cvtColor(grid.displace(cv2.cvtColor(before, cv2.COLOR_RGB2RGBA), shift), cv2.COLOR_RGBA2RGB)
+        image, shifted = (cv2.multiply(one, cv2.merge([shading] * 3), dtype=cv2.CV_32F) for one in (before, shifted))
         black, white = head.light * self.black, head.light * self.white
         tint = np.column_stack([np.diag(self.transmission), black * (1 - self.transmission)])
-        refracted = cv2.transform(grid.displace(image, shift), tint)
+        refracted = cv2.transform(shifted, tint)
         image += cv2.merge([lens] * 3) * (refracted - image) + cv2.merge([reflection * c for c in white.tolist()])
         image = image * cv2.merge([1 - opacity] * 3) + cv2.cvtColor(rims, cv2.COLOR_RGBA2RGB)
         frame.write(view.slices, before, cv2.addWeighted(image, amount, before, 1 - amount, 0, dtype=cv2.CV_8U))

@@ -146,7 +146,8 @@ class Surface:
             return
         grid = view.coarse(scale)
         raster, visible, weight = project_chart(head, displaced, grid)
-        before = source = frame.read(view.slices)
+        before = frame.read(view.slices)
+        source = cv2.cvtColor(before, cv2.COLOR_RGB2RGBA)  # OpenCV is fastest with four channels
         if offsets.any():
             # Occluders keep their position and shape.
             inverse = raster.interpolate(-offsets[:, :2]) * cv2.merge([blur(visible, 0.05 * scale / grid.step)] * 2)
@@ -157,7 +158,6 @@ class Surface:
             _multiply_uint8(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity), weight)
             for texture in self.textures(texels)
         )
-        source = cv2.cvtColor(source, cv2.COLOR_RGB2RGBA)
         light = cv2.convertScaleAbs(coarse_blur(source, LIGHT_BLUR / texels), beta=DARK)
         after = cv2.add(_multiply_uint8(source, ~darken), _multiply_uint8(light, brighten, self.peak))
         frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))

@@ -10,7 +10,7 @@ import numpy as np
 from tempcons.faces.crop import crop_to_source
 from tempcons.video.buffer import FrameBuffer
 
-COARSE_PX = 80  # maximum samples per eye distance on a coarse grid
+COARSE_PX = 64  # maximum samples per eye distance on a coarse grid
 EXPOSURE_S = 1 / 60  # a common shutter time; videos don't record theirs
 MAX_KERNEL_PX = 10  # OpenCV is 20 times slower with larger kernels, so longer blurs run at half resolution
 MIN_MOTION_PX = 0.5  # per exposure; less motion blurs by under 0.15 px
@@ -58,6 +58,13 @@ class Viewport:
         matrix = crop_to_source(self.local(np.pad(quad, [(0, 0), (0, 1)]))[:, :2], len(image))
         return cv2.warpAffine(image, matrix, self.grid[::-1], borderMode=cv2.BORDER_REPLICATE)
 
+    def downsample(self, image: np.ndarray) -> np.ndarray:
+        """Average an image (H, W, ...) over the cells of the grid, giving (h, w, ...)."""
+        (height, width), (rows, columns) = self.size, self.grid
+        bottom, right = rows * self.step - height, columns * self.step - width
+        padded = cv2.copyMakeBorder(image, 0, bottom, 0, right, cv2.BORDER_REFLECT)
+        return cv2.resize(padded, (columns, rows), interpolation=cv2.INTER_AREA)
+
     def upsample(self, image: np.ndarray) -> np.ndarray:
         """Upsample an image (h, w, ...) from the grid to the full resolution (H, W, ...)."""
         if self.step == 1:
@@ -69,10 +76,19 @@ class Viewport:
         return [self.upsample(channel) for channel in cv2.split(images)]
 
     def displace(self, image: np.ndarray, offsets: np.ndarray) -> np.ndarray:
-        """Warp an image (H, W, C) backwards by ``offsets`` (h, w, 2) float32, given in px on the grid."""
+        """Warp an image (H, W, 4) uint8 backwards by ``offsets`` (h, w, 2) float32, given in px on the grid.
+
+        Bilinear interpolation at a fraction f between pixels blurs with a variance of f (1 - f). Subtracting as much
+        of the luma's Laplacian gives about the sharpness of bicubic interpolation in a third of its time.
+        """
         x, y = self.upsample_maps(offsets)
         x, y = x + np.arange(self.size[1], dtype=np.float32), y + np.arange(self.size[0], dtype=np.float32)[:, None]
-        return cv2.remap(image, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
+        warped = cv2.remap(image, x, y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+        fraction = offsets - np.floor(offsets)
+        half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))
+        laplacian = cv2.Laplacian(cv2.cvtColor(warped, cv2.COLOR_RGBA2GRAY), cv2.CV_32F)
+        excess = (laplacian * half_variance).round().astype(np.int16)
+        return cv2.subtract(warped, cv2.merge([excess] * 4), dtype=cv2.CV_8U)
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:

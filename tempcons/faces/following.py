@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, TypeVar
 
+import cv2
 import numpy as np
 
 from tempcons.errors import ConfigError
@@ -23,7 +24,10 @@ from tempcons.video.cuts import NEIGHBOURS, THUMBNAIL, is_cut, thumbnail, unmatc
 
 LAG = 10  # frames of delay; shorter losses of the face are bridged by optical flow
 MIN_PRESENCE = 0.5  # presence score above which the mesh network confirms a face
-REFRESH_INTERVAL = 6  # frames between searches for new faces, and between updates of the gallery
+CONFIDENT = 0.9  # confidence from which the mesh network sees an image and its mirror image alike
+MIRROR_INTERVAL = 3  # frames between its passes on the mirror image, while it is that confident
+SEARCH_INTERVAL = 6  # frames between searches for new faces
+GALLERY_INTERVAL = 12  # frames between updates of the gallery
 FULL_SEARCH_INTERVAL = 30  # frames between searches for small and rotated faces, while nobody is tracked
 TURNS = (1, 3, 2)  # counter-clockwise quarter turns, the most likely first
 MIN_RIVAL_SIZE = 0.5  # relative to the selected face's side; smaller faces are passers-by
@@ -63,6 +67,7 @@ class _Track:
     def __init__(self, number: int, tracker: HeadTracker, first: MeshDetection, heads: list[TrackedHead]) -> None:
         self.number, self.tracker, self.last = number, tracker, first
         self.shift, self.missed, self._pending_lists = np.zeros(3), 0, deque([heads])
+        self._age = 0  # in frames
         self._emit(tracker.add(first))
 
     @property
@@ -76,7 +81,9 @@ class _Track:
     def follow(self, frame: FrameBuffer, heads: list[TrackedHead], faces: Callable[[], list[Detection]]) -> None:
         """Track the face into the next frame; ``faces`` returns the detections that belong to no other track."""
         seed = self.tracker.prediction if self.missed else self.last.measurement.points + self.shift
-        mesh_detection = detect_mesh(frame, seed)
+        self._age += 1
+        skips_mirror = self._age % MIRROR_INTERVAL and self.last.measurement.confidence > CONFIDENT
+        mesh_detection = detect_mesh(frame, seed, recent=self.last.measurement if skips_mirror else None)
         is_seen = mesh_detection.presence > MIN_PRESENCE
         if mesh_detection.presence < LOST and (near := [face for face in faces() if self.is_near(face, MAX_STEP)]):
             nearest = min(near, key=lambda face: float(np.linalg.norm(face.centre - self.centre)))
@@ -129,23 +136,23 @@ class Follower:
                 self._end(self._tracks)
                 self._failed_searches, self._scene_has_rivals = 0, False
             pending.append((frame, []))
-            self._follow(*pending[-1], index % REFRESH_INTERVAL == 0)
+            self._follow(*pending[-1], index)
             if len(pending) > self.lag:
                 yield pending.popleft()
         self._end(self._tracks)
         yield from pending
 
-    def _follow(self, frame: FrameBuffer, heads: list[TrackedHead], refresh: bool) -> None:
+    def _follow(self, frame: FrameBuffer, heads: list[TrackedHead], index: int) -> None:
         for track in self._tracks:
             track.follow(frame, heads, lambda track=track: self._untracked_faces(frame, track))  # type: ignore[misc]
         self._end([track for track in self._tracks if track.missed >= max(self.lag, 1)])
-        if not self._tracks or (refresh and self.choice.face == "all"):
+        if not self._tracks or (index % SEARCH_INTERVAL == 0 and self.choice.face == "all"):
             for mesh_detection in self._choose(self._search(frame)):
                 tracker = HeadTracker(self.parser(), self.fps, self.lag)
                 self._tracks.append(_Track(len(self.people), tracker, mesh_detection, heads))
                 self.people.append(len(self.people) if self.choice.face == "all" else self._person)
             self._failed_searches = 0 if self._tracks else self._failed_searches + 1
-        elif refresh and self._tracks[0].last.presence > LOST:
+        elif index % GALLERY_INTERVAL == 0 and self._tracks[0].last.presence > LOST:
             self._gallery.append(appearance_descriptor(self._tracks[0].last))
 
     def _end(self, tracks: list[_Track]) -> None:
@@ -225,7 +232,8 @@ def _mark_cuts(frames: Iterable[Frame]) -> Iterator[tuple[Frame, bool]]:
     changes, before = deque[float](maxlen=NEIGHBOURS + 1), None
     for frame in frames:
         step = int(np.clip(max(frame.size) // (2 * THUMBNAIL[0]), 1, min(frame.size)))
-        after = thumbnail(frame.read(full_window(frame), step))
+        reduced = frame.read(full_window(frame), step)
+        after = thumbnail(cv2.resize(reduced, (2 * THUMBNAIL[0], 2 * THUMBNAIL[1])))  # fast at a whole factor
         if before is not None:
             changes.append(unmatched_fraction(before, after))
         yield frame, bool(changes) and is_cut(list(changes), len(changes) - 1)

@@ -31,6 +31,7 @@ from tempcons.faces.mesh_tracking import (
     head_quad,
     map_mesh,
     measure_mesh,
+    measure_mesh_once,
     track_step,
 )
 from tempcons.faces.parsing import MASK_PX, Masks
@@ -40,7 +41,7 @@ from tempcons.video.buffer import FrameBuffer, Window
 # Half side of the copied region in eye distances: enough for a rotated head crop plus one frame's motion.
 REGION_RADIUS = 3.2
 MASK_RADIUS = 3  # masks are averaged over this many frames before and after
-MAX_REUSE_FRAMES = 2  # frames that may reuse the last parsed masks
+MAX_REUSE_FRAMES = 4  # frames that may reuse the last parsed masks
 MAX_CHANGED_FRACTION = 0.02  # fraction of the crop that may have changed when masks are reused
 COLOUR_TOLERANCE = 0.12  # difference of log colours up to which a pixel shows the same content in two frames
 
@@ -58,14 +59,14 @@ class HeadImage:
         """Copy the region around a mesh (468, 3); if that is outside the frame, copy the nearest part of the frame."""
         pose, size = load_template().pose_of(points), np.array(frame.size[::-1])
         reduction = max(2 * CROP_HALF_SIDE * pose.scale / CROP_PX, 1.0)
-        step = int(np.clip(reduction + 0.4, 1, size.min()))
+        step = int(np.clip(reduction + 0.65, 1, size.min()))
         centre = pose.to_image(CROP_CENTRE)[:2]
         low = ((centre - REGION_RADIUS * pose.scale) // step * step).clip(0, size - step).astype(int)
         high = np.ceil(centre + REGION_RADIUS * pose.scale).clip(low + step, size).astype(int)
         (left, top), (right, bottom) = low.tolist(), high.tolist()
         window = slice(top, bottom), slice(left, right)
         pixels, residual = frame.read(window, step), reduction / step
-        if residual > 1 and min(pixels.shape[:2]) > residual:  # at most 1.6, so bilinear doesn't alias
+        if residual > 1 and min(pixels.shape[:2]) > residual:  # at most 1.35, so bilinear doesn't alias
             pixels = cv2.resize(pixels, None, fx=1 / residual, fy=1 / residual)
         else:
             reduction = step
@@ -135,13 +136,23 @@ def trained_parser() -> Parser:
     return parse
 
 
-def detect_mesh(frame: FrameBuffer, seed: np.ndarray, is_coarse: bool = False) -> MeshDetection:
-    """Predict the mesh near a ``seed`` mesh (468, 3). A coarse seed, such as one from landmarks, is refined first."""
+def detect_mesh(
+    frame: FrameBuffer, seed: np.ndarray, is_coarse: bool = False, recent: Measurement | None = None
+) -> MeshDetection:
+    """Predict the mesh near a ``seed`` mesh (468, 3).
+
+    Args:
+        is_coarse: the seed is only approximate, such as one from landmarks, and is refined first.
+        recent: a confident measurement of this face from the last few frames; it replaces the mirrored pass.
+    """
     network, image = mesh.load_face_mesh(), HeadImage.around(frame, seed)
     seed = map_mesh(image.from_frame, seed)
     if is_coarse:
         seed = network(image.pixels, mesh.face_window(seed))[0]
-    measurement, presence = measure_mesh(network, image.pixels, seed)
+    if recent is None:
+        measurement, presence = measure_mesh(network, image.pixels, seed)
+    else:
+        measurement, presence = measure_mesh_once(network, image.pixels, seed, recent)
     return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
 
 

@@ -24,6 +24,8 @@ ABSENT = 0.1  # presence score below which there is no mesh
 # This distance between the meshes of an image and of its mirror image, in eye distances, halves the confidence.
 MIRROR_ERROR = 0.055
 FLOW_WINDOW = (16, 16)  # Lucas-Kanade's window in px
+FLOW_POINTS = 128  # the windows of all 468 points would overlap many times
+FLOW_RADIUS = 0.1  # eye distances over which the flow is interpolated between these points
 FLOW_ERROR_PX = 0.5  # forward-backward error that halves a point's weight
 FLOW_LEVELS, FLOW_CRITERIA = 2, (cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 8, 0.02)
 NETWORK_JITTER_PX = 0.6  # if the flow differs from a confident network by more, the flow is wrong
@@ -43,6 +45,8 @@ class Measurement(NamedTuple):
 
     points: np.ndarray  # (468, 3)
     confidence: float  # in [0, 1]
+    # (468, 3) in head coordinates: what averaging with the mirror image added to the network's points
+    asymmetry: np.ndarray | None = None
 
 
 class Step(NamedTuple):
@@ -64,7 +68,7 @@ def head_crop(frame: np.ndarray, quad: np.ndarray) -> np.ndarray:
     size = CROP_PX * int(np.clip(np.rint(side_px(quad) / CROP_PX), 1, 4))  # supersample to avoid aliasing
     flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
     crop = cv2.warpAffine(frame, crop_to_source(quad, size), (size, size), flags=flags, borderMode=cv2.BORDER_REFLECT)
-    return cv2.resize(crop, (CROP_PX, CROP_PX), interpolation=cv2.INTER_AREA)
+    return crop if size == CROP_PX else cv2.resize(crop, (CROP_PX, CROP_PX), interpolation=cv2.INTER_AREA)
 
 
 def map_mesh(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
@@ -78,8 +82,20 @@ def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) ->
     (plain, first), (mirrored, second) = network.with_mirror(image, mesh.face_window(seed))
     mirrored, presence = mirrored[template.mirror], (first + second) / 2
     points = (plain + mirrored) / 2
-    error = np.linalg.norm((plain - mirrored)[:, :2], axis=1).mean() / template.pose_of(points).scale
-    return Measurement(points, float(presence**4 / (1 + (error / MIRROR_ERROR) ** 4))), presence
+    pose = template.pose_of(points)
+    error = np.linalg.norm((plain - mirrored)[:, :2], axis=1).mean() / pose.scale
+    confidence = float(presence**4 / (1 + (error / MIRROR_ERROR) ** 4))
+    return Measurement(points, confidence, (points - plain) @ pose.rotation / pose.scale), presence
+
+
+def measure_mesh_once(
+    network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray, recent: Measurement
+) -> tuple[Measurement, float]:
+    """Like :func:`measure_mesh` in half the time: the mirror image's effect is taken from a ``recent`` result of it."""
+    points, presence = network(image, mesh.face_window(seed))
+    pose = load_template().pose_of(points)
+    points = points + pose.scale * recent.asymmetry @ pose.rotation.T  # type: ignore[operator]
+    return Measurement(points, min(recent.confidence, presence**4), recent.asymmetry), presence
 
 
 def correct_yaw(measurement: Measurement, head_mask: np.ndarray) -> Measurement:
@@ -93,12 +109,11 @@ def correct_yaw(measurement: Measurement, head_mask: np.ndarray) -> Measurement:
     template, points = load_template(), measurement.points
     pose = template.pose_of(points)
     side, pivot = np.sign(pose.view[0]), points[mesh.NOSE_BRIDGE]
-    far_side = (
-        points[(side * template.shape[:, 0] > 0) & (template.shape[:, 1] < template.shape[mesh.NOSE_TIP, 1])] - pivot
-    )
     max_angle = np.clip((abs(pose.view[0]) - TURNED[0]) / (TURNED[1] - TURNED[0]), 0, 1) * MAX_YAW_CORRECTION
     if not max_angle or not measurement.confidence:
         return measurement
+    is_far = (side * template.shape[:, 0] > 0) & (template.shape[:, 1] < template.shape[mesh.NOSE_TIP, 1])
+    far_side = points[is_far] - pivot
     angles, axis = np.linspace(0, max_angle, 12), -side * pose.rotation[:, 1]
     rotated = np.stack([far_side @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
     positions = transform(source_to_crop(head_quad(points), len(head_mask)), rotated[..., :2]).astype(np.float32)
@@ -126,16 +141,15 @@ def track_step(
     points, measured = (
         map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (previous, current), strict=True)
     )
-    start = points[:, :2].astype(np.float32)
-    end, is_tracked = _lucas_kanade(
-        first, second, start, start + (confidence * (measured - points)[:, :2]).astype(np.float32), FLOW_LEVELS
-    )
+    tracked, interpolation = _flow_points()
+    start, guess = (one[tracked, :2].astype(np.float32) for one in (points, points + confidence * (measured - points)))
+    end, is_tracked = _lucas_kanade(first, second, start, guess, FLOW_LEVELS)
     back, is_tracked_back = _lucas_kanade(second, first, end, start, 0)
     error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face_mask) / CROP_PX).astype(int).clip(0, len(face_mask) - 1).T
     reliable = face_mask[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
-    propagated = points + rigid_motion(points, end - start, reliable)
-    propagated[:, :2] += reliable[:, None] * (end - propagated[:, :2])
+    propagated = points + rigid_motion(points, tracked, end - start, reliable)
+    propagated[:, :2] += interpolation @ (reliable[:, None] * (end - propagated[tracked, :2]))
     # A gap is bridged, but its errors must not affect the frames around it.
     trust = (BRIDGE_WEIGHT + confidence) * min(1.0, 4 * float(reliable.mean()) + LEAST_WEIGHT)
     residual = confidence * np.linalg.norm((propagated - measured)[:, :2], axis=1) / NETWORK_JITTER_PX
@@ -166,24 +180,40 @@ def _flow_time_constants() -> np.ndarray:
     return SKIN_FRAMES + (LIP_FRAMES - SKIN_FRAMES) * np.exp(-((distances / LIP_RADIUS) ** 2))
 
 
-def rigid_motion(points: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> np.ndarray:
-    """Return the motion (N, 3) of the small similarity transform that best explains the flow (N, 2) of points (N, 3).
+@cache
+def _flow_points() -> tuple[np.ndarray, np.ndarray]:
+    """Return the indices (K,) of evenly spread mesh points, and the weights (468, K) that interpolate between them."""
+    shape, chosen = load_template().shape, [mesh.NOSE_TIP]
+    distances = np.linalg.norm(shape[:, None] - shape, axis=2)
+    nearest = distances[mesh.NOSE_TIP]
+    while len(chosen) < FLOW_POINTS:  # farthest point sampling
+        chosen.append(int(nearest.argmax()))
+        nearest = np.minimum(nearest, distances[chosen[-1]])
+    weights = np.exp(-((distances[:, chosen] / FLOW_RADIUS) ** 2))
+    return np.array(chosen), weights / weights.sum(1, keepdims=True)
 
-    The fit is by iteratively reweighted least squares, starting from ``weights`` (N,). Without evidence the motion is
-    zero.
+
+def rigid_motion(points: np.ndarray, tracked: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> np.ndarray:
+    """Return the motion (N, 3) of points (N, 3) under the small similarity transform that best explains their flow.
+
+    The fit is by iteratively reweighted least squares. Without evidence the motion is zero.
+
+    Args:
+        tracked: (K,) indices of the points whose ``flow`` (K, 2) was measured.
+        weights: (K,) initial weights of these measurements.
     """
     x, y, z = (points - points.mean(0)).T
     ones, zeros = np.ones_like(x), np.zeros_like(x)
     # Shift along x and y, scale, and rotation about x, y and z.
-    basis = np.array(
-        [[ones, zeros, x, zeros, z, -y], [zeros, ones, y, -z, zeros, x], [zeros, zeros, z, y, -x, zeros]]
-    ).transpose(2, 0, 1)
-    prior, robust = 1e-3 * np.diag((basis**2).sum(1).mean(0)) + 1e-9 * np.eye(6), weights
+    basis = np.array([[ones, zeros, x, zeros, z, -y], [zeros, ones, y, -z, zeros, x], [zeros, zeros, z, y, -x, zeros]])
+    design, measured = np.concatenate(basis[:2, :, tracked], axis=1), flow.T.ravel()
+    prior, robust = np.diag(1e-3 * (design**2).mean(1) + 1e-9), weights
     for _ in range(IRLS_ITERATIONS):
-        weighted = (basis[:, :2] * robust[:, None, None]).reshape(-1, 6).T
-        motion = basis @ np.linalg.solve(weighted @ basis[:, :2].reshape(-1, 6) + prior, weighted @ flow.ravel())
-        robust = weights / np.hypot(1, np.linalg.norm(motion[:, :2] - flow, axis=1) / FLOW_ERROR_PX)
-    return motion
+        weighted = design * np.concatenate([robust, robust])
+        parameters = np.linalg.solve(weighted @ design.T + prior, weighted @ measured)
+        errors = (parameters @ design - measured).reshape(2, -1)
+        robust = weights / np.hypot(1, np.hypot(*errors) / FLOW_ERROR_PX)
+    return (parameters @ basis).T
 
 
 class MeshSmoother:

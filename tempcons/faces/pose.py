@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+import cv2
 import numpy as np
 
 
@@ -33,16 +34,29 @@ class Pose:
         return self.rotation[2]
 
 
-def fit_pose(shape: np.ndarray, points: np.ndarray, weights: np.ndarray) -> Pose:
-    """Fit the pose that maps a shape (N, 3) onto points (N, 3), by least squares with weights (N,).
+class PoseFitter:
+    """Fits the pose that maps a shape (N, 3) onto points, by least squares with weights (N,).
 
     Source: Umeyama, "Least-squares estimation of transformation parameters between two point patterns", 1991.
     """
-    weights = weights / weights.sum()
-    shape_mean, points_mean = weights @ shape, weights @ points
-    centred = shape - shape_mean
-    u, singular, vt = np.linalg.svd(((points - points_mean) * weights[:, None]).T @ centred)
-    signs = np.array([1, 1, np.sign(np.linalg.det(u @ vt))])
-    rotation = (u * signs) @ vt
-    scale = max(float(singular @ signs / (weights @ (centred**2).sum(1))), 1e-9)
-    return Pose(rotation, scale, points_mean - scale * rotation @ shape_mean)
+
+    def __init__(self, shape: np.ndarray, weights: np.ndarray) -> None:
+        weights = weights.astype(np.float64) / weights.sum(dtype=np.float64)
+        self._mean = weights @ shape
+        centred = shape - self._mean
+        self._variance = float(weights @ (centred**2).sum(1))
+        self._moments = np.vstack([centred.T * weights, weights])  # of points: their covariance with it, and mean
+
+    def __call__(self, points: np.ndarray) -> Pose:
+        """Return the pose for points (N, 3)."""
+        moments = self._moments @ points
+        singular, u, vt = cv2.SVDecomp(moments[:3].T)
+        if cv2.determinant(u @ vt) < 0:  # a reflection is no pose
+            u[:, 2], singular[2] = -u[:, 2], -singular[2]
+        rotation, scale = u @ vt, max(float(singular.sum()) / self._variance, 1e-9)
+        return Pose(rotation, scale, moments[3] - scale * (rotation @ self._mean))
+
+
+def fit_pose(shape: np.ndarray, points: np.ndarray, weights: np.ndarray) -> Pose:
+    """Fit the pose that maps a shape (N, 3) onto points (N, 3) once; see :class:`PoseFitter`."""
+    return PoseFitter(shape, weights)(points)

@@ -67,14 +67,15 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
     Farther triangles come first. The arguments are those of :func:`rasterise`. All scan lines are computed at once,
     which is several times as fast as one OpenCV call per triangle.
     """
-    order = np.flatnonzero(signed_areas(points, triangles) > 0)
+    xs, ys = (points[:, axis].astype(np.float64).take(triangles.T) for axis in (0, 1))
+    is_front = (xs[1] - xs[0]) * (ys[2] - ys[0]) > (ys[1] - ys[0]) * (xs[2] - xs[0])
+    order = np.flatnonzero(is_front & (ys.max(0) > 0) & (ys.min(0) < size[0]))
     if points.shape[1] == 3:
-        order = order[np.argsort(-points[triangles[order], 2].sum(1))]
-    corners = triangles[order]
-    corners = np.take_along_axis(corners, np.argsort(points[corners, 1], axis=1), axis=1)  # from the top down
-    x, y = points[corners.T, 0].astype(np.float64), points[corners.T, 1].astype(np.float64)
+        order = order[np.argsort(-points[:, 2].take(triangles.T[:, order]).sum(0))]
+    corners = np.argsort(ys[:, order], axis=0) * len(triangles) + order  # from the top down
+    x, y = xs.take(corners), ys.take(corners)
     line, rows = _enumerate_intervals(y[0], y[2], size[0])
-    x, y = x[:, line], y[:, line]
+    x, y = x.take(line, axis=1), y.take(line, axis=1)
 
     def edge(upper: int, lower: int) -> np.ndarray:
         """Return the edge's x on each scan line. It is identical for both adjacent triangles, which avoids gaps."""
@@ -82,7 +83,7 @@ def fragments(points: np.ndarray, triangles: np.ndarray, size: tuple[int, int]) 
 
     long, short = edge(0, 2), np.where(rows < y[1], edge(0, 1), edge(1, 2))
     span, columns = _enumerate_intervals(np.minimum(long, short), np.maximum(long, short), size[1])
-    return (rows * size[1])[span] + columns, order[line][span]
+    return (rows * size[1]).take(span) + columns, order.take(line).take(span)
 
 
 def _enumerate_intervals(starts: np.ndarray, stops: np.ndarray, limit: int) -> tuple[np.ndarray, np.ndarray]:

@@ -6,7 +6,7 @@ from functools import cache, cached_property
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.pose import Pose, fit_pose
+from tempcons.faces.pose import Pose, PoseFitter, fit_pose
 from tempcons.weights.arrays import asset_path, load_arrays
 
 # sizes relative to the outline: a beard extends to the first, displacements end at the second
@@ -33,7 +33,11 @@ class Template:
 
     def pose_of(self, points: np.ndarray) -> Pose:
         """Estimate the head pose of a mesh (468, 3)."""
-        return fit_pose(self.shape, points, self.rigid)
+        return self._pose_fitter(points)
+
+    @cached_property
+    def _pose_fitter(self) -> PoseFitter:
+        return PoseFitter(self.shape, self.rigid)
 
     def fit_to_landmarks(self, landmarks: np.ndarray) -> np.ndarray:
         """Pose the template on landmarks (5, 2) or (68, 2), and return its points (468, 3) in their pixels."""

@@ -1,5 +1,6 @@
 """Detect letterbox and pillarbox bars."""
 
+import cv2
 import numpy as np
 
 COLOUR_TOLERANCE = 16  # intensity (0 to 255) by which a bar's pixels may differ from its colour
@@ -14,8 +15,9 @@ def picture_area(frames: np.ndarray) -> Area:
 
     Bars come in opposite pairs of the same width, have the colour of the corners and end at a straight edge.
     """
-    colours = np.median(frames[:, [0, 0, -1, -1], [0, -1, 0, -1]], axis=1)[:, None, None]
-    is_bar = (np.abs(frames - colours) <= COLOUR_TOLERANCE).all(3)
+    colours = np.sort(frames[:, [0, 0, -1, -1], [0, -1, 0, -1]], axis=1)[:, 1:3].mean(1)  # the corners' median
+    bounds = zip(np.ceil(colours - COLOUR_TOLERANCE), np.floor(colours + COLOUR_TOLERANCE), strict=True)
+    is_bar = np.stack([cv2.inRange(frame, *bound) for frame, bound in zip(frames, bounds, strict=True)]) > 0
     rows = _between_bars(is_bar.mean(2).min(0))
     return rows, _between_bars(is_bar[:, rows].mean(1).min(0))
 

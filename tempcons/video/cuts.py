@@ -1,5 +1,6 @@
 """Detect scene cuts, where one shot ends and another begins."""
 
+import statistics
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
 
@@ -75,14 +76,16 @@ def unmatched_fraction(before: np.ndarray, after: np.ndarray) -> float:
 
 
 def _unmatched_fraction(reference: np.ndarray, other: np.ndarray) -> float:
-    darkest = cv2.erode(reference, MOTION_KERNEL).astype(int)
-    brightest = cv2.dilate(reference, MOTION_KERNEL).astype(int)
-    return float(((other < darkest - INTENSITY_TOLERANCE) | (other > brightest + INTENSITY_TOLERANCE)).any(2).mean())
+    tolerance = np.full_like(reference, INTENSITY_TOLERANCE)
+    darkest = cv2.subtract(cv2.erode(reference, MOTION_KERNEL), tolerance)
+    brightest = cv2.add(cv2.dilate(reference, MOTION_KERNEL), tolerance)
+    matched = cv2.inRange(other, darkest, brightest)
+    return (matched.size - cv2.countNonZero(matched)) / matched.size
 
 
 def is_cut(changes: Sequence[float], position: int) -> bool:
     """Whether the change at a position is large, both absolutely and relative to its neighbours."""
     before = changes[max(position - NEIGHBOURS, 0) : position]
     neighbours = [*before, *changes[position + 1 : position + 1 + NEIGHBOURS]]
-    median = float(np.median(neighbours)) if neighbours else 0.0
+    median = statistics.median(neighbours) if neighbours else 0.0
     return changes[position] > CERTAIN_CUT or changes[position] > max(LIKELY, PEAK_RATIO * median)

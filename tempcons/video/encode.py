@@ -10,6 +10,7 @@ from av.container import OutputContainer
 from av.video.reformatter import ColorRange
 from av.video.stream import VideoStream
 
+from tempcons.runtime.cpu_quota import available_cpus
 from tempcons.video.buffer import YuvBuffer
 from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
 from tempcons.video.companions import Part
@@ -59,6 +60,7 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     stream.pix_fmt, stream.options = pixel_format, {**options}
     context = stream.codec_context
     context.thread_type = "AUTO"  # frame threading; slice threads would wait for each other
+    context.thread_count = available_cpus()  # x264 would start half as many again, which compete with the edit's
     is_constant_rate = settings.timestamps_s is None and not settings.delay_s
     context.time_base = 1 / rate if is_constant_rate else Fraction(1, TICKS_PER_SECOND)
     if codec == "libx265":
