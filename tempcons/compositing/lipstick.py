@@ -58,16 +58,13 @@ class Lipstick:
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Lipstick:
         """Adapt the lipstick to a scene's light. In monochrome video it becomes grey, and a warning is logged once."""
-        crop, brightness = HeadImage.around(frame, head.points).crop(head.quad), head.light.mean()
-        # Only the surroundings distinguish dark skin in bright light from light skin in dim light.
-        exposure = LIP_ILLUMINATION / np.clip(brightness / (np.percentile(crop.mean(2), 99) + 1), *SKIN_ALBEDO)
-        if not is_monochrome(crop):
-            hue = head.light / brightness
-            return replace(self, white=exposure * (hue / SKIN_HUE) ** COLOUR_CAST / hue)
+        white, has_colour = estimate_light(head, frame)
+        if has_colour:
+            return replace(self, white=white)
         if not self._warnings:
             self._warnings.add("monochrome")
             log.warning("apply: the picture has no colour, so lipstick only makes the lips darker or lighter")
-        return replace(self, colour=np.full(3, LUMA @ self.colour), white=np.full(3, exposure))
+        return replace(self, colour=np.full(3, LUMA @ self.colour), white=white)
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Paint the lipstick onto a head in its frame, with opacity ``amount`` in [0, 1]."""
@@ -93,6 +90,17 @@ class Lipstick:
         opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * camera_blur(lips, 0, head.velocity)
         change = opacity[..., None] * (painted - source)
         frame.write(view.slices, before, cv2.add(source, change, dtype=cv2.CV_8U))
+
+
+def estimate_light(head: Head, frame: FrameBuffer) -> tuple[np.ndarray, bool]:
+    """Return the colour (3,) of white relative to ``head.light``, and whether the picture has any colour."""
+    crop, brightness = HeadImage.around(frame, head.points).crop(head.quad), head.light.mean()
+    # Only the surroundings distinguish dark skin in bright light from light skin in dim light.
+    exposure = LIP_ILLUMINATION / np.clip(brightness / (np.percentile(crop.mean(2), 99) + 1), *SKIN_ALBEDO)
+    if is_monochrome(crop):
+        return np.full(3, exposure), False
+    hue = head.light / brightness
+    return exposure * (hue / SKIN_HUE) ** COLOUR_CAST / hue, True
 
 
 def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:

@@ -62,7 +62,7 @@ class SmoothSkin:
             return
         before, unit = frame.read(view.slices), scale / grid.step
         source = before.astype(np.float32)
-        small = _downsample(source, grid)
+        small = grid.downsample(source)
         skin = _skin_mask(head, grid, hull, small)
         # Normalised convolution, so that brows, lips and hair don't bleed into the skin.
         weights = cv2.merge([skin + np.float32(1e-3)] * 3)
@@ -72,7 +72,7 @@ class SmoothSkin:
         detail = source - grid.upsample(base)
         pores = cv2.subtract(source, blur(source, max(PORE_SIGMA * scale, 0.6)))
         edges, strands = (
-            np.sqrt(blur(_downsample(gray(band) ** 2, grid), window * unit)) / (gray(base).clip(0) + 2 * DARK)
+            np.sqrt(blur(grid.downsample(gray(band) ** 2), window * unit)) / (gray(base).clip(0) + 2 * DARK)
             for band, window in ((detail, CONTRAST_SIGMA), (pores, 2 * CONTRAST_SIGMA))
         )
         is_flat = 1 - ramp(edges / max(self.strength, 1) ** 0.5, CONTRAST_RAMP)
@@ -95,13 +95,6 @@ def _points_with_forehead(head: Head) -> np.ndarray:
 def _beard_mask(head: Head, grid: Viewport) -> np.ndarray:
     """Return a mask (h, w) in [0, 1] of where a beard can grow."""
     return fill_polygon(grid.local(head.points[[*BEARD, *mesh.OUTLINE[9:28]]]), grid.grid)
-
-
-def _downsample(image: np.ndarray, grid: Viewport) -> np.ndarray:
-    """Average an image (H, W, ...) over the cells of a viewport's grid, giving (h, w, ...)."""
-    (height, width), (rows, columns) = grid.size, grid.grid
-    padded = cv2.copyMakeBorder(image, 0, rows * grid.step - height, 0, columns * grid.step - width, cv2.BORDER_REFLECT)
-    return cv2.resize(padded, (columns, rows), interpolation=cv2.INTER_AREA)
 
 
 def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) -> np.ndarray:

@@ -32,17 +32,17 @@ class Masks(NamedTuple):
         return bool(self.glasses.mean() > MIN_GLASSES_FRACTION)
 
 
-def load_parser() -> LiteNetwork:
-    """Load the packaged parser; it is cached."""
-    return _load(asset_path(WEIGHTS))
+def load_parser(size: int = MASK_PX) -> LiteNetwork:
+    """Load the packaged parser for crops of ``size`` px, a multiple of 16; it is cached."""
+    return _load(asset_path(WEIGHTS), size)
 
 
 @cache
-def _load(path: Path) -> LiteNetwork:
-    return LiteNetwork(to_tflite(load_arrays(path)))
+def _load(path: Path, size: int) -> LiteNetwork:
+    return LiteNetwork(to_tflite(load_arrays(path), size))
 
 
 def parse(parser: LiteNetwork, crop: np.ndarray) -> np.ndarray:
-    """Predict probabilities (S, S, 4), ordered as in :class:`Masks`, for a uint8 head crop (S, S, 3); S is MASK_PX."""
+    """Predict probabilities (S, S, 4), ordered as in :class:`Masks`, for a uint8 crop (S, S, 3)."""
     normalise = np.column_stack([np.diag(1 / (255 * STD)), -MEAN / STD])
     return parser(cv2.transform(crop.astype(np.float32), normalise))[0]

@@ -6,19 +6,21 @@ import re
 import shlex
 from pathlib import Path
 
-import numpy as np
 import yaml
-from PIL import ImageColor
 
+from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.lipstick import Lipstick
 from tempcons.compositing.smooth_skin import SmoothSkin
 from tempcons.errors import ConfigError, near_names
+from tempcons.faces import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter
+from tempcons.settings.colours import parse_colour
 from tempcons.settings.edit_names import Request, resolve
+from tempcons.weights.arrays import asset_licence
 
 FOLDER = Path(__file__).parents[1] / "assets" / "filters"
-# All except the last two are files in FOLDER.
+# All except the last three are files in FOLDER.
 READY_MADE = {
     "beard": "a full, dark beard",
     "goatee": "a beard around the mouth and on the chin",
@@ -32,11 +34,10 @@ READY_MADE = {
     "narrow_glasses": "thin steel rims",
     "sunglasses": "dark lenses in black rims",
     "lipstick": "red, or any colour: lipstick:crimson, lipstick:#a01030",
+    "hair": "blond, or any colour: hair:grey, hair:red, hair:#2c58b8",
     "smooth": "skin with fewer blemishes and fine wrinkles",
 }
 ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
-DEFAULT_SHADE = "#b02038"
-SHADES = {"nude": "#ba7870", "rose": "#c85a70", "berry": "#8c2444", "wine": "#701c2c"}  # not CSS colour names
 OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
 MISSPELLING_CUTOFF = 0.8  # similarity above which a word that isn't a file counts as a misspelt filter name
 
@@ -76,30 +77,15 @@ def find_filter(text: str) -> Filter:
     raise _needs_run_error(text, edit)
 
 
-def parse_colour(text: str) -> np.ndarray:
-    """Parse one of ``SHADES`` or a CSS colour, whose "#" is optional, to sRGB (3,) in [0, 1].
-
-    Raises:
-        ConfigError: the text isn't an opaque colour.
-    """
-    name = re.sub(r"[ _-](?=[a-z])", "", text.lower())
-    try:
-        values = ImageColor.getrgb(f"#{name}" if re.fullmatch("[0-9a-f]{6}", name) else SHADES.get(name, name))
-    except ValueError:
-        values = None
-    if values is None or len(values) != 3 or max(values) > 255:
-        close = difflib.get_close_matches(name, [*SHADES, *ImageColor.colormap], n=1) or ["crimson"]
-        hint = f"give a name or six hex digits, such as lipstick:{close[0]} or lipstick:#a01030"
-        raise ConfigError("filter", f"{text!r} is not a colour for lipstick", hint)
-    return np.array(values) / 255
-
-
 def _load_ready_made(name: str, colour: str | None) -> Filter:
+    title = name if colour is None else f"{name}:{colour}"
     if name == "lipstick":
-        layer = Lipstick(parse_colour(DEFAULT_SHADE if colour is None else colour))
-        return Filter(name if colour is None else f"{name}:{colour}", (layer,), OPEN_LICENCES, True)
+        return Filter(title, (Lipstick(parse_colour(colour, "lipstick")),), OPEN_LICENCES, True)
+    if name == "hair":
+        licences = OPEN_LICENCES | {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)}
+        return Filter(title, (HairColour(parse_colour(colour, "hair")),), licences, False)
     if colour is not None:
-        hint = "only lipstick takes a colour; a strength is set as in strength=0.5"
+        hint = "only lipstick and hair take a colour; a strength is set as in strength=0.5"
         raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
     if name == "smooth":
         return Filter(name, (SmoothSkin(),), OPEN_LICENCES, True)

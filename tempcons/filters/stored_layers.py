@@ -2,6 +2,7 @@
 
 import struct
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Any, NamedTuple
 
 import cv2
@@ -10,6 +11,7 @@ import numpy as np
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement
 from tempcons.compositing.glasses_model import LensShape
+from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.lipstick import Lipstick
 from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.paint import Paint
@@ -95,12 +97,12 @@ def _decode_glasses(arrays: Arrays) -> Glasses:
     )
 
 
-def _encode_lipstick(lipstick: Lipstick) -> Arrays:
-    return {"colour": lipstick.colour, "coats": np.array([lipstick.coats])}
+def _encode_dye(dye: Lipstick | HairColour) -> Arrays:
+    return {"colour": dye.colour, "coats": np.array([dye.coats])}
 
 
-def _decode_lipstick(arrays: Arrays) -> Lipstick:
-    return Lipstick(
+def _decode_dye(cls: type[Lipstick] | type[HairColour], arrays: Arrays) -> MeshLayer:
+    return cls(
         validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTH_RANGE).item()
     )
 
@@ -125,7 +127,8 @@ KINDS = {
     "paint": Codec(Paint, _encode_paint, _decode_paint),  # must precede its base class Surface
     "surface": Codec(Surface, _encode_surface, _decode_surface),
     "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
-    "lipstick": Codec(Lipstick, _encode_lipstick, _decode_lipstick),
+    "lipstick": Codec(Lipstick, _encode_dye, partial(_decode_dye, Lipstick)),
+    "hair_colour": Codec(HairColour, _encode_dye, partial(_decode_dye, HairColour)),
     "smooth_skin": Codec(SmoothSkin, _encode_smooth_skin, _decode_smooth_skin),
 }
 

@@ -16,12 +16,14 @@ from tempcons.faces import mesh
 from tempcons.faces.following import Follower, PersonChoice
 from tempcons.faces.head_tracking import trained_parser
 from tempcons.faces.raster import fill_polygon
-from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name, parse_colour
+from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name
 from tempcons.filters.filter import stack
+from tempcons.settings.colours import parse_colour
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
 OPEN = {"lipstick", "smooth"}
+COMPUTED = OPEN | {"hair"}  # these have no file
 CHIN, JAW, UPPER_LIP, FOREHEAD, LENS = 199, 135, 167, 151, 230  # mesh points
 
 
@@ -33,7 +35,7 @@ def demo():
 
 
 def test_the_packaged_files_match_the_list_and_are_small():
-    assert {path.stem for path in FOLDER.glob("*.safetensors")} == READY_MADE.keys() - OPEN
+    assert {path.stem for path in FOLDER.glob("*.safetensors")} == READY_MADE.keys() - COMPUTED
     assert sum(path.stat().st_size for path in FOLDER.iterdir()) < 1.5e6
 
 
@@ -43,7 +45,7 @@ def test_each_has_its_licences_and_is_documented(name, capsys):
     assert filter_.name == name and filter_.commercial_use == (name in OPEN)
     assert (set(filter_.licences.values()) == {"Apache-2.0"}) == (name in OPEN)
     assert f"`{name}`" in (ROOT / "docs" / "ready_made.md").read_text(encoding="utf-8")
-    assert name in OPEN or f"`{name}`" in (FOLDER / "README.md").read_text(encoding="utf-8")
+    assert name in COMPUTED or f"`{name}`" in (FOLDER / "README.md").read_text(encoding="utf-8")
     with pytest.raises(SystemExit):
         main(["--help"])
     assert f"{name:22}{READY_MADE[name]}" in capsys.readouterr().out
@@ -57,7 +59,8 @@ def test_each_filter_changes_only_the_head(name, demo):
         layer.fitted_to(head, frame).paint(head, frame)
     changed = np.argwhere(np.abs(frame.pixels - pixels.astype(int)).max(2) > 3)[:, ::-1]
     assert len(changed) > 0.03 * head.pose.scale**2
-    assert np.linalg.norm(changed - head.points[:, :2].mean(0), axis=1).max() < 2.2 * head.pose.scale
+    reach = 2.8 if name == "hair" else 2.2  # eye distances to the crown, and to the edge of the face
+    assert np.linalg.norm(changed - head.points[:, :2].mean(0), axis=1).max() < reach * head.pose.scale
 
 
 @pytest.mark.parametrize(

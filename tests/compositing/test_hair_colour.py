@@ -1,0 +1,81 @@
+"""Hair colour, on the demo clip."""
+
+import logging
+from dataclasses import replace
+
+import cv2
+import numpy as np
+import pytest
+
+from tempcons.compositing.hair_colour import HairColour
+from tempcons.compositing.image_ops import guided_filter
+from tempcons.faces.following import Follower, PersonChoice
+from tempcons.faces.hair import HairCrop
+from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.raster import silhouette
+from tempcons.settings.colours import find_colour, parse_colour
+from tempcons.video.buffer import RgbBuffer
+from tempcons.video.read import probe, read_pyav
+from tempcons.weights import registry
+
+BLUE = HairColour(parse_colour("blue", "hair"))
+
+
+@pytest.fixture(scope="module")
+def tracked():
+    frames = read_pyav(probe(registry.require(["demo-clip"])["demo-clip"]), range(4))
+    follower = Follower(PersonChoice(), trained_parser, 25)
+    return [(frame.pixels, heads[0].head) for frame, heads in follower(map(RgbBuffer, frames))]
+
+
+def change(layer, frame, head, amount=1.0):
+    buffer = RgbBuffer(frame)
+    layer.paint(head, buffer, amount)
+    return buffer.pixels.astype(np.float32) - frame
+
+
+def test_hair_changes_and_face_and_background_do_not(tracked):
+    frame, head = tracked[0]
+    difference = change(BLUE.fitted_to(head, RgbBuffer(frame)), frame, head)
+    x, y, _ = head.pose.to_image(np.array([0, -1.6, 0.5])).round().astype(int)
+    crown = difference[y - 3 : y + 4, x - 3 : x + 4].mean((0, 1))
+    assert crown[2] - crown[0] > 40
+    assert np.abs(difference[silhouette(head.points, frame.shape[:2]) > 0.5]).mean() < 2
+    far = np.hypot(*(np.indices(frame.shape[:2]).T - head.quad.mean(0)[::-1]).T) > 3 * head.pose.scale
+    assert np.abs(difference[far]).mean() < 0.1
+
+
+def test_the_dye_is_steady_and_fades(tracked):
+    layer = BLUE.fitted_to(tracked[0][1], RgbBuffer(tracked[0][0]))
+    totals = np.array([np.abs(change(layer, *one)).sum() for one in tracked])
+    assert totals.std() < 0.05 * totals.mean()
+    assert np.abs(change(layer, *tracked[0], 0.5)).sum() == pytest.approx(totals[0] / 2, rel=0.15)
+
+
+def test_without_certain_hair_nothing_changes_and_a_warning_says_so(tracked, monkeypatch, caplog):
+    frame, head = tracked[0]
+    crop = HairCrop.from_frame(head, RgbBuffer(frame))
+    monkeypatch.setattr(HairCrop, "from_frame", lambda *_: replace(crop, probability=0.6 * crop.probability))
+    with caplog.at_level(logging.WARNING):
+        assert not change(BLUE.fitted_to(head, RgbBuffer(frame)), frame, head).any()
+    assert "no hair is visible" in caplog.text
+
+
+def test_a_head_at_the_edge_of_the_frame_is_dyed_without_an_error(tracked):
+    frame, head = tracked[0]
+    layer = BLUE.fitted_to(head, RgbBuffer(frame))
+    assert change(layer, frame[:, : int(head.quad.mean(0)[0])], head).any()
+    assert not change(layer, frame[:8, :8], head).any()
+
+
+def test_the_guided_filter_moves_a_mask_onto_an_edge():
+    image, mask = np.zeros((40, 40, 3), np.float32), np.zeros((40, 40), np.float32)
+    image[:, 20:, 1], mask[:, 20:] = 200, 1
+    slopes, offset = guided_filter(image, cv2.blur(mask, (7, 7)), 8, 1.0)
+    fitted = (slopes * image).sum(2) + offset
+    assert fitted[20, 20] - fitted[20, 19] > 0.6
+
+
+def test_red_hair_is_not_the_red_of_lipstick():
+    assert np.abs(parse_colour("red", "hair") - parse_colour("red", "lipstick")).max() > 0.1
+    assert find_colour("curly", "hair") is None
