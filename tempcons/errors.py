@@ -34,6 +34,38 @@ class ConfigError(TempconsError):
     """Settings that are invalid or conflict with each other."""
 
 
+class UnreadableFileError(InputError):
+    """A file that is empty, damaged, truncated, or neither a video nor an image."""
+
+
+class NoVideoTrackError(InputError):
+    """A media file without a picture."""
+
+
+class TooFewFramesError(InputError):
+    """A video, or the selected part of it, with a single frame."""
+
+
+class DiskFullError(InputError):
+    """Too little free space for the cache or the results."""
+
+
+class NoFaceError(InputError):
+    """A clip in which no face is found, or in too few frames."""
+
+
+class UncertainIdentityError(InputError):
+    """A face that may belong to the chosen person or to another one."""
+
+
+class FaceChoiceError(ConfigError):
+    """A chosen face that the clip doesn't show."""
+
+
+class AmbiguousFaceError(ConfigError):
+    """Several equally prominent faces, of which none was chosen."""
+
+
 class WeightsError(TempconsError):
     """Network weights that are missing, damaged or of another shape."""
 

@@ -1,6 +1,7 @@
 """Imports go one way: a folder may use those listed before it, and no modules import each other in a circle."""
 
 import ast
+import re
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
 from pathlib import Path
@@ -47,3 +48,10 @@ def test_editing_does_not_import_compositing():
 def test_no_modules_import_each_other():
     graph = {module: set(imported(path)) for module, path in MODULES.items()}
     assert set(TopologicalSorter(graph).static_order()) == set(MODULES)
+
+
+def test_no_scripts_of_the_page_import_each_other():
+    scripts = {path.name: path.read_text(encoding="utf-8") for path in (PACKAGE / "app" / "page").glob("*.js")}
+    graph = {name: set(re.findall(r'(?:from|import) "\./([\w.]+)"', text)) for name, text in scripts.items()}
+    assert any(graph.values())
+    assert set(TopologicalSorter(graph).static_order()) == set(scripts)

@@ -1,7 +1,5 @@
 """Edits of single frames, fast enough to follow a slider: the steps of a run, for one frame of an inverted clip."""
 
-import logging
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -13,7 +11,6 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.api import compose
 from tempcons.cache import Cache, make_key
 from tempcons.compositing.keyframes import select_keyframes
 from tempcons.compositing.settings import StitchConfig
@@ -30,7 +27,6 @@ from tempcons.person import Person, Rendered, edit_person, invert_person
 from tempcons.planning.plan import PlannedLayer
 from tempcons.preflight import fetch_files, pick_device
 from tempcons.results import Aligned, Clip, Edited, Rendering, anchor_windows
-from tempcons.settings.cli import report_errors
 from tempcons.video.clip import read_clip
 
 NOISE_STEP = 0.25  # of an edit's strength: between two steps the clip's noise stays, and so does the unedited frame
@@ -162,10 +158,3 @@ def open_editor(config: Config) -> FrameEditor:
     editor = FrameEditor(invert_person(config, clip, context), context, config.stitch)
     _ = editor.scenes  # the geometry takes seconds, once
     return editor
-
-
-def main() -> None:
-    """Invert the clip of ``sys.argv``'s settings for the page, in a process of its own; its log is as Hydra's."""
-    logging.basicConfig(level=logging.INFO, format="[%(asctime)s][%(name)s][%(levelname)s] - %(message)s")
-    with report_errors():
-        open_editor(compose(*sys.argv[1:]))

@@ -12,6 +12,7 @@ import yaml
 from tempcons.app.sliders import known
 
 RUNS = Path("outputs/app")
+SECONDS = RUNS / "seconds.json"  # how long stages took on this machine
 MOST = 24  # that are listed
 PICTURES = (".jpg", ".png")
 

@@ -1,88 +1,100 @@
-"""Processes that invert a clip or make a video: their log says how far they are."""
+"""Start and watch the worker processes that invert a clip or write a video."""
 
+import json
 import os
-import re
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import datetime
 from pathlib import Path
 
-from tempcons.app.finished import RUNS
-from tempcons.app.words import in_plain_words
-from tempcons.cache import write_json
-from tempcons.runtime.time_left import Estimate, Part, Progress, known_seconds
+from tempcons import errors
+from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX
+from tempcons.runtime.events import Event
+from tempcons.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
 
-SECONDS = RUNS / "seconds.json"  # that parts of jobs took on this machine
-STOPPED = 130, -signal.SIGINT, 0xC000013A  # the last one on Windows
-# Runs wait for each other, and leave the processor to the page.
-IN_TURN = """
-import os, signal, sys
-if hasattr(signal, "SIGBREAK"):  # how Windows asks a process to end
-    signal.signal(signal.SIGBREAK, signal.default_int_handler)
-if hasattr(os, "nice"):
-    os.nice(10)
-from filelock import FileLock
-from tempcons.{module} import main
-with FileLock(sys.argv.pop(1)):
-    main()
-"""
+STOPPED = 130, -signal.SIGINT, 0xC000013A  # exit codes; the last one is Windows'
 
 
 class Job:
-    """A process that works in its turn.
+    """A worker process.
 
     Args:
-        module: of the package, whose ``main`` it calls.
-        settings: as on the command line.
-        lock: a file; jobs with the same one wait for each other.
-        log: a file for what it says.
-        parts: what it does.
-        frames: of the clip.
+        task: one of ``worker.TASKS``, and its arguments.
+        log: the file for its output.
+        lock: a file; jobs with the same one run one after the other.
+        stages, frames: what it is expected to do; see :class:`Estimate`.
+        durations: the file that holds how long stages took on this machine.
+        niceness: how far its priority is below the server's.
     """
 
     def __init__(
-        self, module: str, settings: Sequence[str], lock: Path, log: Path, parts: Sequence[Part], frames: int
+        self,
+        task: Sequence[str],
+        log: Path,
+        lock: Path,
+        stages: Sequence[Stage],
+        frames: int,
+        durations: Path,
+        niceness: int = 10,
     ) -> None:
-        self.log, self.estimate = log, Estimate(parts, frames, known_seconds(SECONDS))
-        self.last = Progress("Waiting", 0.0, self.estimate.left_s)
-        command = [sys.executable, "-c", IN_TURN.format(module=module), str(lock), *settings]
+        self.log, self._durations = log, durations
+        self._estimate = Estimate(stages, frames, load_durations(durations))
+        self._progress, self._bytes_read = Progress("Waiting", 0.0, self._estimate.left_s), 0
+        log.with_suffix(EVENTS_SUFFIX).write_bytes(b"")
+        log.with_suffix(ERROR_SUFFIX).unlink(missing_ok=True)
+        worker = [sys.executable, "-m", "tempcons.app.worker"]
         with log.open("w", encoding="utf-8") as file:
-            own_group = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)  # as Windows calls a session
-            in_utf8 = os.environ | {"PYTHONIOENCODING": "utf-8"}  # as the log is read
+            # A process group of its own, so that it is stopped apart from the server. Not a session of its own: Linux
+            # divides the processor evenly among sessions, whatever their niceness.
             self.process = subprocess.Popen(
-                command, stdout=file, stderr=file, env=in_utf8, start_new_session=True, creationflags=own_group
+                [*worker, task[0], str(log), str(lock), str(niceness), *task[1:]],
+                stdin=subprocess.DEVNULL,
+                stdout=file,
+                stderr=file,
+                env=os.environ | {"PYTHONIOENCODING": "utf-8"},
+                process_group=0 if os.name == "posix" else None,
+                creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
             )
 
     @property
     def is_running(self) -> bool:
         return self.process.poll() is None
 
-    def stop(self) -> None:
-        """Ask it to end; what it has finished stays in the cache."""
-        if self.is_running:
-            self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))  # Windows has that one
-
     @property
     def was_stopped(self) -> bool:
         return self.process.poll() in STOPPED
 
+    def stop(self) -> None:
+        """Ask the process to end. Its finished stages stay in the cache."""
+        if self.is_running:
+            self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))  # the former on Windows
+
     @property
-    def error(self) -> str | None:
-        """What went wrong, in plain words."""
+    def error(self) -> errors.TempconsError | None:
+        """The error that ended the process, with its original type; None unless it failed."""
         if self.is_running or self.was_stopped or not self.process.returncode:
             return None
-        said = re.findall("^error: (.+)", self.log.read_text(encoding="utf-8"), re.MULTILINE)
-        return in_plain_words(said[0]) if said else f"Something went wrong; {self.log} says what."
+        try:
+            name, *fields = json.loads(self.log.with_suffix(ERROR_SUFFIX).read_text(encoding="utf-8"))
+        except FileNotFoundError:
+            return errors.TempconsError("page", "Something went wrong", f"see {self.log} while the program runs")
+        return getattr(errors, name, errors.TempconsError)(*fields)
 
     def progress(self) -> Progress:
-        """How far it is; once it has ended, nothing is left."""
+        """Read the new events, and estimate the progress. No time is left once the process has ended."""
+        measured_s = dict(self._estimate.measured_s)
+        with self.log.with_suffix(EVENTS_SUFFIX).open("rb") as file:
+            file.seek(self._bytes_read)
+            for line in file:
+                if line.endswith(b"\n"):  # else it is still being written
+                    self._bytes_read += len(line)
+                    self._estimate.observe(Event.from_json(line.decode()))
+        if measured_s != self._estimate.measured_s:
+            save_durations(self._durations, self._estimate.measured_s)
         if not self.is_running:
-            return replace(self.last, left_s=0.0)
-        learned = self.estimate.learned_s
-        self.last = self.estimate.update(self.log.read_text(encoding="utf-8"), datetime.now())
-        if learned != self.estimate.learned_s:
-            write_json(SECONDS, known_seconds(SECONDS) | self.estimate.learned_s)
-        return self.last
+            return replace(self._progress, left_s=0.0)
+        self._progress = self._estimate.update(time.time())
+        return self._progress

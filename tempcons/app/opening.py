@@ -9,7 +9,7 @@ import numpy as np
 from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.config import Config
-from tempcons.errors import ConfigError, InputError
+from tempcons.errors import ConfigError, NoFaceError
 from tempcons.faces.choice import LEAST
 from tempcons.faces.landmarks import TURNS, MtcnnDetector, detect_turned
 from tempcons.faces.track import Detection, choose, prominence
@@ -67,7 +67,7 @@ def open_file(settings: list[str]) -> Opened:
         if found is not None:
             chosen = [*settings, *part_settings(times, times[found[0]], times[found[0]] + PART_S)]
     if found is None:
-        raise InputError("align", f"no face in {source}", "it must be seen from the front")
+        raise NoFaceError("align", f"no face in {source}", "it must be seen from the front")
     config, faces = compose(*chosen), found[1]
     ids = config.clip.frame_ids(times)
     ends = [*times[1:].tolist(), float(times[-1] + np.diff(times[-2:]).sum())]

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from tempcons.api import compose
+from tempcons.app.finished import SECONDS
 from tempcons.app.jobs import Job
-from tempcons.app.words import in_plain_words
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.runtime.time_left import INVERSION
@@ -34,7 +34,7 @@ class Person:
         editor: None: not yet.
         is_whole: all frames can be edited.
         lacks: edits that take off what isn't there.
-        error: in plain words.
+        error: why they can't be edited.
     """
 
     def __init__(self, settings: Sequence[str], frames: int, lock: Path) -> None:
@@ -43,14 +43,14 @@ class Person:
         self.inversion: Job | None = None
         self.is_whole = self.is_left = False
         self.lacks: list[str] = []
-        self.error: str | None = None
+        self.error: TempconsError | None = None
 
     async def learn(self, log: Path) -> None:
         """Make the first frame ready, then all of them."""
         try:
             await self._learn(log)
         except Exception:  # whatever it is, the page must not wait on
-            self.error = "Something went wrong; the program's terminal says what."
+            self.error = TempconsError("page", "Something went wrong", "see the program's terminal")
             raise
 
     async def _learn(self, log: Path) -> None:
@@ -58,13 +58,13 @@ class Person:
         try:
             await asyncio.to_thread(self._open, [*others, *FIRST])
         except ConfigError as error:
-            self.error = in_plain_words(str(error))
+            self.error = error
             return
         except TempconsError:
             pass  # the face comes later
         if self.is_left:
             return
-        self.inversion = Job("app.editor", self.settings, self.lock, log, INVERSION, self.frames)
+        self.inversion = Job(["invert", *self.settings], log, self.lock, INVERSION, self.frames, SECONDS)
         await asyncio.to_thread(self.inversion.process.wait)
         if self.inversion.was_stopped:
             return

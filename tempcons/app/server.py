@@ -12,11 +12,11 @@ from aiohttp import web
 
 from tempcons.api import compose, setting
 from tempcons.app.finished import RUNS, finished
+from tempcons.app.messages import describe_error
 from tempcons.app.opening import open_file, part_settings
 from tempcons.app.pictures import draw_face, draw_frame, draw_still
 from tempcons.app.session import Session
 from tempcons.app.sliders import edit_of, sliders
-from tempcons.app.words import in_plain_words
 from tempcons.editing.words import check_texts, is_renderable
 from tempcons.errors import TempconsError
 from tempcons.preflight import fetch_files
@@ -144,7 +144,10 @@ class Server:
                     file.write(piece)
             name = str(folder / name)
         files = setting("clip.path", name), setting("output.cache", self.temporary / "cache")
-        return await self.begin([LENIENT, *self.settings, *files])
+        try:
+            return await self.begin([LENIENT, *self.settings, *files])
+        except TempconsError as error:
+            raise web.HTTPUnprocessableEntity(text=describe_error(error, Path(name))) from error
 
     async def choose_faces(self, request: web.Request) -> web.Response:
         """Edit these faces of the clip too: ``place=320x180``, as its state names them."""
@@ -196,4 +199,4 @@ async def explain(request: web.Request, handler: Handler) -> web.StreamResponse:
     try:
         return await handler(request)
     except TempconsError as error:
-        raise web.HTTPUnprocessableEntity(text=in_plain_words(str(error))) from error
+        raise web.HTTPUnprocessableEntity(text=describe_error(error)) from error

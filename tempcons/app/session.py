@@ -10,15 +10,17 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from tempcons.app.finished import RUNS, Finished
-from tempcons.app.jobs import SECONDS, Job
+import yaml
+
+from tempcons.app.finished import RUNS, SECONDS, Finished
+from tempcons.app.jobs import Job
+from tempcons.app.messages import describe_error
 from tempcons.app.opening import Opened
 from tempcons.app.person import Person, at_place, without_face
-from tempcons.errors import InputError
+from tempcons.errors import AmbiguousFaceError, InputError, TempconsError
 from tempcons.results import Clip
-from tempcons.runtime.time_left import Estimate, Progress, known_seconds, making
+from tempcons.runtime.time_left import INVERSION, Estimate, Progress, load_durations, run_stages
 
-TWO_FACES = "equally prominent"
 EVERYBODY = "align.face=all"
 
 
@@ -56,7 +58,7 @@ class Session:
             self.people[place] = Person(settings, self.opened.count, lock)
         learning = [self.people[place].learn(self.temporary / f"{self.name}_{place}.log") for place in new]
         await asyncio.gather(*learning)
-        if "" in self.people and TWO_FACES in (self.people[""].error or ""):
+        if "" in self.people and isinstance(self.people[""].error, AmbiguousFaceError):
             del self.people[""]  # a second one comes later: the user has to say who it is
 
     def start_run(self, settings: Sequence[str]) -> None:
@@ -72,11 +74,12 @@ class Session:
         names_them = any(one.startswith(("people=", "align.face=")) for one in settings)
         own = without_face(self.opened.settings) if names_them else self.opened.settings
         # Without an excerpt, as the page has inverted all frames for its previews.
-        chosen = [*own, *settings, "excerpt_frames=null", f"hydra.run.dir='{self.folder}'"]
+        chosen = [*own, *settings, "excerpt_frames=null"]
+        (self.folder / "config").mkdir()
+        (self.folder / "config" / "overrides.yaml").write_text(yaml.safe_dump(chosen), encoding="utf-8")
         lock, log = self.temporary / "runs.lock", self.folder / "log"
-        count, learned = _count(settings, len(self.opened.faces)), [one.is_whole for one in self.people.values()]
-        parts = making(count, learned=all(learned) and len(learned) >= count)
-        self.run = Job("__main__", chosen, lock, log, parts, self.opened.count)
+        stages = run_stages([1] * _count(settings, len(self.opened.faces)), len(self.opened.times_s) == 1)
+        self.run = Job(["run", str(self.folder), *chosen], log, lock, stages, self.opened.count, SECONDS)
 
     def leave(self) -> None:
         """Another clip takes its place; a run that is under way continues."""
@@ -97,7 +100,7 @@ class Session:
         is_whole = any(person.is_whole for person in people.values())
         count = None if is_whole else 1
         found: dict[str, Any] = {
-            "error": next((person.error for person in people.values() if person.error), None),
+            "error": self._describe(next((person.error for person in people.values() if person.error), None)),
             "asks": not people,
             "faces": [
                 {"box": box, "place": place, "chosen": False, **(people[place].state if place in people else {})}
@@ -111,7 +114,7 @@ class Session:
             "part": self.opened.part,
             "frame_ids": clip.frame_ids[:count].tolist(),
             "times_s": clip.timestamps_s[:count].tolist(),
-            "takes_s": Estimate(making(1, learned=True), self.opened.count, known_seconds(SECONDS)).left_s,
+            "takes_s": Estimate(run_stages([1])[len(INVERSION) :], self.opened.count, load_durations(SECONDS)).left_s,
         }
         jobs = [person.inversion for person in people.values() if person.inversion]
         if any(job.is_running for job in jobs):
@@ -120,9 +123,12 @@ class Session:
             found["run"] = self._run_state(self.run)
         return found
 
+    def _describe(self, error: TempconsError | None) -> str | None:
+        return None if error is None else describe_error(error, self.opened.clip.source)
+
     def _run_state(self, run: Job) -> dict[str, Any]:
         if run.was_stopped or run.error is not None:
-            return {"error": run.error, "stopped": run.was_stopped}
+            return {"error": self._describe(run.error), "stopped": run.was_stopped}
         found: dict[str, Any] = {"progress": asdict(run.progress())} if run.is_running else {}
         if not found or any(self.folder.glob("full.*")):  # a video is there before its figures
             found["result"] = asdict(Finished.read(self.folder))

@@ -1,1 +1,1 @@
-"""Support at run time: threads, memory, progress."""
+"""Run-time support: threads, memory and progress."""

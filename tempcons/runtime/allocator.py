@@ -1,11 +1,11 @@
-"""What glibc does with memory that a step has freed. Other systems need no help."""
+"""Tune how glibc's allocator handles freed memory. On other systems these functions do nothing."""
 
 import ctypes
 import sys
 
 
 def keep_freed_memory() -> None:
-    """Reuse big blocks instead of giving them back to the system after each layer.
+    """Keep large freed blocks for reuse, instead of returning them to the system after each network layer.
 
     Feature maps are tens of MB; mapping and clearing their pages again costs up to a third of a step on a CPU.
     """
@@ -14,10 +14,10 @@ def keep_freed_memory() -> None:
         if not libc.mallopt(m_mmap_threshold, 1 << 30):  # refused by glibc before 2.35, which takes 32 MB at most
             libc.mallopt(m_mmap_threshold, 32 << 20)
         libc.mallopt(m_trim_threshold, 1 << 30)
-        libc.mallopt(m_arena_max, 1)  # one heap for all threads; their own would give big blocks back
+        libc.mallopt(m_arena_max, 1)  # one arena for all threads; per-thread arenas would return large blocks
 
 
 def release_freed_memory() -> None:
-    """Give back what has been kept: after a step that is a gigabyte, in pieces that the next one can't use."""
+    """Return the kept blocks to the system. A stage leaves a gigabyte of them, too fragmented for the next one."""
     if sys.platform.startswith("linux"):
         ctypes.CDLL(None).malloc_trim(0)

@@ -1,4 +1,4 @@
-"""How many CPUs this process may use. In a container ``os.cpu_count`` reports the host's; the limit is the cgroup's."""
+"""Count the CPUs that this process may use. In a container, ``os.cpu_count`` ignores the cgroup's quota."""
 
 import math
 import os
@@ -9,13 +9,13 @@ CGROUP_ROOT, OWN_CGROUPS = Path("/sys/fs/cgroup"), Path("/proc/self/cgroup")
 
 
 def available_cpus() -> int:
-    """The CPUs that this process may be scheduled on, or its CPU quota rounded up if that is less; 1 or more."""
+    """Return the number of CPUs in the affinity mask, or the CPU quota rounded up if that is less; at least 1."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     return min([cores, *(math.ceil(quota) for folder in _cgroup_folders() if (quota := _quota(folder)))])
 
 
 def _cgroup_folders() -> Iterator[Path]:
-    """The process's cgroups of versions 1 and 2 and their ancestors, whose quotas apply too; none outside of Linux."""
+    """Yield the process's v1 and v2 cgroups and their ancestors, whose quotas apply too; none outside of Linux."""
     for line in _read(OWN_CGROUPS).splitlines():
         _, controllers, path = line.split(":", 2)
         if not controllers or "cpu" in controllers.split(","):
@@ -24,13 +24,13 @@ def _cgroup_folders() -> Iterator[Path]:
 
 
 def _quota(folder: Path) -> float | None:
-    """A cgroup's quota in CPUs; None without a limit, which version 2 writes as "max" and version 1 as -1."""
+    """Return a cgroup's quota in CPUs, or None if it is unlimited ("max" in v2, -1 in v1)."""
     fields = " ".join(_read(folder / name) for name in ("cpu.max", "cpu.cfs_quota_us", "cpu.cfs_period_us")).split()
     return int(fields[0]) / int(fields[1]) if len(fields) == 2 and fields[0].isdigit() else None
 
 
 def _read(path: Path) -> str:
-    """A file's text; empty where the system doesn't have or show it."""
+    """Return a file's text, or an empty string if it is missing or unreadable."""
     try:
         return path.read_text(encoding="utf-8")
     except OSError:

@@ -1,4 +1,4 @@
-"""Progress with time left: a bar on a terminal, a line now and then in the log elsewhere."""
+"""Progress of a loop: a bar on a terminal, an occasional log line elsewhere, and events for listeners."""
 
 import logging
 import sys
@@ -9,28 +9,42 @@ from typing import TypeVar
 import rich.progress
 from rich.console import Console
 
+from tempcons.runtime.events import LoopProgress, emit
+
 Item = TypeVar("Item")
 
 log = logging.getLogger(__name__)
 
-LOG_EVERY_S = 15.0
+LOG_EVERY_S, EMIT_EVERY_S = 15.0, 0.25
 
 
 def track(iterable: Iterable[Item], description: str, total: int | None = None) -> Iterable[Item]:
-    """Yield what ``iterable`` yields, of which there are ``total``, and show how long it still takes."""
+    """Yield the ``total`` items of ``iterable``, and show the progress and the time left."""
     if total is None and isinstance(iterable, Sized):
         total = len(iterable)
+    if total:
+        iterable = _with_events(iterable, total)
     if sys.stderr.isatty():
         return rich.progress.track(iterable, description, total, console=Console(stderr=True), transient=True)
-    return _logged(iterable, description, total)
+    return _with_log(iterable, description, total)
 
 
-def _logged(iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
-    began = said = time.monotonic()
+def _with_events(iterable: Iterable[Item], total: int) -> Iterator[Item]:
+    emitted_s = time.monotonic()
+    for done, item in enumerate(iterable, start=1):
+        # Before the item is yielded, because a consumer that counts the items never resumes after the last one.
+        if done == total or (done < total and time.monotonic() - emitted_s >= EMIT_EVERY_S):
+            emitted_s = time.monotonic()
+            emit(LoopProgress(done, total))
+        yield item
+
+
+def _with_log(iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
+    started_s = logged_s = time.monotonic()
     for done, item in enumerate(iterable, start=1):
         yield item
-        now = time.monotonic()
-        if now - said >= LOG_EVERY_S:
-            said = now
-            left = f" of {total}, {(now - began) / done * (total - done):.0f} s left" if total else ""
+        now_s = time.monotonic()
+        if now_s - logged_s >= LOG_EVERY_S:
+            logged_s = now_s
+            left = f" of {total}, {(now_s - started_s) / done * (total - done):.0f} s left" if total else ""
             log.info("%s: %d%s", description, done, left)

@@ -1,4 +1,4 @@
-"""Stages of a stream of frames that run side by side, each in a thread; none of this needs PyTorch."""
+"""Run the stages of a frame stream concurrently, each in its own thread. This module doesn't import PyTorch."""
 
 from collections import deque
 from collections.abc import Generator, Iterable, Iterator
@@ -11,16 +11,16 @@ import cv2
 
 Item = TypeVar("Item")
 
-_lock, _opencv_threads = Lock(), list[int]()  # as each open context found them
+_lock, _opencv_threads = Lock(), list[int]()  # OpenCV's thread count at the start of each open context
 
 
 def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, None]:
-    """The same items, none of them None; another thread keeps up to ``depth`` of them ready."""
+    """Yield the items, while another thread prepares up to ``depth`` of them in advance. No item may be None."""
     source, thread = iter(items), ThreadPoolExecutor(1)
     try:
-        coming = deque(thread.submit(next, source, None) for _ in range(depth))
-        while (item := coming.popleft().result()) is not None:
-            coming.append(thread.submit(next, source, None))
+        pending = deque(thread.submit(next, source, None) for _ in range(depth))
+        while (item := pending.popleft().result()) is not None:
+            pending.append(thread.submit(next, source, None))
             yield item
     finally:
         thread.shutdown(cancel_futures=True)
@@ -28,7 +28,7 @@ def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, Non
 
 @contextmanager
 def opencv_in_one_thread() -> Iterator[None]:
-    """OpenCV works in the calling thread alone, until the last of these contexts ends, in whichever thread."""
+    """Disable OpenCV's thread pool until the last of these contexts, in any thread, has ended."""
     with _lock:
         _opencv_threads.append(cv2.getNumThreads())
         if len(_opencv_threads) == 1:
@@ -37,6 +37,6 @@ def opencv_in_one_thread() -> Iterator[None]:
         yield
     finally:
         with _lock:
-            before = _opencv_threads.pop()
+            previous = _opencv_threads.pop()
             if not _opencv_threads:
-                cv2.setNumThreads(before)
+                cv2.setNumThreads(previous)

@@ -1,7 +1,7 @@
-"""Work on frames in several threads.
+"""Process frames in several threads.
 
-A frame is too little for a library's own threads, which wait for each other after every operation. So each thread
-takes whole frames.
+One frame is too little work for a library's own thread pool, which synchronises after every operation. So each thread
+processes frames of its own.
 """
 
 from collections import deque
@@ -16,14 +16,14 @@ from torch import Tensor
 
 from tempcons.runtime.cpu_quota import available_cpus
 
-AT_ONCE = 4  # frames at most; more would fill a small GPU
+AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
 
 
 def limit_threads(requested: int | None = None) -> None:
-    """Give PyTorch the ``requested`` number of threads, or those it has, but no more than there are CPUs to use.
+    """Set PyTorch's thread count to ``requested`` (None keeps the current one), capped at the available CPUs.
 
     PyTorch counts the host's cores, also in a container with a CPU quota. OpenCV reads the quota itself.
     """
@@ -36,73 +36,73 @@ limit_threads()  # for every command that computes; a run may request another nu
 
 
 def read_ahead(items: Iterable[Item]) -> Iterator[Item]:
-    """The same items, none of them None; each is made in another thread while the one before it is used."""
+    """Yield the items, while another thread computes the next one. No item may be None."""
     source = iter(items)
-    with ThreadPoolExecutor(1, initializer=_use_threads, initargs=(torch.get_num_threads(),)) as other:
-        coming = other.submit(next, source, None)
-        while (item := coming.result()) is not None:
-            coming = other.submit(next, source, None)
+    with ThreadPoolExecutor(1, initializer=_use_threads, initargs=(torch.get_num_threads(),)) as executor:
+        pending = executor.submit(next, source, None)
+        while (item := pending.result()) is not None:
+            pending = executor.submit(next, source, None)
             yield item
 
 
 def in_threads(
     function: Callable[[Item], Result], items: Iterable[Item], device: torch.device | str = "cpu"
 ) -> Iterator[Result]:
-    """``map``, for several items at once, among which PyTorch's threads are shared; few results are held.
+    """Map ``function`` over the items in order, in workers that divide PyTorch's threads; few results are buffered.
 
-    ``torch.no_grad`` and autocast don't reach other threads: the function needs its own. One that computes on
-    another ``device`` than the CPU stays in the calling thread.
+    ``torch.no_grad`` and autocast are thread-local, so the function must set them itself. If ``device`` is not the
+    CPU, the function runs in the calling thread.
     """
-    threads, coming = torch.get_num_threads(), deque[Future[Result]]()
-    at_once = min(AT_ONCE, threads)
-    if at_once == 1 or torch.device(device).type != "cpu":
+    threads, pending = torch.get_num_threads(), deque[Future[Result]]()
+    num_workers = min(AT_ONCE, threads)
+    if num_workers == 1 or torch.device(device).type != "cpu":
         yield from map(function, items)
         return
     try:
         for item in items:
-            coming.append(_workers(at_once, threads).submit(function, item))
-            if len(coming) > at_once:
-                yield coming.popleft().result()
-        while coming:
-            yield coming.popleft().result()
+            pending.append(_workers(num_workers, threads).submit(function, item))
+            if len(pending) > num_workers:
+                yield pending.popleft().result()
+        while pending:
+            yield pending.popleft().result()
     finally:
-        wait(coming)
+        wait(pending)
 
 
 def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
-    """The sum of scalar losses f(x), given as (f, x); on a CPU each is computed, with its gradient, in a thread.
+    """Sum scalar losses f(x), given as pairs (f, x). On a CPU, each loss and its gradient is computed in a thread.
 
-    There the gradient reaches x alone, and none of the weights that f uses.
+    In that case the gradient flows only to x, not to the weights that f uses.
     """
     if terms[0][1].device.type != "cpu" or not torch.is_grad_enabled():
         return torch.stack([loss(x) for loss, x in terms]).sum()
     precision = torch.get_autocast_dtype("cpu"), torch.is_autocast_enabled("cpu")
 
-    def linearised(term: tuple[Callable[[Tensor], Tensor], Tensor]) -> tuple[Tensor, Tensor]:
+    def value_and_gradient(term: tuple[Callable[[Tensor], Tensor], Tensor]) -> tuple[Tensor, Tensor]:
         loss, x = term[0], term[1].detach().requires_grad_(True)
         with torch.autocast("cpu", *precision):
             value = loss(x)
         return value.detach(), torch.autograd.grad(value, x)[0]
 
-    found = zip(terms, in_threads(linearised, terms), strict=True)
-    return torch.stack([value + (slope * (x - x.detach())).sum() for (_, x), (value, slope) in found]).sum()
+    results = zip(terms, in_threads(value_and_gradient, terms), strict=True)
+    return torch.stack([value + (gradient * (x - x.detach())).sum() for (_, x), (value, gradient) in results]).sum()
 
 
 @cache
 def _workers(count: int, threads: int) -> ThreadPoolExecutor:
-    """Threads that share so many of PyTorch's. They are kept, as each prepares convolutions for itself."""
-    workers, together = ThreadPoolExecutor(count), Barrier(count)
+    """Return ``count`` workers that divide ``threads`` PyTorch threads; cached, as each sets up its own kernels."""
+    workers, barrier = ThreadPoolExecutor(count), Barrier(count)
 
-    def begin(_: int) -> None:
+    def initialise(_: int) -> None:
         _use_threads(threads // count)
-        together.wait()
+        barrier.wait()
 
-    list(workers.map(begin, range(count)))
+    list(workers.map(initialise, range(count)))
     torch.set_num_threads(threads)  # new threads begin with the number that was set last
     return workers
 
 
 def _use_threads(count: int) -> None:
-    """In a new thread, PyTorch's operations take so many."""
+    """Set the number of threads that PyTorch uses for operations called from this new thread."""
     torch.get_num_threads()  # else the first operation sets the number again
     torch.set_num_threads(count)

@@ -1,84 +1,92 @@
-"""How far a job is, and how long it will still take: by its log, and by how long its parts took before."""
+"""Estimate the time that a job still needs, from its progress events and the durations of earlier jobs."""
 
 import json
 import logging
 import math
-import re
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
-from datetime import datetime
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
 from pathlib import Path
 
+from tempcons.runtime.events import (
+    WRITE_VIDEO,
+    Event,
+    LoopProgress,
+    StageFinished,
+    StageReused,
+    StageStarted,
+    subscribe,
+)
 from tempcons.runtime.json_file import write_json
 
 log = logging.getLogger(__name__)
 
 DEMO_FRAMES, DEMO_PIXELS = 72, 640 * 360
-BY_PIXELS = 0.25  # the power of their number with which the time for a frame grows
-TELL_EVERY_S = 30.0
-TRUST_S = 20.0  # of work, after which a measured pace counts as much as the one that was expected
-LATE = 0.3  # of the time that a part has taken, where that is longer than foreseen
-LINE = re.compile(r"^\[([^\]]+)\]\[[^\]]+\]\[\w+\] - (.*)", re.MULTILINE)
-OF = r"(\d+) of (\d+)"
+PIXEL_EXPONENT = 0.25  # the time per frame grows with this power of its pixel count
+LOG_EVERY_S = 30.0
+PRIOR_S = 20.0  # seconds of work after which the measured speed weighs as much as the expected one
+OVERRUN = 0.3  # a late stage is expected to need this fraction of the time since its last event
+LOOP_FRACTION = 0.9  # of a stage's time; the rest goes into saving its result
+MAX_UNDERESTIMATE, MAX_UNDERESTIMATE_S = 1.3, 10.0  # beyond this factor plus these seconds, the countdown is corrected
 
 
 @dataclass(frozen=True)
-class Part:
-    """A part of a step."""
+class Stage:
+    """A stage that a job is expected to run."""
 
-    step: str  # its name in the cache
-    says: str  # what it does
-    mark: str  # what the log says when it is done, or how much of it is
-    cost_s: float  # seconds that it takes for the demo clip on two idle cores
-    grows: bool = True  # whether it takes longer for more frames
-    times: float = 1.0  # as many frames as the other parts it works on
+    name: str  # as in its events
+    label: str  # for users
+    cost_s: float  # for the demo clip on two idle cores
+    per_frame: bool = True  # whether the time grows with the number of frames
+    loops: int = 1  # number of successive loops that report progress
+    frame_factor: float = 1.0  # its number of frames, relative to the other stages'
 
 
-READING = (
-    Part("clip", "Reading the video", "clip: done", 2),
-    Part("faces", "Finding the face", f"finding the face: {OF}|faces: done", 4),
+READING = (Stage("clip", "Reading the file", 2), Stage("faces", "Finding the face", 4))
+ALIGNING = (Stage("align", "Finding the face", 5, loops=2),)
+FITTING = (
+    Stage("rough_codes", "Learning the face", 28, per_frame=False),
+    Stage("codes", "Learning the face", 27, per_frame=False),
+    Stage("invert", "Learning the face", 34, per_frame=False, loops=2),
 )
-LEARNING = (
-    Part("align", "Finding the face", "align: done", 5),
-    Part("rough_codes", "Learning the face", f"rough codes: epoch {OF}", 28, grows=False),
-    Part("codes", "Learning the face", f"codes: epoch {OF}", 27, grows=False),
-    Part("invert", "Learning the face", f"noise up to 64 px: epoch {OF}", 17, grows=False),
-    Part("invert", "Learning the face", f"noise up to 128 px: epoch {OF}", 14, grows=False),
-    Part("invert", "Learning the face", "invert: done", 3, grows=False),
+GEOMETRY = (Stage("geometry", "Fitting the mesh", 3),)
+EDITING = (Stage("edit", "Editing the face", 6),)
+PHASES = (
+    Stage("target", "Looking for flicker", 3),
+    Stage("phase1", "Removing flicker", 34, per_frame=False),
+    Stage("phase2", "Removing flicker from details", 33, per_frame=False),
 )
-EDITING = (
-    Part("geometry", "Fitting the mesh", f"fitting the mesh: {OF}|geometry: done", 3),
-    Part("edit", "Editing each frame", "edit: done", 6),
-    Part("target", "Looking for flicker", "target: done", 3),
-    Part("phase1", "Steadying the edit", rf"phase1 \(.*\): epoch {OF}", 31, grows=False),
-    Part("phase1", "Steadying the edit", "phase1: done", 3, grows=False),
-    Part("phase2", "Steadying its details", rf"phase2 \(.*\): epoch {OF}", 30, grows=False),
-    Part("phase2", "Steadying its details", "phase2: done", 3),
+COMPOSITING = (Stage("stitch", "Putting the face back", 7),)
+WRITING = (Stage(WRITE_VIDEO, "Writing the video", 7),)
+REPORTING = (
+    *[Stage("metrics", "Measuring", 2, per_frame=False)] * 3,  # the direct edit and both phases
+    Stage("full_frames", "Comparing", 22, per_frame=False),
 )
-MEASURING = (Part("metrics", "Measuring", "metrics: done", 2, grows=False),) * 3  # the edit and both phases
-PUTTING_BACK = (Part("stitch", "Putting the face back", f"cutting out the edit: {OF}|stitch: done", 7),)
-WRITING = (Part("video", "Writing the video", f"writing the video: {OF}|.* is finished; now", 7),)
-COMPARING = (Part("full_frames", "Comparing", "full_frames: done", 22, grows=False),)
+INVERSION = READING + ALIGNING + FITTING + GEOMETRY
 
 
-INVERSION = READING + LEARNING  # before all frames can be edited
+def run_stages(layers: Sequence[int], is_photo: bool = False) -> tuple[Stage, ...]:
+    """List the stages of a run in order, given the number of layers of each person."""
+    stages: tuple[Stage, ...] = READING
+    for count in layers:
+        stages += ALIGNING + FITTING + GEOMETRY + (EDITING + (() if is_photo else PHASES) + COMPOSITING) * count
+    return stages if is_photo else stages + WRITING + REPORTING
 
 
-def making(people: int, learned: bool = False) -> tuple[Part, ...]:
-    """What is done for a video, one person after the other; ``learned``: without what was done before."""
-    before, learning = ((), ()) if learned else (READING, LEARNING)
-    other = learning + EDITING + PUTTING_BACK
-    return before + learning + EDITING + PUTTING_BACK + other * (people - 1) + WRITING + MEASURING + COMPARING
+def with_longer_output(stages: Sequence[Stage], factor: float) -> tuple[Stage, ...]:
+    """Return the stages of a run that writes ``factor`` times as many frames as it inverts."""
+    return tuple(replace(stage, frame_factor=factor) if stage in WRITING else stage for stage in stages)
 
 
-def like_the_demo(frames: int, size: tuple[int, int]) -> int:
-    """How many frames of the demo clip take as long as so many of ``size`` (H, W)."""
-    return round(frames * max(1, math.prod(size) / DEMO_PIXELS) ** BY_PIXELS)
+def equivalent_frames(frames: int, size: tuple[int, int]) -> int:
+    """Return the number of demo frames that take as long as ``frames`` frames of ``size`` (H, W)."""
+    return round(frames * max(1, math.prod(size) / DEMO_PIXELS) ** PIXEL_EXPONENT)
 
 
 @dataclass(frozen=True)
 class Progress:
-    """What is under way, and about how many seconds have passed and are left."""
+    """The running stage's label, and the seconds elapsed and left."""
 
     step: str
     passed_s: float
@@ -86,126 +94,126 @@ class Progress:
 
 
 class Estimate:
-    """Says how far a job is; the time left never climbs.
+    """Follows a job's events through its stages. The time left counts down, and rises only if it was far too low.
 
     Args:
-        parts: all that the job may do, in this order. What it finds in the cache or leaves out doesn't count.
-        frames: of the clip.
-        known_s: what parts took on this machine before, by their mark; see ``learned_s``.
+        stages: all that the job may run, in order. Those that it reuses or skips don't count.
+        frames: the length of the clip.
+        known_s: ``measured_s`` of earlier jobs on this machine.
 
     Attributes:
-        left_s: seconds; before the first update, those of the whole job.
-        learned_s: seconds that finished parts took, for as many frames as the demo clip has.
+        left_s: the latest estimate; at first that of the whole job.
+        measured_s: seconds that the finished stages took, by name, scaled to the demo clip's length.
     """
 
-    def __init__(self, parts: Sequence[Part], frames: int, known_s: Mapping[str, float]) -> None:
-        timed = [(known_s[part.mark], part.cost_s) for part in making(1) if known_s.get(part.mark)]
-        slowness = (TRUST_S + sum(known for known, _ in timed)) / (TRUST_S + sum(cost for _, cost in timed))
-        self.parts = parts
-        self.scales = [part.times * frames / DEMO_FRAMES if part.grows else 1.0 for part in parts]
-        costs = [known_s.get(part.mark, slowness * part.cost_s) for part in parts]
-        self.costs = [cost * by for cost, by in zip(costs, self.scales, strict=True)]
-        self.left_s, self.at = sum(self.costs), datetime.max
-        self.learned_s: dict[str, float] = {}
+    def __init__(self, stages: Sequence[Stage], frames: int, known_s: Mapping[str, float]) -> None:
+        timed = [stage for stage in set(run_stages([1])) if known_s.get(stage.name)]
+        slowdown = (PRIOR_S + sum(known_s[s.name] for s in timed)) / (PRIOR_S + sum(s.cost_s for s in timed))
+        self.stages = stages
+        self._scales = [stage.frame_factor * frames / DEMO_FRAMES if stage.per_frame else 1.0 for stage in stages]
+        self._costs_s = [
+            scale * known_s.get(stage.name, slowdown * stage.cost_s)
+            for stage, scale in zip(stages, self._scales, strict=True)
+        ]
+        self.left_s = sum(self._costs_s)
+        self.measured_s: dict[str, float] = {}
+        self._running: list[str] = []  # the innermost stage last
+        self._index, self._loops_done, self._fraction = 0, 0, 0.0  # of the current stage
+        self._stage_s = self._spent_s = self._expected_s = 0.0  # spent on it; spent on all; expected of finished ones
+        self._last_event_s = self._last_update_s = math.inf
 
-    def update(self, log: str, now: datetime) -> Progress:
-        """What a log tells now."""
-        logged = read(log, self.parts, now)
-        finished = {number: took_s for number, took_s in logged.spent_s.items() if number < logged.current}
-        self.learned_s = {self.parts[number].mark: took_s / self.scales[number] for number, took_s in finished.items()}
-        spent, since = sum(logged.spent_s.values()), (now - logged.last).total_seconds()
-        done = sum(self.costs[number] for number, took_s in finished.items() if took_s)
-        left, says, left_s = self.costs[logged.current :], "Writing the results", 0.0
-        if any(left):
-            done += logged.share * left[0]
-            left[0] *= 1 - logged.share
-            first = next(number for number, cost in enumerate(left) if cost)
-            says = self.parts[logged.current + first].says
-            pace = (done + TRUST_S) / (spent + TRUST_S)  # seconds of expected work that are done in a second
-            left_s = max(left[first] / pace - since, LATE * since) + sum(left[first + 1 :]) / pace
-        passed, self.at = max((now - self.at).total_seconds(), 0.0), now
-        if 0 < self.left_s < left_s:  # falls slower until they meet: by (shown / estimate)^2 seconds in a second
-            left_s = 1 / (1 / left_s - 1 / (left_s + passed) + 1 / self.left_s)
-        self.left_s = min(self.left_s, left_s)
-        return Progress(says, spent + since, self.left_s)
+    def observe(self, event: Event) -> None:
+        """Take the job's next event."""
+        self._last_event_s = min(self._last_event_s, event.time_s)  # the clock starts with the first event
+        match event:
+            case StageStarted(stage=name):
+                self._running.append(name)
+            case LoopProgress(done=done, total=total) if self._running and self._go_to(self._running[-1], event):
+                loops = self.stages[self._index].loops
+                self._fraction = LOOP_FRACTION * min((self._loops_done + done / total) / loops, 1.0)
+                self._loops_done += done == total
+            case StageFinished(stage=name):
+                self._running = self._running[:-1]
+                if self._go_to(name, event):
+                    self.measured_s[name] = self._stage_s / self._scales[self._index]
+                    self._expected_s += self._costs_s[self._index]
+                    self._begin(self._index + 1)
+            case StageReused(stage=name) if self._go_to(name, event):
+                self._begin(self._index + 1)
+
+    def update(self, now_s: float) -> Progress:
+        """Estimate the progress at a Unix time."""
+        quiet_s = max(now_s - self._last_event_s, 0.0)
+        label, left_s = "Finishing", 0.0
+        if self._index < len(self.stages):
+            label, (current_s, *later_s) = self.stages[self._index].label, self._costs_s[self._index :]
+            speed = (self._expected_s + self._fraction * current_s + PRIOR_S) / (self._spent_s + PRIOR_S)
+            left_s = max((1 - self._fraction) * current_s / speed - quiet_s, OVERRUN * quiet_s) + sum(later_s) / speed
+        elapsed_s, self._last_update_s = max(now_s - self._last_update_s, 0.0), now_s
+        if 0 < self.left_s < left_s < MAX_UNDERESTIMATE * self.left_s + MAX_UNDERESTIMATE_S:
+            # Count down more slowly until both meet: by (shown / estimate)^2 seconds per second.
+            left_s = min(self.left_s, 1 / (1 / left_s - 1 / (left_s + elapsed_s) + 1 / self.left_s))
+        self.left_s = left_s
+        return Progress(label, self._spent_s + quiet_s, left_s)
+
+    def _go_to(self, name: str, event: Event) -> bool:
+        """Make the next stage of this name the current one, and book the time on it; False if none is expected."""
+        index = next((i for i in range(self._index, len(self.stages)) if self.stages[i].name == name), None)
+        if index is None:
+            return False
+        if index != self._index:
+            self._begin(index)
+        elapsed_s, self._last_event_s = event.time_s - self._last_event_s, event.time_s
+        self._stage_s += elapsed_s
+        self._spent_s += elapsed_s
+        return True
+
+    def _begin(self, index: int) -> None:
+        self._index, self._loops_done, self._fraction, self._stage_s = index, 0, 0.0, 0.0
 
 
-@dataclass
-class Logged:
-    """What a log tells of a job's parts."""
-
-    # seconds that parts have taken so far, by number: 0 for what was left out; without what was reused
-    spent_s: dict[int, float]
-    current: int  # number of the part that is under way
-    share: float  # how much of it is done, in [0, 1)
-    last: datetime  # when the log last named something done, or began
-
-
-def read(log: str, parts: Sequence[Part], now: datetime) -> Logged:
-    """Follow a log through the parts of a job, which come in this order."""
-    lines = [(datetime.fromisoformat(time.replace(",", ".")), text) for time, text in LINE.findall(log)]
-    logged = Logged({}, 0, 0.0, lines[0][0] if lines else now)
-    for time, text in lines:
-        for number in range(logged.current, len(parts)):
-            step = parts[number].step
-            if text == f"{step}: reused":
-                others = (n for n in range(number, len(parts)) if parts[n].step != step)
-                logged.current, logged.share, logged.last = next(others, len(parts)), 0.0, time
-                break
-            if found := re.match(parts[number].mark, text):
-                done, total = (int(count or 1) for count in found.groups() or (1, 1))
-                for reached in range(logged.current, number + 1):
-                    logged.spent_s.setdefault(reached, 0.0)
-                logged.spent_s[number] += (time - logged.last).total_seconds()
-                logged.current, logged.share, logged.last = number + (done == total), done / total % 1, time
-                break
-    return logged
-
-
-def known_seconds(file: Path) -> dict[str, float]:
-    """What parts of jobs took last time, by their marks."""
+def load_durations(file: Path) -> dict[str, float]:
+    """Read the ``measured_s`` of earlier jobs; empty if the file is missing or damaged."""
     try:
         return {name: float(seconds) for name, seconds in json.loads(file.read_text(encoding="utf-8")).items()}
-    except (OSError, ValueError, AttributeError, TypeError):  # none yet, or not ours
+    except (OSError, ValueError, AttributeError, TypeError):
         return {}
 
 
-class TimeLeftLog(logging.Handler):
-    """A context in which the log says how long the whole run still takes: at the start, and while it runs.
+def save_durations(file: Path, measured_s: Mapping[str, float]) -> None:
+    """Add measured durations to those in a file."""
+    if measured_s:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        write_json(file, {**load_durations(file), **measured_s})
+
+
+@contextmanager
+def log_time_left(stages: Sequence[Stage], frames: int, file: Path, is_typical: bool) -> Iterator[None]:
+    """Log the time that the whole run needs, at its start and then every ``LOG_EVERY_S``.
 
     Args:
-        parts, frames: see :class:`Estimate`.
-        file: what the parts took in the last run of this kind; a run that ends well writes it.
-        is_usual: the parts' own costs are about right. If not, nothing is said until a run has been timed.
+        stages, frames: see :class:`Estimate`.
+        file: holds the durations of the last run of this kind; a successful run updates it.
+        is_typical: whether the stages' default costs apply. If not, nothing is logged until a run has been timed.
     """
+    known_s = load_durations(file)
+    estimate, is_reliable, logged_s = Estimate(stages, frames, known_s), is_typical or bool(known_s), time.time()
 
-    def __init__(self, parts: Sequence[Part], frames: int, file: Path, is_usual: bool) -> None:
-        super().__init__()
-        known = known_seconds(file)
-        self.file, self.estimate, self.tells = file, Estimate(parts, frames, known), is_usual or bool(known)
-        self.said = datetime.now()
-        self.lines = f"[{self.said}][run][INFO] - begins\n"
+    def on_event(event: Event) -> None:
+        nonlocal logged_s
+        estimate.observe(event)
+        left_s = estimate.update(event.time_s).left_s
+        if is_reliable and left_s and event.time_s - logged_s > LOG_EVERY_S:
+            logged_s = event.time_s
+            log.info("the whole run: %s left", format_duration(left_s))
 
-    def __enter__(self) -> None:
-        if self.tells:
-            log.info("this run takes %s, or less with steps from the cache", in_minutes(self.estimate.left_s))
-        logging.getLogger("tempcons").addHandler(self)
-
-    def emit(self, record: logging.LogRecord) -> None:
-        now = datetime.fromtimestamp(record.created)
-        self.lines += f"[{now}][run][INFO] - {record.getMessage()}\n"
-        left_s = self.estimate.update(self.lines, now).left_s
-        if self.tells and record.name != log.name and left_s and (now - self.said).total_seconds() > TELL_EVERY_S:
-            self.said = now
-            log.info("the whole run: %s left", in_minutes(left_s))
-
-    def __exit__(self, error: type[BaseException] | None, *details: object) -> None:
-        logging.getLogger("tempcons").removeHandler(self)
-        if error is None and self.estimate.learned_s:
-            self.file.parent.mkdir(exist_ok=True)
-            write_json(self.file, known_seconds(self.file) | self.estimate.learned_s)
+    if is_reliable:
+        log.info("this run takes %s, or less with stages from the cache", format_duration(estimate.left_s))
+    with subscribe(on_event):
+        yield
+    save_durations(file, estimate.measured_s)
 
 
-def in_minutes(seconds: float) -> str:
-    """A time no more exact than an estimate is."""
+def format_duration(seconds: float) -> str:
+    """Format a duration no more precisely than an estimate deserves."""
     return f"about {round(seconds / 60)} minutes" if seconds >= 90 else f"about {10 * math.ceil(seconds / 10)} seconds"

@@ -2,32 +2,22 @@
 
 import asyncio
 import shlex
-import signal
-import subprocess
-from collections.abc import Sequence
-from datetime import datetime, timedelta
 from pathlib import PosixPath
-from unittest.mock import Mock
 
 import numpy as np
 import pytest
 import yaml
 
 from tempcons.app.finished import Finished
-from tempcons.app.jobs import Job
 from tempcons.app.opening import part_settings
 from tempcons.app.person import at_place
 from tempcons.app.sliders import sliders
-from tempcons.app.words import in_plain_words
-from tempcons.runtime.time_left import INVERSION, Estimate, making
 
 pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 
 from aiohttp.test_utils import TestClient, TestServer
 
 from tempcons.app.server import Server
-
-BEGAN = datetime(2026, 1, 1)
 
 
 def test_every_edit_without_further_settings_has_a_slider(tmp_path, monkeypatch):
@@ -48,67 +38,6 @@ def test_a_new_edit_has_a_slider_by_itself(tmp_path, monkeypatch):
     assert (slider.title, slider.low, slider.high) == ("Glasses off", 0, 1)
 
 
-EVENTS = (
-    (0, "runtime][INFO] - computing on the CPU"),
-    (2, "cache][INFO] - clip: done in 2 s"),
-    (5, "progress][INFO] - finding the face: 19 of 25, 1 s left"),
-    (6, "cache][INFO] - faces: done in 4 s"),
-    (11, "cache][INFO] - align: done in 9 s"),
-    (25, "callbacks][INFO] - rough codes: epoch 1 of 2, distance 0.5"),
-    (39, "callbacks][INFO] - rough codes: epoch 2 of 2, distance 0.3"),
-    (66, "callbacks][INFO] - codes: epoch 1 of 1, distance 0.6"),
-    (75, "callbacks][INFO] - noise up to 64 px: epoch 1 of 2, psnr_db 27"),
-    (83, "callbacks][INFO] - noise up to 64 px: epoch 2 of 2, psnr_db 31"),
-    (90, "callbacks][INFO] - noise up to 128 px: epoch 1 of 2, psnr_db 33"),
-    (97, "callbacks][INFO] - noise up to 128 px: epoch 2 of 2, psnr_db 34"),
-    (100, "cache][INFO] - invert: done in 34 s"),
-)
-
-
-def follow(estimate: Estimate, events: Sequence[tuple[float, str]]) -> tuple[np.ndarray, np.ndarray]:
-    """What is said to be left in each second of a job, and the truth."""
-    total, left = events[-1][0], []
-    for now in range(int(total)):
-        lines = [f"[{BEGAN + timedelta(seconds=s)}][tempcons.{text}\n" for s, text in events if s <= now]
-        left.append(estimate.update("".join(lines), BEGAN + timedelta(seconds=now)).left_s)
-    return np.array(left), total - np.arange(int(total))
-
-
-@pytest.mark.parametrize(
-    "slowness", [lambda s: 1.0, lambda s: 3.0, lambda s: 1.0 + s // 20 % 3], ids=["even", "slow", "varying"]
-)
-def test_time_left_never_climbs(slowness):
-    passed = np.cumsum([slowness(s) for s in range(101)]) - slowness(0)
-    left, truth = follow(Estimate(INVERSION, 72, {}), [(float(passed[s]), text) for s, text in EVENTS])
-    assert np.all(np.diff(left) < 0)
-    assert left[0] == pytest.approx(100, abs=1), "the whole job, at the start"
-    assert np.all(np.abs(left - truth)[len(left) // 2 :] < 0.4 * len(left)), "a slower machine shows by its pace"
-    assert np.all(np.abs(left - truth)[-len(left) // 10 :] < 0.1 * len(left))
-
-
-def test_time_left_is_learned_from_finished_parts():
-    slow = [(3.0 * s, text) for s, text in EVENTS]
-    first = Estimate(INVERSION, 72, {})
-    follow(first, slow)
-    left, truth = follow(Estimate(INVERSION, 72, first.learned_s), slow)
-    assert np.all(np.abs(left - truth) < 0.15 * len(left))
-
-
-def test_steps_that_were_in_the_cache_or_left_out_do_not_count():
-    line = f"[{BEGAN}][tempcons.cache][INFO] - "
-    steps = ("clip: reused", "faces: reused", "align: reused", "noise up to 128 px: epoch 2 of 2, loss 1")
-    half = "".join(f"{line}{step}\n" for step in steps)
-    assert Estimate(INVERSION, 72, {}).update(half, BEGAN).left_s < 8
-    assert Estimate(INVERSION, 72, {}).update(f"{half}{line}invert: done\n", BEGAN).left_s == 0
-
-
-def test_people_are_done_one_after_the_other():
-    line = f"[{BEGAN}][tempcons.cache][INFO] - "
-    log = "".join(f"{line}{step}\n" for step in ("clip: reused", "align: reused", "invert: reused", "stitch: done"))
-    assert Estimate(making(2), 72, {}).update(log, BEGAN).step == "Finding the face"
-    assert Estimate(making(1), 72, {}).update(log, BEGAN).step == "Writing the video"
-
-
 def test_another_face_takes_the_place_of_the_one_before():
     assert at_place(["align.face=1", "seed=2"], "10x20")[:2] == ["seed=2", "align.face_box=[9.0,19.0,11.0,21.0]"]
 
@@ -116,16 +45,6 @@ def test_another_face_takes_the_place_of_the_one_before():
 def test_a_part_between_two_times():
     assert part_settings(np.arange(100) / 25, 1.0, 2.0) == ["clip.start=25", "clip.num_frames=25"]
     assert part_settings(np.arange(100) / 25, 9.0, 9.0) == ["clip.start=98", "clip.num_frames=2"]
-
-
-def test_errors_are_said_plainly():
-    message = in_plain_words("clip: /tmp/x/uploads/0a/my notes.mp4 (10 bytes) is not a video FFmpeg can open; play it")
-    assert message == "my notes.mp4 can't be opened: it is no video, or a part of it is missing."
-    assert in_plain_words(r"align: no face in C:\Temp\uploads\0a1b\talk.mp4; x").startswith(
-        "No face was found in talk.mp4."
-    )
-    assert in_plain_words("align: no face in any frame; check the clip").startswith("No face was found")
-    assert "look alike" in in_plain_words("align: the face in frames 2-9 at [1,2,3,4] may be the chosen one or not; x")
 
 
 class WindowsPath(PosixPath):
@@ -165,20 +84,6 @@ def test_a_video_of_several_people_is_named_by_their_edits(tmp_path, monkeypatch
     )
     found = Finished.read(tmp_path)
     assert found.name == "talk (smile, beard).mp4" and people in found.command
-
-
-def test_a_run_is_stopped_as_windows_does_it(tmp_path, monkeypatch):
-    process = Mock(poll=Mock(return_value=None))
-    started = Mock(return_value=process)
-    monkeypatch.setattr(subprocess, "Popen", started)
-    monkeypatch.setattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 512, raising=False)
-    monkeypatch.setattr(signal, "CTRL_BREAK_EVENT", 1, raising=False)
-    job = Job("__main__", [], tmp_path / "lock", tmp_path / "log", [], 72)
-    job.stop()
-    assert started.call_args.kwargs["creationflags"] == 512  # else the page would be stopped too
-    process.send_signal.assert_called_once_with(1)
-    process.poll.return_value = 0xC000013A
-    assert job.was_stopped and job.error is None
 
 
 def test_only_pages_of_this_machine_are_answered(tmp_path, monkeypatch):

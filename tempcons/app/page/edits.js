@@ -137,6 +137,7 @@ function onlyLook(slider) {
 // Show what is set; a slider that is moved stays, also at 0.
 function show(moved) {
   for (const place of places()) each[place] = values();
+  open.people = people();
   for (const slider of sliders()) {
     const value = Number(slider.value), along = (at) => (at - slider.min) / (slider.max - slider.min);
     slider.style.setProperty("--zero", `calc(10px + ${along(0)} * (100% - 20px))`);

@@ -4,7 +4,8 @@ import { $, ask, complain, open } from "./shared.js";
 import { draw } from "./picture.js";
 import { drawTiles, isEditable, offer, people, settings, settle } from "./edits.js";
 import { hideResult, listFinished, showReport, showResult } from "./result.js";
-import { part, showPart, showTimes, span, trim } from "./times.js";
+import { part, showPart, showTimes, trim } from "./times.js";
+import { span } from "./span.js";
 import { stop } from "./play.js";
 import { showPeople } from "./who.js";
 

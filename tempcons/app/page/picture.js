@@ -1,8 +1,7 @@
 // The picture asks for one frame at a time: while one is drawn, only the newest wish is remembered.
 
 import { $, ask, complain, open } from "./shared.js";
-import { people } from "./edits.js";
-import { span } from "./times.js";
+import { span } from "./span.js";
 
 let drawing = false, wanted = false;
 let sourceOf = ""; // the frame whose source is loaded
@@ -13,7 +12,7 @@ export const isIdle = () => !drawing;
 // What the server needs to know to draw a frame as it is wished now.
 export function wish(id) {
   const query = new URLSearchParams({ id });
-  for (const person of people()) query.append("person", person);
+  for (const person of open.people) query.append("person", person);
   for (const [name, value] of Object.entries(span())) query.set(name, value);
   return query;
 }

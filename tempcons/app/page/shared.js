@@ -3,7 +3,7 @@
 export const $ = (id) => document.getElementById(id);
 export const ENDED = "The program has ended. Start it again: python -m tempcons.app";
 
-export const open = { clip: null, state: {} };
+export const open = { clip: null, state: {}, people: [] };
 
 export async function ask(path, options) {
   const answer = await fetch(path, options);

@@ -2,22 +2,10 @@
 
 import { $, clock, open } from "./shared.js";
 import { draw, lookAt } from "./picture.js";
+import { ends, span } from "./span.js";
 
 const SHORT_S = 4; // a file that needs no choice of a part
 const LEAST = 0.02; // of a bar, between its two handles
-
-const ends = () => [open.state.times_s[0], open.state.times_s.at(-1)];
-
-// When the edit shows, in seconds of the file; without what is left to the clip's own ends.
-export function span() {
-  if (!open.state.whole || open.state.photo) return {};
-  const [first, last] = ends(), found = {};
-  const at = (id) => Number((first + ($(id).value / 1000) * (last - first)).toFixed(2));
-  if ($("from").value > 0) found.from = at("from");
-  if ($("to").value < 1000) found.to = at("to");
-  if (Object.keys(found).length) found.fade = Number($("fade").value) || 0;
-  return found;
-}
 
 export function showTimes() {
   const { state } = open;

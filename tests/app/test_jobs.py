@@ -1,0 +1,62 @@
+"""Worker processes: their progress, their errors, and the page's messages for these."""
+
+import signal
+import subprocess
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+
+from tempcons import errors
+from tempcons.app.jobs import Job
+from tempcons.app.messages import describe_error
+from tempcons.runtime.events import StageFinished, StageStarted
+from tempcons.runtime.time_left import INVERSION, load_durations
+
+
+def start(folder: Path, *task: str) -> Job:
+    return Job(task, folder / "job.log", folder / "lock", INVERSION, 72, folder / "seconds.json")
+
+
+@pytest.fixture
+def popen(monkeypatch) -> Mock:
+    """Replaces the process by one that runs forever."""
+    mock = Mock(return_value=Mock(poll=Mock(return_value=None)))
+    monkeypatch.setattr(subprocess, "Popen", mock)
+    return mock
+
+
+def test_progress_follows_the_events_and_waits_for_incomplete_lines(tmp_path, popen):
+    job = start(tmp_path, "invert")
+    lines = f"{StageStarted('clip', time_s=1).to_json()}\n{StageFinished('clip', time_s=4).to_json()}\n"
+    (tmp_path / "job.events").write_text(lines[:-5], encoding="utf-8")
+    assert job.progress().step == "Reading the file"
+    (tmp_path / "job.events").write_text(lines, encoding="utf-8")
+    assert job.progress().step == "Finding the face"
+    assert load_durations(tmp_path / "seconds.json") == {"clip": 3}
+
+
+def test_a_job_is_stopped_as_windows_does_it(tmp_path, popen, monkeypatch):
+    monkeypatch.setattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 512, raising=False)
+    monkeypatch.setattr(signal, "CTRL_BREAK_EVENT", 1, raising=False)
+    job = start(tmp_path, "invert")
+    job.stop()
+    assert popen.call_args.kwargs["creationflags"] == 512  # else the server would be stopped too
+    popen.return_value.send_signal.assert_called_once_with(1)
+    popen.return_value.poll.return_value = 0xC000013A
+    assert job.was_stopped and job.error is None
+
+
+@pytest.mark.slow
+def test_an_error_reaches_the_server_with_its_type(tmp_path):
+    job = start(tmp_path, "run", str(tmp_path), "no_such_setting=1")
+    job.process.wait()
+    assert type(job.error) is errors.ConfigError and "no_such_setting" in job.error.what
+
+
+def test_messages_depend_on_the_type_and_not_on_the_wording():
+    source = Path("/uploads/0a/my {notes}.mp4")
+    message = describe_error(errors.UnreadableFileError("clip", "any words"), source)
+    assert message.startswith("my {notes}.mp4 can't be opened")
+    other = errors.InputError("clip", f"no face in {source}", "try again")
+    assert describe_error(other, source) == "no face in my {notes}.mp4; try again"
