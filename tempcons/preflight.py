@@ -5,7 +5,6 @@ import random
 import shutil
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryFile
 
@@ -15,11 +14,11 @@ import torch
 from tempcons.cache import make_key
 from tempcons.config import Config
 from tempcons.editing.words import check_texts
-from tempcons.errors import ConfigError, InputError, TempconsError
+from tempcons.errors import ConfigError, DiskFullError, TempconsError
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.runtime.threads import limit_threads
-from tempcons.runtime.time_left import WRITING, TimeLeftLog, like_the_demo, making
+from tempcons.runtime.time_left import equivalent_frames, log_time_left, run_stages, with_longer_output
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
@@ -53,23 +52,27 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     return pick_device(config.trainer, config.family.name)
 
 
-def time_left(config: Config, clip: Clip, whole: Clip) -> AbstractContextManager:
-    """A context in which the log tells how long a video still takes, by this machine's last run of as much work.
+def time_left(config: Config, clip: Clip, source: Clip) -> AbstractContextManager:
+    """Return a context that logs the run's time left, based on this machine's last run with the same settings.
 
     Args:
         clip: the frames that are inverted.
-        whole: those that are written.
+        source: the frames that are written.
     """
     if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1:
         return nullcontext()
     work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
     name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})
-    parts = making(1 + len(config.others))[1:]  # the clip has been read
-    is_usual = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
-    frames = like_the_demo(len(clip.frames), clip.frames.size)
-    longer = len(whole.frames) / len(clip.frames)
-    parts = tuple(replace(part, times=longer) if part in WRITING else part for part in parts)
-    return TimeLeftLog(parts, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_usual)
+    stages = run_stages([_expected_layers(person) for person in (config, *config.others)])[1:]  # the clip has been read
+    stages = with_longer_output(stages, len(source.frames) / len(clip.frames))
+    is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
+    frames = equivalent_frames(len(clip.frames), clip.frames.size)
+    return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)
+
+
+def _expected_layers(config: Config) -> int:
+    """Estimate the number of layers, each with its own phases, before the face is known."""
+    return 1 if config.edit.domain == "out" else len({(part.layer, repr(part.surface)) for part in config.edit.parts})
 
 
 def fetch_files(config: Config) -> None:
@@ -96,7 +99,7 @@ def check_folder(folder: Path) -> None:
     free_mb = shutil.disk_usage(folder).free / 1e6
     if free_mb < MIN_FREE_MB:
         finding = f"{free_mb:.0f} MB free at {folder}, {MIN_FREE_MB} MB needed"
-        raise InputError("output", finding, "free some space, or set output.root and output.cache")
+        raise DiskFullError("output", finding, "free some space, or set output.root and output.cache")
 
 
 def pick_device(trainer: TrainerConfig, family: str) -> torch.device:

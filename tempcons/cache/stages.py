@@ -22,6 +22,7 @@ from filelock import FileLock, Timeout
 from tempcons.cache.code_hash import PACKAGE, hash_code
 from tempcons.errors import NotCachedError
 from tempcons.runtime.allocator import release_freed_memory
+from tempcons.runtime.events import StageReused, emit, running
 from tempcons.runtime.json_file import write_json
 
 log = logging.getLogger(__name__)
@@ -93,7 +94,8 @@ class Cache:
                 shutil.rmtree(partial)
             partial.mkdir(exist_ok=True)
             began = time.perf_counter()
-            info = make(partial) or {}
+            with running(stage):
+                info = make(partial) or {}
             if resumable:
                 gc.collect()  # a trainer, its module and its optimiser form a reference cycle
             release_freed_memory()
@@ -132,6 +134,7 @@ class Cache:
                 {"step": stage, "key": folder.name, "path": str(folder), "reused": True, "seconds": 0.0}
             )
             log.info("%s: reused", stage)
+            emit(StageReused(stage))
         return not damage
 
 

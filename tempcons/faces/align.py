@@ -10,7 +10,7 @@ from safetensors.numpy import load_file, save
 
 from tempcons.cache import hash_file, make_key
 from tempcons.context import Context
-from tempcons.errors import InputError, id_ranges
+from tempcons.errors import InputError, NoFaceError, id_ranges
 from tempcons.faces.choice import find_faces, find_person, find_scenes
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, outside_fraction, side_px
 from tempcons.faces.people import frames_showing_others
@@ -61,7 +61,7 @@ def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
         positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~shows_others)
         if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
             finding = f"only {len(positions)} of {len(detected)} frames shows the face"
-            raise InputError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
+            raise NoFaceError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
         cuts = np.searchsorted(positions, [scene.start for scene in scenes[1:]])
         parts = [part for part in np.split(positions, cuts) if len(part)]
         scene_tracks = [_track_scene(clip, landmarks, part, config) for part in parts]
@@ -118,7 +118,7 @@ def _track_scene(clip: Clip, landmarks: np.ndarray, scene: np.ndarray, config: A
     detected = ~np.isnan(points).any((1, 2))
     if not detected.any():
         remedy = "set align.on_missing=keep_original, or trim with clip.start and clip.num_frames"
-        raise InputError("align", f"no face in the whole scene of frames {id_ranges(ids.tolist())}", remedy)
+        raise NoFaceError("align", f"no face in the whole scene of frames {id_ranges(ids.tolist())}", remedy)
     columns = [np.interp(times, times[detected], column[detected]) for column in points.reshape(len(points), -1).T]
     filled = np.stack(columns, axis=1).reshape(points.shape)
     unsmoothed = filled, *centre_and_axis(filled)
@@ -134,7 +134,7 @@ def _check_missing(frame_ids: np.ndarray, detected: np.ndarray, policy: str) -> 
     if policy == "error":
         remedy = "set align.on_missing=interpolate or keep_original, or trim with clip.start and clip.num_frames"
         count = f"{int((~detected).sum())} of {len(detected)}"
-        raise InputError("align", f"no face in frames {missing} ({count})", remedy)
+        raise NoFaceError("align", f"no face in frames {missing} ({count})", remedy)
     log.warning("align: no face in frames %s; align.on_missing=%s", missing, policy)
 
 

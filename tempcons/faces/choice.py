@@ -9,7 +9,7 @@ import numpy as np
 
 from tempcons.cache import write_json
 from tempcons.context import Context
-from tempcons.errors import ConfigError, InputError
+from tempcons.errors import FaceChoiceError, NoFaceError
 from tempcons.faces.landmarks import MtcnnDetector, detect_faces
 from tempcons.faces.people import FaceEmbedder, check_unambiguous, group_by_identity
 from tempcons.faces.settings import AlignConfig
@@ -82,7 +82,7 @@ def find_person(clip: Clip, faces: Faces, config: AlignConfig, scenes: Sequence[
     chosen = choose(people, face, config.face_box)
     if not chosen:
         boxes = ", ".join(map(format_box, people))
-        raise ConfigError("align", f"no face at align.face_box={config.face_box}", f"there are faces at {boxes}")
+        raise FaceChoiceError("align", f"no face at align.face_box={config.face_box}", f"there are faces at {boxes}")
     check_unambiguous(chosen, [person for person in people if person is not chosen], embedder, clip.frame_ids)
     return chosen
 
@@ -104,7 +104,7 @@ def count_people(clip: Clip, config: AlignConfig, context: Context) -> int:
 
 def _check_has_faces(faces: Faces) -> None:
     if not any(faces):
-        raise InputError("align", "no face in any frame", "check the clip; the face must be seen from the front")
+        raise NoFaceError("align", "no face in any frame", "check the clip; the face must be seen from the front")
 
 
 def _link_scene(faces: Faces, scene: range) -> list[Track]:

@@ -11,7 +11,7 @@ from itertools import combinations
 import numpy as np
 import torch
 
-from tempcons.errors import InputError, id_ranges
+from tempcons.errors import UncertainIdentityError, id_ranges
 from tempcons.faces.crop import centre_and_axis, corners, crop_face
 from tempcons.faces.track import MIN_TRACK_FRAMES, OCCLUSION_DISTANCE, Detection, Track, format_box, prominence
 from tempcons.family import Family, load_own_encoder
@@ -112,7 +112,7 @@ def check_unambiguous(chosen: Track, people: Sequence[Track], embedder: FaceEmbe
             remedy = (
                 f"edit the parts separately: clip.start={ids[0]} clip.num_frames={ids[-1] - ids[0] + 1}, and the rest"
             )
-            raise InputError("align", finding, remedy)
+            raise UncertainIdentityError("align", finding, remedy)
 
 
 def frames_showing_others(chosen: Track, faces: Sequence[Sequence[Detection]], scenes: Sequence[range]) -> np.ndarray:

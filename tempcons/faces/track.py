@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from tempcons.errors import ConfigError
+from tempcons.errors import AmbiguousFaceError, ConfigError
 
 MAX_STEP = 0.75  # in box sides; a face moves less than this between consecutive frames
 CONFIDENT_STEP = 0.25  # the same limit next to another face, where a larger step may lead to that face
@@ -142,7 +142,7 @@ def choose(tracks: Sequence[Track], face: str, box: Sequence[float] | None = Non
     if face == "auto" and len(ordered) > 1 and prominence(ordered[1]) > AMBIGUOUS_PROMINENCE * prominence(ordered[0]):
         boxes = " and ".join(format_box(track) for track in ordered[:2])
         remedy = "set align.face=0, align.face=1 or align.face_box=[left,top,right,bottom]"
-        raise ConfigError("align", f"two faces are equally prominent: {boxes}", remedy)
+        raise AmbiguousFaceError("align", f"two faces are equally prominent: {boxes}", remedy)
     if face in ("auto", "largest"):
         return ordered[0]
     if not face.isdigit() or int(face) >= len(ordered):

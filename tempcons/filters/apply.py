@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.compositing.accessory import Glasses
-from tempcons.errors import InputError, id_ranges
+from tempcons.errors import NoFaceError, id_ranges
 from tempcons.faces import detection, mesh, open_parser
 from tempcons.faces.following import Follower, TrackedHead
 from tempcons.faces.head_tracking import Parser, trained_parser
@@ -84,5 +84,5 @@ def _check_has_face(has_face: np.ndarray, clip: Clip, settings: ApplySettings) -
         selection = (
             f"align.face_box={settings.person.box}" if settings.person.box else f"align.face={settings.person.face}"
         )
-        raise InputError("apply", f"{clip.source} shows no face for {selection}", "choose another, or align.face=all")
-    raise InputError("apply", f"no face in {clip.source}", "it must be a fortieth of the frame's longer side or more")
+        raise NoFaceError("apply", f"{clip.source} shows no face for {selection}", "choose another, or align.face=all")
+    raise NoFaceError("apply", f"no face in {clip.source}", "it must be a fortieth of the frame's longer side or more")

@@ -8,7 +8,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
-from tempcons.errors import InputError
+from tempcons.errors import NoFaceError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.painting.footage import Footage
@@ -63,7 +63,7 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     rows = [(position, _frame_cost(head), *head.pose.view[:2]) for position, head in islice(largest, MAX_CANDIDATES)]
     if not rows:
         remedy = "it must be a fortieth of the frame's longer side or more; check align.face"
-        raise InputError("paint", f"no face in {footage.clip.source}", remedy)
+        raise NoFaceError("paint", f"no face in {footage.clip.source}", remedy)
     positions, base_costs, yaw, pitch = np.array(rows).T
     chosen = [int((base_costs + np.hypot(yaw, pitch / 2)).argmin())]
     for side in (-1, 1) if poses else ():

@@ -9,6 +9,7 @@ import pytorch_lightning as pl
 import torch
 
 from tempcons.errors import ConfigError
+from tempcons.runtime.events import LoopProgress, emit
 
 log = logging.getLogger(__name__)
 
@@ -44,7 +45,7 @@ class StopAfter(pl.Callback):
 
 
 class EpochLog(pl.Callback):
-    """Logs one metric after each epoch, and raises ConfigError if training has diverged."""
+    """Logs one metric and reports progress after each epoch, and raises ConfigError if training has diverged."""
 
     def __init__(self, name: str, metric: str) -> None:
         self.name, self.metric = name, metric
@@ -62,6 +63,7 @@ class EpochLog(pl.Callback):
                 raise ConfigError(self.name, what, "set a lower learning rate")
             progress = f"{trainer.current_epoch + 1} of {trainer.max_epochs}"
             log.info("%s: epoch %s, %s %.4g", self.name, progress, self.metric, value)
+            emit(LoopProgress(trainer.current_epoch + 1, trainer.max_epochs or 1))
 
 
 class EpochRecord(pl.Callback):

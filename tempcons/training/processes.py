@@ -15,6 +15,7 @@ from pytorch_lightning.strategies.launchers import _MultiProcessingLauncher
 from torch.multiprocessing.spawn import ProcessException
 
 from tempcons.errors import TempconsError
+from tempcons.runtime.events import Event, emit, subscribe
 
 PACKAGE_LOG = logging.getLogger("tempcons")
 # Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
@@ -57,13 +58,14 @@ class SpawnedDDP(DDPStrategy):
 
 
 class _Launcher(_MultiProcessingLauncher):
-    """Sends exceptions to the parent. Lightning has no hook for this, and PyTorch forwards only the first's text."""
+    """Sends events and exceptions to the parent. Lightning has no hook for this; PyTorch forwards one error's text."""
 
     _strategy: SpawnedDDP
 
     def _wrapping_function(self, *args: Any, **kwargs: Any) -> None:
         try:
-            super()._wrapping_function(*args, **kwargs)
+            with subscribe(self._strategy.pipe.send):
+                super()._wrapping_function(*args, **kwargs)
         except (TempconsError, torch.cuda.OutOfMemoryError) as error:
             self._strategy.pipe.send(error)
             raise
@@ -71,7 +73,7 @@ class _Launcher(_MultiProcessingLauncher):
 
 @contextmanager
 def relay_messages(strategy: Strategy) -> Iterator[None]:
-    """Forward the logs of a :class:`SpawnedDDP`'s processes, and re-raise user errors with their original type."""
+    """Forward the logs and events of a :class:`SpawnedDDP`'s processes, and re-raise user errors with their type."""
     if not isinstance(strategy, SpawnedDDP):
         yield
         return
@@ -83,6 +85,8 @@ def relay_messages(strategy: Strategy) -> Iterator[None]:
         for message in iter(reader.recv, None):
             if isinstance(message, BaseException):
                 errors.append(message)
+            elif isinstance(message, Event):
+                emit(message)
             else:
                 name, level, text = message
                 logging.getLogger(name).log(level, "%s", text)

@@ -13,7 +13,15 @@ from typing import Any, Literal
 import numpy as np
 
 from tempcons.cache import Cache, hash_file
-from tempcons.errors import ConfigError, InputError, WeightsError, check_number, id_ranges
+from tempcons.errors import (
+    ConfigError,
+    DiskFullError,
+    InputError,
+    TooFewFramesError,
+    WeightsError,
+    check_number,
+    id_ranges,
+)
 from tempcons.frames import PACKED_ABOVE, PACKED_SIZE_RATIO, Frames, StreamedFrames, write_frames
 from tempcons.results import Clip, parse_seconds
 from tempcons.runtime.progress import track
@@ -191,7 +199,7 @@ def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tupl
     ids = list(config.frame_ids(_times_s(media, config)))
     if len(ids) < FEWEST:
         end = "" if config.end is None else f", clip.end={config.end}"
-        raise InputError(
+        raise TooFewFramesError(
             "clip",
             f"{source} has {len(media)} frame{'s' if len(media) > 1 else ''}, "
             f"of which clip.start={config.start}{end} and clip.stride={config.stride} leave {len(ids)}",
@@ -271,7 +279,7 @@ def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool
     free = shutil.disk_usage(folder).free / 1e6
     if needed > free:
         finding = f"{total} frames of {size[1]}x{size[0]} need {needed:.1f} MB in the cache, {free:.1f} MB are free"
-        raise InputError("clip", finding, "free some space, set output.cache to another disk, or clip.num_frames")
+        raise DiskFullError("clip", finding, "free some space, set output.cache to another disk, or clip.num_frames")
     if needed > LOG_ABOVE_MB:
         log.info("clip: the frames need about %.1f GB on disk; %.0f GB are free", needed / 1e3, free / 1e3)
 

@@ -12,7 +12,7 @@ import numpy as np
 import pillow_heif
 from PIL import ExifTags, Image, ImageOps, UnidentifiedImageError
 
-from tempcons.errors import InputError
+from tempcons.errors import InputError, UnreadableFileError
 from tempcons.video.colour import HDR
 from tempcons.video.limits import MAX_PHOTO_PIXELS, check_photo_size
 from tempcons.video.profiles import deep_grey_to_srgb, to_rgb
@@ -66,7 +66,7 @@ def open_image(path: Path) -> Iterator[Image.Image]:
         if isinstance(error, UnidentifiedImageError) and _header(path).startswith(TIFF_SIGNATURES):
             finding = f"{path} is a TIFF that can't be read: floating-point, with extra channels, or cut short"
             raise InputError("clip", finding, "export it as RGB with 8 or 16 bits") from error
-        raise InputError("clip", f"{path} is damaged or not an image", "copy it again or remove it") from error
+        raise UnreadableFileError("clip", f"{path} is damaged or not an image", "copy it again or remove it") from error
 
 
 def image_size(path: Path) -> tuple[int, int]:

@@ -12,6 +12,7 @@ import numpy as np
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.results import Clip
+from tempcons.runtime.events import WRITE_VIDEO, running
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
@@ -76,7 +77,8 @@ def write_edited(
         return write_full(targets, edited, clip, config, made_by, is_draft)
     settings = _video_settings(clip, config, made_by, is_draft)
     frames = track(prefetch(edit(planar)), targets.title, len(clip.frames))
-    files = {"full": write_video(targets.folder / f"{targets.full}.mp4", frames, settings)}
+    with running(WRITE_VIDEO):
+        files = {"full": write_video(targets.folder / f"{targets.full}.mp4", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
 
 
@@ -117,7 +119,7 @@ def write_full(
     deep = is_deep(clip.source, config.keep_depth and not is_vp9)  # VP9 has alpha with 8 bits only
     kind = "webm" if is_vp9 else "mov" if clip.has_alpha or (deep and config.lossless) else "mp4"
     frames = restore_depth(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha)
-    with opencv_in_one_thread():  # the frames are pasted in several
+    with running(WRITE_VIDEO), opencv_in_one_thread():  # the frames are pasted in several
         files = {"full": write_video(targets.folder / f"{targets.full}.{kind}", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
 

@@ -16,7 +16,7 @@ from av.container import InputContainer
 from av.filter import Graph
 from av.video.stream import VideoStream
 
-from tempcons.errors import InputError
+from tempcons.errors import InputError, NoVideoTrackError, UnreadableFileError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import detect_colour
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
@@ -40,7 +40,7 @@ def check_source(path: Path) -> None:
     if not os.access(path, os.R_OK):
         raise InputError("clip", f"{path} may not be read", "check its permissions")
     if path.is_file() and path.stat().st_size == 0:
-        raise InputError("clip", f"{path} is empty (0 bytes)", "copy or download it again")
+        raise UnreadableFileError("clip", f"{path} is empty (0 bytes)", "copy or download it again")
 
 
 def open_video(path: Path) -> InputContainer:
@@ -55,14 +55,14 @@ def open_video(path: Path) -> InputContainer:
     try:
         container = _open_container(path)
     except av.FFmpegError as error:
-        raise InputError(
+        raise UnreadableFileError(
             "clip",
             f"{path} ({path.stat().st_size} bytes) is not a video FFmpeg can open, or is cut short",
             "play it in a player; re-encode it with: ffmpeg -i SOURCE -c:v libx264 new.mp4",
         ) from error
     try:
         if not container.streams.video:
-            raise InputError("clip", f"{path} has no video track, or is cut short", "check that it plays")
+            raise NoVideoTrackError("clip", f"{path} has no video track, or is cut short", "check that it plays")
         track = video_track(container)
         if track.codec_context is None:
             remedy = "export it as H.264, HEVC or ProRes"
@@ -154,7 +154,7 @@ def _decode_times(path: Path, last: int | None) -> Ticks:
             ticks.extend(frame.pts for frame in container.decode(stream))
         except av.FFmpegError as error:
             if last is None or last >= len(ticks):
-                raise InputError("clip", f"{path} is damaged", "copy or download it again") from error
+                raise UnreadableFileError("clip", f"{path} is damaged", "copy or download it again") from error
     return ticks
 
 
@@ -226,7 +226,7 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
     if damaged:
         log.warning("clip: frames %s of %s are damaged", damaged, video.path)
     if needed:
-        raise InputError(
+        raise UnreadableFileError(
             "clip",
             f"{video.path} is damaged: frame {needed[-1]} can't be decoded",
             "copy it again, or choose the frames before or after it with clip.start and clip.num_frames",

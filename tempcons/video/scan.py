@@ -11,7 +11,7 @@ import av
 import numpy as np
 from av.container import InputContainer
 
-from tempcons.errors import InputError
+from tempcons.errors import UnreadableFileError
 from tempcons.video.limits import check_frame_size
 from tempcons.video.tracks import video_track
 
@@ -61,7 +61,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
             check_frame_size(path, stream.height, stream.width)  # the decoder's current size, which can change
     except av.FFmpegError as error:
         finding = f"{path} is damaged or cut short after {len(shown_ticks)} frames"
-        raise InputError("clip", finding, "copy or download it again") from error
+        raise UnreadableFileError("clip", finding, "copy or download it again") from error
     if _is_cut_short(container, path, end_s):
         # The last packet may be incomplete, and the missing packets' frames would lie between the last ones.
         shown_ticks = [pts for pts in shown_ticks if (pts or 0) < decoding_time]
@@ -69,7 +69,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
         finding = f"{path} is cut short: {len(shown_ticks)} of about {total} frames can be read"
         if last is None or last >= len(shown_ticks):
             partly = ", or take that part with clip.num_frames" if len(shown_ticks) > 1 else ""
-            raise InputError("clip", finding, f"copy or download it again{partly}")
+            raise UnreadableFileError("clip", finding, f"copy or download it again{partly}")
         log.warning("clip: %s, including all that are needed", finding)
     if first is not None and first.pts is not None and container.format.name != "avi":
         # A recording may start between two keyframes; players show it from the next one on.
@@ -79,7 +79,7 @@ def scan(container: InputContainer, path: Path, last: int | None) -> tuple[Ticks
         log.warning("clip: %s; it gets a constant rate, and audio for the first recording only", finding)
         shown_ticks = [None] * len(shown_ticks)
     if first is None or not shown_ticks:
-        raise InputError("clip", f"{path} shows no frames", "check that it plays")
+        raise UnreadableFileError("clip", f"{path} shows no frames", "check that it plays")
     sizes[first.height, first.width] += 1
     return shown_ticks, first, sizes
 
