@@ -1,0 +1,102 @@
+"""The finish of each style: a filter for the frame around the face, then props and proportions on the mesh."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.styles import frame_filters
+from tempcons.compositing.styles.caricature import Warp, reshape
+from tempcons.compositing.styles.props import paint_ears, paint_tiara
+from tempcons.compositing.styles.wounds import paint_wounds
+from tempcons.faces.head import Head
+
+Filter = Callable[[np.ndarray, float], np.ndarray]
+"""See :mod:`.frame_filters`."""
+
+CROP_PX = 512  # side of the face crop on which the filters' unit is 1 px
+DETAIL_PX = 1.5  # blur: only finer detail comes from the 512-px rendering, as the clip was inverted at 256 px
+LEAST_UNIT = 0.7  # px; finer lines and strokes would alias
+MOST_RESHAPE = 1.5  # strength beyond which the warps would fold over
+
+# Points of the mesh; those of pairs are on the image's left.
+EYE, BROW, BROW_END, NOSE, MOUTH, JAW, CHIN, FOREHEAD = (
+    [33, 133, 159, 145], [105], [70], [4, 98, 327], [13, 14, 61, 291], [172, 136], [152], [10],
+)  # fmt: skip
+
+
+@dataclass(frozen=True)
+class Finish:
+    """What a style does outside the generator. Frames are (H, W, 3) uint8."""
+
+    filter: Filter  # the generator has learned the same for the face
+    texture: Filter | None = None  # too fine for the generator, so it is applied to the face as well
+    prop: Callable[[np.ndarray, Head, np.ndarray, float], None] | None = None
+    warps: tuple[Warp, ...] = ()
+
+    def filter_frame(self, frame: np.ndarray, crop_px: float, strength: float) -> np.ndarray:
+        """Return a frame in the style, given the side of the face crop in it."""
+        return _filtered(frame, [self.filter, self.texture], crop_px, strength)
+
+    def texture_face(self, crop: np.ndarray, crop_px: float, strength: float) -> np.ndarray:
+        """Return a crop from the generator with the texture, which so moves with the head."""
+        if self.texture is None:
+            return crop
+        side = min(round(crop_px), max(len(crop), CROP_PX))
+        resized = cv2.resize(crop, (side, side), interpolation=cv2.INTER_AREA if side < len(crop) else cv2.INTER_CUBIC)
+        return _filtered(resized, [self.texture], side, strength)
+
+    def finish_head(self, frame: np.ndarray, head: Head, strength: float) -> np.ndarray:
+        """Return a frame with the style's prop and proportions on a head."""
+        if self.prop is not None and strength > 0:
+            frame, skin = frame.copy(), self.filter(np.full((8, 8, 3), head.light / 255, np.float32), 1.0)[0, 0]
+            self.prop(frame, head, 255 * skin, min(strength, 1.0))
+        if self.warps and strength > 0:
+            frame = reshape(frame, head.points, self.warps, min(strength, MOST_RESHAPE))
+        return frame
+
+
+def _filtered(frame: np.ndarray, filters: list[Filter | None], crop_px: float, strength: float) -> np.ndarray:
+    image, weight = frame * np.float32(1 / 255), float(np.clip(strength, 0, 1))
+    for apply in filter(None, filters):
+        image = apply(image, max(crop_px / CROP_PX, LEAST_UNIT))
+    return cv2.addWeighted(image, 255 * weight, frame, 1 - weight, 0, dtype=cv2.CV_8U)
+
+
+FINISHES = {
+    "sketch": Finish(frame_filters.pencil, texture=frame_filters.hatch),
+    "pixar": Finish(
+        frame_filters.animated_film,
+        warps=(
+            Warp(EYE, (0.46, 0.42), zoom=(1.22, 1.5), paired=True),
+            Warp(BROW, (0.5, 0.3), shift=(0, -0.07), paired=True),
+            Warp(NOSE, (0.42, 0.35), zoom=(1.05, 1.0), shift=(0, -0.03)),
+            Warp(CHIN, (1.0, 0.6), zoom=(0.88, 1), shift=(0, -0.16)),
+            Warp(FOREHEAD, (1.9, 1.5), zoom=(1.16, 1.1)),
+        ),
+    ),
+    "princess": Finish(
+        frame_filters.fairy_tale,
+        prop=paint_tiara,
+        warps=(
+            Warp(EYE, (0.46, 0.4), zoom=(1.25, 1.45), slant=0.08, paired=True),
+            Warp(BROW, (0.45, 0.28), shift=(0, -0.07), paired=True),
+            Warp(NOSE, (0.42, 0.38), zoom=(0.72, 0.85)),
+            Warp(JAW, (0.55, 0.6), shift=(-0.1, -0.03), paired=True),
+            Warp(CHIN, (0.8, 0.55), zoom=(0.85, 1), shift=(0, -0.1)),
+        ),
+    ),
+    "elf": Finish(
+        frame_filters.forest_light,
+        prop=paint_ears,
+        warps=(
+            Warp(EYE, (0.42, 0.3), zoom=(1.12, 1.15), slant=0.18, paired=True),
+            Warp(BROW_END, (0.35, 0.25), shift=(0, -0.1), paired=True),
+            Warp(NOSE, (0.4, 0.4), zoom=(0.82, 1)),
+            Warp(JAW, (0.5, 0.55), shift=(-0.09, 0), paired=True),
+            Warp(CHIN, (0.6, 0.45), zoom=(0.8, 1), shift=(0, 0.05)),
+        ),
+    ),
+    "zombie": Finish(frame_filters.pallor, prop=paint_wounds),
+}
