@@ -6,7 +6,6 @@ Faces and checkpoints are kept in the ``--work`` folder, so the same command res
 """
 
 import argparse
-import math
 from functools import cache
 from pathlib import Path
 
@@ -24,11 +23,11 @@ from tempcons.faces import mesh
 from tempcons.family import load_lpips
 from tempcons.networks.mobile_stylegan import HEAD_SIZE, MobileStyleGAN
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.muon import Muon, parameter_groups
 from tempcons.weights.assets import read_asset, save_asset
 
 FIRST_BLOCK = 2  # of 32 px; the blocks before it hold pose and identity, and stay as they are
-RATE, KERNEL_RATE, WARM_UP = 8e-3, 3e-2, 10  # learning rates of Adam and Muon; steps
+RATE = 4e-3  # Adam's learning rate, relative to the mean magnitude of each tensor, which varies a hundredfold
+WARM_UP = 10  # steps
 CHECKPOINT_EVERY = 50  # steps
 WINDOW, DETAIL_WINDOW = 160, 144  # px of the 256-px and the 512-px image that a step renders
 ANYWHERE_EVERY = 5  # steps: a window lies anywhere in the image, instead of on the face
@@ -73,7 +72,7 @@ def main() -> None:
     parser.add_argument("--out", type=Path, required=True)
     parser.add_argument("--start", type=Path, help="weights of another style to start from")
     parser.add_argument("--faces", type=int, default=160)
-    parser.add_argument("--steps", type=int, default=500)
+    parser.add_argument("--steps", type=int, default=320)
     args = parser.parse_args()
     keep_freed_memory()
     generator, mean = load_base(HEAD_SIZE)
@@ -81,7 +80,8 @@ def main() -> None:
     faces = load_faces(args.work / "faces", args.faces, generator, mean, noise)
     weights = trained_weights(generator)
     base = {name: parameter.detach().clone() for name, parameter in weights.items()}
-    optimiser = Muon(parameter_groups(weights.values(), RATE, KERNEL_RATE), betas=(0.9, 0.99))
+    groups = [{"params": [weight], "peak_lr": RATE * weight.abs().mean().item()} for weight in weights.values()]
+    optimiser = torch.optim.Adam(groups, betas=(0.9, 0.99), fused=True)
     checkpoint, first = args.work / f"{args.style}_{args.steps}.pt", 0
     changes = read_asset(args.start).tensors if args.start else {}
     if checkpoint.exists():
@@ -106,8 +106,8 @@ def main() -> None:
 
     losses = []
     for step in range(first, args.steps):
-        for group, rate in zip(optimiser.param_groups, (RATE, KERNEL_RATE), strict=True):
-            group["lr"] = rate * min(1, (step + 1) / WARM_UP) * (1 + math.cos(math.pi * step / args.steps)) / 2
+        for group in optimiser.param_groups:
+            group["lr"] = group["peak_lr"] * min(1, (step + 1) / WARM_UP) * (1 - step / args.steps)
         random, number = np.random.default_rng(step), step % len(faces)
         centre = faces[number]["points"][:, :2].mean(0) + random.normal(0, 30, 2)
         if step % ANYWHERE_EVERY == (step // len(faces)) % ANYWHERE_EVERY:

@@ -16,12 +16,14 @@ from experiments.generated_faces import sample_code
 from experiments.style_targets import estimate_head
 from tempcons.compositing.image_ops import blur
 from tempcons.compositing.styles.finish import CROP_PX, DETAIL_PX
+from tempcons.faces import mesh
 from tempcons.frames import to_frames
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, MobileStyleGAN
 from tempcons.weights.assets import load_asset
 
 NOISE_SIZES, NOISE_SETS = (16, 32, 64, 128), 16
 NOISE_OCTAVES = {1: 0.07, 4: 0.04}  # standard deviation by the size of the grain in px
+BLINK_EVERY = 8  # faces; the generator hardly ever closes the eyes by itself
 EXPOSURES, TINT = (-0.5, 0.15), 0.012  # range of the change of brightness, and deviation per channel, of [-1, 1]
 
 
@@ -35,7 +37,8 @@ class NoiseSets:
         gradients = [torch.autograd.grad(channel, self.maps[-2:], retain_graph=True) for channel in colour]
         # Offsets of the channels of the two finest maps, each of which causes half of a change of the mean colour.
         offsets = [
-            torch.linalg.pinv(torch.stack(parts).sum((1, 2, 3)), rtol=0.02) / 2 for parts in zip(*gradients, strict=True)
+            torch.linalg.pinv(torch.stack(parts).sum((1, 2, 3)), rtol=0.02) / 2
+            for parts in zip(*gradients, strict=True)
         ]
         self.sets = [[maps.requires_grad_(False).data for maps in self.maps]]
         for exposure in torch.linspace(*EXPOSURES, NOISE_SETS - 1):
@@ -74,15 +77,20 @@ def render_face(generator: MobileStyleGAN, code: Tensor) -> np.ndarray:
 def load_faces(folder: Path, count: int, generator: MobileStyleGAN, mean: Tensor, noise: NoiseSets) -> list[dict]:
     """Return the ``code``, ``photo`` and mesh ``points`` of each face; those that aren't in the folder yet are made."""
     folder.mkdir(parents=True, exist_ok=True)
-    edits, faces = torch.stack(list(load_asset("directions").tensors.values())), []
+    directions, faces = load_asset("directions").tensors, []
     for number in range(count):
         path = folder / f"{number:04}.npz"
         if not path.exists():
             torch.manual_seed(number)
             noise.select(number)
-            code = sample_code(generator, mean, edits).detach()
+            code = sample_code(generator, mean, torch.stack(list(directions.values()))).detach()
+            if (number + 1) % BLINK_EVERY == 0:
+                code += (1 + 0.5 * torch.rand(1)) * directions["closed_eyes"]
             photo = render_face(generator, code)
             np.savez(folder / "partial.npz", code=code.numpy(), photo=photo, points=estimate_head(photo).points)
             (folder / "partial.npz").replace(path)
         faces.append(dict(np.load(path)))
+        if (number + 1) % BLINK_EVERY == 0:  # the mesh network takes these eyes for open
+            for upper, lower in map(mesh.opposite_points, (mesh.LEFT_EYE, mesh.RIGHT_EYE)):
+                faces[-1]["points"][upper] = faces[-1]["points"][lower]
     return faces

@@ -62,7 +62,10 @@ class Face:
 
     @cached_property
     def eyes(self) -> np.ndarray:
-        return sum(self.polygon(eye, 0.008) for eye in EYES)
+        # The mesh leaves a slit between closed lids.
+        return sum(
+            self.polygon(eye, 0.008) * float(ramp(mesh.opening(self.points, eye), (0.012, 0.028))) for eye in EYES
+        )
 
     @cached_property
     def brows(self) -> np.ndarray:
@@ -95,11 +98,13 @@ class Face:
         radius, distances = 0.097 * self.scale, []
         y, x = np.indices((CROP_PX, CROP_PX), np.float32)
         for eye, inwards in zip(EYES, (1, -1), strict=True):
-            inside = self.polygon(eye, 0.005)
+            inside = self.polygon(eye, 0.005) + 1e-12
             darkness = blur(inside * (np.average(luma(self.photo), weights=inside) - luma(self.photo)), radius / 2)
             weights = darkness.clip(0) ** 4 + 1e-20 * inside
             row = self.points[eye, 1].mean() - 0.15 * radius  # the upper lid covers more of an iris than the lower
             column = np.average(x, weights=weights) + 0.26 * inwards * radius  # lashes darken the outer side
+            middle = self.points[eye, 0].mean()  # a better guess where the eye is too narrow to show its iris
+            column = middle + ramp(mesh.opening(self.points, eye), (0.02, 0.04)) * (column - middle)
             distances.append(np.hypot((x - column) / width, (y - row) / height) / radius)
         return np.min(distances, axis=0).astype(np.float32)
 

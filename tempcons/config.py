@@ -18,7 +18,7 @@ from tempcons.faces.settings import AlignConfig
 from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
 from tempcons.settings.cli import CONF
-from tempcons.settings.old_names import nearest_inversion, nearest_look, without_gone
+from tempcons.settings.old_names import nearest_inversion, without_gone
 from tempcons.settings.people import settings_per_person
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
@@ -160,7 +160,7 @@ RECIPE = [f.name for f in dataclasses.fields(Recipe)]
 
 def parse_checked_edit(composed: dict[str, Any]) -> EditConfig:
     """Parse and validate the settings of the edit."""
-    return parse_edit(nearest_look(composed["edit"], composed["family"]["name"]), build_dataclass)
+    return parse_edit(composed["edit"], build_dataclass)
 
 
 def recipes_for(edit: EditConfig, composed: dict[str, Any]) -> dict[str, Any]:

@@ -2,4 +2,5 @@
 name: nada_zombie
 description: a zombie
 layer: replacement
+mobile: {kind: generator, weights: nada_zombie, finish: zombie}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-zombie}

@@ -29,7 +29,12 @@ MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
 
 
 def render_close_up(
-    rendering: Rendering, geometry: Geometry, region: Region, device: torch.device, precision: Precision = "32-true"
+    rendering: Rendering,
+    geometry: Geometry,
+    region: Region,
+    device: torch.device,
+    precision: Precision = "32-true",
+    sigma: float = LIGHT_SIGMA,
 ) -> CropRenderer:
     """Return a renderer for a rendering's frames, at ``SIZE`` px if the face is large and the generator uses its head.
 
@@ -38,6 +43,7 @@ def render_close_up(
     Args:
         geometry: geometry of the rendering's frames.
         region: the part of the crop in which the edit is visible; the rest is upsampled from the existing frames.
+        sigma: detail finer than this blur, in px, comes from the last blocks.
     """
     generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE_FACE_RATIO * HEAD_SIZE
     if not isinstance(generator, MobileStyleGAN) or not generator.uses_head or is_small:
@@ -52,7 +58,7 @@ def render_close_up(
             image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
         result = cv2.resize(coarse, (SIZE, SIZE))
-        result[rows, columns] = fine + blur(result[rows, columns] - fine, LIGHT_SIGMA)
+        result[rows, columns] = fine + blur(result[rows, columns] - fine, sigma)
         return cv2.resize(result, (size, size), interpolation=cv2.INTER_AREA)
 
     return render

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
 
-import cv2
 import numpy as np
 
 from tempcons.cache import make_key
@@ -32,10 +31,7 @@ def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: S
         frame, amount, painters = job
         if not amount:
             return frame
-        for colours in (layer.colours for layer in layers if layer.colours is not None):
-            matrix = amount * colours + (1 - amount) * np.eye(3, 4)
-            frame = np.rint(cv2.transform(frame.astype(np.float32), matrix).clip(0, 255)).astype(np.uint8)
-        for painter in painters:
+        for painter in [*(layer.frame_painter for layer in layers if layer.frame_painter), *painters]:
             frame = painter(frame, amount)
         return frame
 

@@ -24,6 +24,8 @@ from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.paste import Patch
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.stitch_tuning import tune_borders
+from tempcons.compositing.styles import layer as styles
+from tempcons.compositing.styles.finish import DETAIL_PX
 from tempcons.compositing.surface import Surface
 from tempcons.compositing.viewport import estimate_softness
 from tempcons.context import Context
@@ -50,7 +52,7 @@ class Layer:
 
     painters: Callable[[int], Iterator[Painter]]  # one painter per aligned frame, from a given index on
     key: str
-    colours: np.ndarray | None = None  # (3, 4) affine map that gives the whole frame a style's colours
+    frame_painter: Painter | None = None  # gives each whole frame a style, also one without a face
     baked: Callable[[int], MeshLayer] | None = None  # the layer of a scene, by index; None for a replacement
     makes_room: bool = False  # see :class:`LayerSpec`
 
@@ -94,9 +96,13 @@ def make_layer(
     def make_entries() -> Iterator[bytes]:
         renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
         size = after.size[0]
+        region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
+        options = region, context.family.device, context.trainer.used_precision
+        if spec.finish:
+            render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, DETAIL_PX)
+            faces = styles.encode_faces(keyframes, edited.unedited.frames, after, render, spec, config)
+            return track(faces, "cutting out the edit", len(after))
         if replacement.keeps_detail(spec, config) and not quick:
-            region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
-            options = region, context.family.device, context.trainer.used_precision
             renderers, size = (
                 [render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)],
                 max(size, CLOSE_UP_SIZE),
@@ -123,6 +129,10 @@ def make_layer(
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
         return Layer(partial(_mesh_painters, kind, entries, geometry), key, baked=partial(_read_baked, kind, entries))
+    if spec.finish:
+        from_id = partial(styles.face_painters, entries, keyframes, spec, config)
+        frame_painter = styles.frame_painter(keyframes, spec) if config.recolour else None
+        return Layer(lambda first: from_id(geometry.aligned.frame_ids[first]), key, frame_painter)
 
     def painters(first: int) -> Iterator[Painter]:
         aligned = geometry.aligned
@@ -135,9 +145,10 @@ def make_layer(
             if index >= first:
                 yield partial(_paste_faded, paste)
 
-    recolours = config.recolour and spec.domain == "out"
-    colours = replacement.style_colours(keyframes.aligned.frames, after) if recolours else None
-    return Layer(painters, key, colours, makes_room=spec.makes_room)
+    if config.recolour and spec.domain == "out":
+        colours = replacement.style_colours(keyframes.aligned.frames, after)
+        return Layer(painters, key, partial(replacement.map_colours, colours))
+    return Layer(painters, key, makes_room=spec.makes_room)
 
 
 def _bake_scene(

@@ -83,3 +83,9 @@ def style_colours(before: Frames, after: Frames) -> np.ndarray:
     indices = evenly_spaced(len(before), COLOUR_FRAMES)
     old, new = (frames.take(indices)[:, ::4, ::4].reshape(-1, 3).astype(np.float32) for frames in (before, after))
     return np.linalg.lstsq(np.column_stack([old, np.ones(len(old), np.float32)]), new, rcond=None)[0].T
+
+
+def map_colours(colours: np.ndarray, frame: np.ndarray, amount: float) -> np.ndarray:
+    """Apply ``amount`` in [0, 1] of an affine colour map (3, 4) to a frame (H, W, 3) uint8."""
+    matrix = amount * colours + (1 - amount) * np.eye(3, 4)
+    return np.rint(cv2.transform(frame.astype(np.float32), matrix).clip(0, 255)).astype(np.uint8)

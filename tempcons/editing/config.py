@@ -48,6 +48,8 @@ class EditSource:
     own_lips: bool = False  # makes it a surface edit if its file sets no ``layer``
     # Text-driven training changes only the layers from this W+ row on; earlier rows define the person's shape.
     first_layer: int = 0
+    # What compositing adds to a style outside the generator (docs/styles.md).
+    finish: Literal["", "sketch", "pixar", "princess", "elf", "zombie"] = ""
 
     def __post_init__(self) -> None:
         if self.kind not in KINDS:

@@ -118,7 +118,8 @@ def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
         return LayerSpec(kind, surface=part.surface, tinted=part.tinted)
     source = part.source_for(family)
     removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part
-    return LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
+    spec = LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
+    return replace(spec, finish=source.finish, strength=part.strength * source.strength) if source.finish else spec
 
 
 def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLayer:

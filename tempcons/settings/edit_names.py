@@ -41,6 +41,9 @@ SYNONYMS = (
     Synonyms("masculine|male|manly", Request("masculine"), Request("feminine")),
     Synonyms("pixar( style)?", Request("nada_pixar"), Request("nada_pixar", sign=-1)),
     Synonyms("(pencil )?sketch", Request("nada_sketch"), Request("nada_sketch", sign=-1)),
+    Synonyms("(disney )?princess", Request("nada_disney_princess"), Request("nada_disney_princess", sign=-1)),
+    Synonyms("elf|elven", Request("nada_elf"), Request("nada_elf", sign=-1)),
+    Synonyms("zombie", Request("nada_zombie"), Request("nada_zombie", sign=-1)),
 )
 REMOVAL = r"remov(?:e|ed|al|ing)|delete|erase|get rid of|lose|take (?:off|away|out)|shave off|shave(?= \w)"
 NEGATION = re.compile(rf"\b(?:{REMOVAL}|no longer|no|not|without|less|stop|don'?t|neither|off$|gone$)(?![\w'-])")

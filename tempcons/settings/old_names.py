@@ -54,8 +54,6 @@ LEARNED_NOISE = {
 }
 PIVOTAL_TUNING = {"inversion=pti_ffhq": "inversion=pti", r"inversion\.pivotal\.(codes|finest|noise)_": ""}
 OFFICIAL = re.compile("family=.*ffhq|experiment=.*ravdess")  # arguments that choose family=ffhq
-# Looks that the default family has lost, and the nearest that it has.
-LOOKS = {"nada_disney_princess": "nada_pixar", "nada_elf": "nada_pixar", "nada_zombie": "nada_sketch"}
 # Arguments of python -m tempcons.sweep.
 SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
 # Files that recorded how a sweep's job ended, replaced by status.json.
@@ -229,15 +227,6 @@ def _renew(argument: str, renamed: dict[str, str]) -> str:
     choices = CHOICES.get(name.removesuffix(".stack"), {})
     value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
     return "" if is_gone(name) else name + equals + value
-
-
-def nearest_look(edit: dict[str, Any], family: str) -> dict[str, Any]:
-    """Settings of an edit; of a look that the family has lost, those of the nearest, and a line on stderr says so."""
-    name = edit.get("name")
-    if name not in LOOKS or family in edit:
-        return edit
-    print(f"edit={name} needs family=ffhq now; edit={LOOKS[name]} takes its place", file=sys.stderr)
-    return {**edit, "stack": [LOOKS[name]]}
 
 
 def nearest_inversion(inversion: dict[str, Any], family: str, files: Path) -> dict[str, Any]:

@@ -19,7 +19,7 @@ from tempcons.weights.load import LoadedGenerator
 from tempcons.weights.stored import save_generator, saved_generator
 
 DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger", "closed_eyes")
-LOOKS = ("sketch", "pixar")
+LOOKS = ("sketch", "pixar", "disney_princess", "elf", "zombie")
 GENERATOR = "mobilestylegan-ffhq"
 
 

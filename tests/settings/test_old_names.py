@@ -85,13 +85,6 @@ def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
     assert "inversion=joint takes its place" in capsys.readouterr().err
 
 
-def test_a_lost_look_is_the_nearest_one_and_says_so(capsys):
-    near = parsed("edit=nada_elf", "edit.strength=0.5").edit
-    assert (near.name, near.domain, [part.strength for part in near.parts]) == ("nada_pixar", "out", [0.5])
-    assert "edit=nada_pixar takes its place" in capsys.readouterr().err
-    assert parsed("family=ffhq", "edit=nada_elf", "inversion=restyle_psp").edit.name == "nada_elf"
-
-
 @pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
 @pytest.mark.parametrize("command", ["status", "table --csv", "summary", "paper --table 2", "pareto", "report"])
 def test_a_stored_sweep_opens(command, tmp_path, capsys):

@@ -43,7 +43,7 @@ def reshape(frame: np.ndarray, points: np.ndarray, warps: Sequence[Warp], amount
     for warp, centre, side in placed:
         axes = (pose.scale * np.array([side * across, down])).astype(np.float32)
         local = (grid - (centre - [view.left, view.top]).astype(np.float32)) @ np.linalg.inv(axes)
-        weight = np.exp(-((local * local) @ np.array(warp.radius, np.float32) ** -2) ** 1.5)
+        weight = np.exp(-(((local * local) @ np.array(warp.radius, np.float32) ** -2) ** 1.5))
         linear = np.array([[1 / warp.zoom[0] - 1, warp.slant], [0, 1 / warp.zoom[1] - 1]], np.float32)
         offsets += weight[..., None] * ((local @ linear - np.array(warp.shift, np.float32)) @ axes)
     # The warp fades out towards the border, as nothing can be pulled in from beyond the frame.
