@@ -115,13 +115,14 @@ def test_props_move_with_the_head(style):
 
 
 def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
-    """Composite a grey clip of three frames, whose first and last have a face that the generator renders 0 and 250."""
+    """Composite a grey clip of three frames, whose first and last have a face with a dark and a light nose."""
     ids, points = np.arange(3), np.stack([head_at().points] * 2)
     clip = Clip(Frames(np.stack([GREY] * 3)), ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "clip")
     landmarks = np.stack([points[:, indices, :2].mean(1) for indices in FIVE_POINTS], axis=1)
     crops = Frames(np.full((2, 32, 32, 3), 128, np.uint8))
     aligned = Aligned(crops, ids[::2], landmarks, quad_from_landmarks(landmarks), np.ones(2, bool), (), "aligned")
-    after = Frames(np.stack([np.full((32, 32, 3), shade, np.uint8) for shade in (0, 250)]))
+    after = Frames(np.full((2, 32, 32, 3), 100, np.uint8))
+    after.array[:, 15:21, 13:19] = np.array([0, 200])[:, None, None, None]
     edited = replace(tiny_edited("out"), frames=after, frame_ids=aligned.frame_ids)
     source = LayerSource(clip, geometry_of(aligned, points), edited, edited, spec)
     layer = make_layer(source, replace(parsed().stitch, **stitch), small_context(Path()), memory={})
@@ -131,8 +132,13 @@ def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
 def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
     spec, nose = LayerSpec("replacement", "out", finish="pixar"), (SIDE // 2 + SCALE // 2, SIDE // 2)
     frames, filtered = styled_clip(spec, Span()), FINISHES["pixar"].filter_frame(GREY, 256, 1.0)[0, 0]
-    assert [int(frame[nose][0]) for frame in frames.stream()] == [0, filtered[0], 250]
-    assert frames.take(2)[nose][0] == 250  # also when reading starts there
+    first, faceless, last = (frame.astype(int) for frame in frames.stream())
+    np.testing.assert_allclose(
+        [first[nose], faceless[nose], last[nose]] - filtered.astype(int), [[-100] * 3, [0] * 3, [100] * 3], atol=15
+    )
+    np.testing.assert_array_equal(frames.take(2), last)  # also when reading starts there
+    # The generator's skin is darker than the frame around it, and takes on its tone.
+    np.testing.assert_allclose(first[SIDE // 2 + 3 * SCALE // 2, SIDE // 2], filtered, atol=4)
     assert all((frame[0, 0] == filtered).all() for frame in frames.stream())
     np.testing.assert_array_equal(styled_clip(spec, Span(), recolour=False).take(1), GREY)
     np.testing.assert_array_equal(styled_clip(spec, Span(0.06, None, 0)).take(0), GREY)

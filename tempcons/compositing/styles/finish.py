@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
 import cv2
 import numpy as np
@@ -34,18 +35,19 @@ class Finish:
     texture: Filter | None = None  # too fine for the generator, so it is applied to the face as well
     prop: Callable[[np.ndarray, Head, np.ndarray, float], None] | None = None
     warps: tuple[Warp, ...] = ()
+    sharpening: float = 0.8  # of the face, whose lines the generator renders softer than its targets have them
 
     def filter_frame(self, frame: np.ndarray, crop_px: float, strength: float) -> np.ndarray:
         """Return a frame in the style, given the side of the face crop in it."""
         return _filtered(frame, [self.filter, self.texture], crop_px, strength)
 
     def texture_face(self, crop: np.ndarray, crop_px: float, strength: float) -> np.ndarray:
-        """Return a crop from the generator with the texture, which so moves with the head."""
-        if self.texture is None:
-            return crop
+        """Return a crop from the generator, sharpened and with the texture, which thus moves with the head."""
         side = min(round(crop_px), max(len(crop), CROP_PX))
         resized = cv2.resize(crop, (side, side), interpolation=cv2.INTER_AREA if side < len(crop) else cv2.INTER_CUBIC)
-        return _filtered(resized, [self.texture], side, strength)
+        return _filtered(
+            resized, [partial(frame_filters.sharpen, amount=self.sharpening), self.texture], side, strength
+        )
 
     def finish_head(self, frame: np.ndarray, head: Head, strength: float) -> np.ndarray:
         """Return a frame with the style's prop and proportions on a head."""
@@ -65,7 +67,7 @@ def _filtered(frame: np.ndarray, filters: list[Filter | None], crop_px: float, s
 
 
 FINISHES = {
-    "sketch": Finish(frame_filters.pencil, texture=frame_filters.hatch),
+    "sketch": Finish(frame_filters.pencil, texture=frame_filters.hatch, sharpening=1.3),
     "pixar": Finish(
         frame_filters.animated_film,
         warps=(
@@ -98,5 +100,5 @@ FINISHES = {
             Warp(CHIN, (0.6, 0.45), zoom=(0.8, 1), shift=(0, 0.05)),
         ),
     ),
-    "zombie": Finish(frame_filters.pallor, prop=paint_wounds),
+    "zombie": Finish(frame_filters.pallor, prop=paint_wounds, sharpening=0.4),
 }

@@ -51,6 +51,11 @@ def grade(image: np.ndarray, saturation: float, gamma: float, tint: tuple[float,
     return cv2.pow(cv2.transform(image, matrix).clip(1e-6, 1), gamma)
 
 
+def sharpen(image: np.ndarray, unit: float, amount: float) -> np.ndarray:
+    """Apply an unsharp mask."""
+    return cv2.addWeighted(image, 1 + amount, blur(image, 2 * unit), -amount, 0)
+
+
 def bloom(image: np.ndarray, sigma: float, colour: tuple[float, float, float]) -> np.ndarray:
     """Add a coloured glow of ``sigma`` px around bright areas, by screen blending."""
     return image + (1 - image) * cv2.transform(blur(luma(image) ** 2, sigma), np.array(colour)[:, None])

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.blinks import blink_masks
-from tempcons.compositing.image_ops import load_crop
+from tempcons.compositing.image_ops import blur, load_crop, resized
 from tempcons.compositing.keyframes import CropRenderer
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import paste_feathered, paste_poisson
@@ -19,6 +19,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames
 
 Painter = Callable[[np.ndarray, float], np.ndarray]
+MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # grid of the tone correction, and its blur on that grid
 MARGIN = 0.03  # fraction of the crop's side that is stored around the mask, for interpolation
 
 
@@ -32,12 +33,27 @@ def encode_faces(
         render: renders the styled frames, at a higher resolution if the face is large.
     """
     mask, blink_mask = edit_mask(geometry, before, after, spec, config), blink_masks(geometry)
+    finish = FINISHES[spec.finish]
     size = max(after.size[0], min(CROP_PX, round(_crop_px(geometry))))
     for index in range(len(after)):
         blink, opacity = cv2.resize(blink_mask(index), (size, size)), mask(index, size)
         face = cv2.blendLinear(load_crop(after, index, size), render(index, size), blink, 1 - blink)
+        surroundings = finish.filter_frame(geometry.aligned.frames.take(index), after.size[0], spec.strength)
+        face += border_correction(surroundings, face, opacity)
         image = np.dstack([face * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
         yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
+
+
+def border_correction(surroundings: np.ndarray, face: np.ndarray, mask: np.ndarray) -> np.ndarray:
+    """Return the smooth offset (S, S, 3) that gives a face the tone of its surroundings along its mask's border.
+
+    It approximates the membrane of Poisson blending by a normalised convolution, which is steadier over time.
+    """
+    inside = blur(resized(mask, MEMBRANE_PX), 1.5)[..., None]
+    border = (inside * (1 - inside)).clip(0) * inside
+    difference = resized(surroundings.astype(np.float32), MEMBRANE_PX) - resized(face, MEMBRANE_PX)
+    weighted, weights = (blur(values, MEMBRANE_SIGMA) for values in (border * difference, border))
+    return resized(weighted / (weights[..., None] + 1e-4), len(face))
 
 
 def face_painters(
