@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import NamedTuple
 
+import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import ramp
@@ -49,5 +50,6 @@ def reshape(frame: np.ndarray, points: np.ndarray, warps: Sequence[Warp], amount
     # The warp fades out towards the border, as nothing can be pulled in from beyond the frame.
     to_border = np.minimum(grid, np.array(view.size[::-1], np.float32) - 1 - grid)
     offsets *= amount * ramp(to_border, (0, BORDER * pose.scale))
-    result[view.slices] = view.displace(frame[view.slices], offsets)
+    x, y = np.array(view.upsample_maps(offsets)) + np.indices(view.size, np.float32)[::-1]
+    result[view.slices] = cv2.remap(frame[view.slices], x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
     return result
