@@ -241,6 +241,16 @@ siglip-text:
   first_bytes_sha256: 91131164335233b90a6b07e861727d9b5b1b766cc74b3031e28f0de0e81bf359
   sources:
     - https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/41f575766f40e752fdd1383e9565b7f02388c1c4/open_clip_model.safetensors
+siglip-image:
+  what: image half of SigLIP base/16, to check that a text prompt shows; 0.4 GB
+  file: siglip/image.bin
+  when_needed: true
+  skip_bytes: 441121512
+  sha256: 89f07c7d3c2e8915e54b2afbcf73e7a3a845466218c0accd4de805cedd50e48e
+  licence: Apache-2.0
+  page: https://huggingface.co/timm/ViT-B-16-SigLIP
+  sources:
+    - https://huggingface.co/timm/ViT-B-16-SigLIP/resolve/41f575766f40e752fdd1383e9565b7f02388c1c4/open_clip_model.safetensors
 siglip-pieces:
   what: pieces of words that SigLIP reads
   file: siglip/tokenizer.json

@@ -37,6 +37,7 @@ class Entry:
     # "#PATH" at their end takes one file out of an archive
     sources: Sequence[str] = ()
     first_bytes: int | None = None  # only this many leading bytes are needed; None for the whole file
+    skip_bytes: int = 0  # this many leading bytes are left out; ``sha256`` is that of the rest
     when_needed: bool = False  # whether a run that needs the file downloads it automatically
     first_bytes_sha256: str | None = None  # of ``first_bytes`` as they are published, before any conversion
 

@@ -126,8 +126,17 @@ def test_the_needed_bytes_of_a_download_are_checked_by_their_hash(site, entries)
     assert list(changed.path.parent.iterdir()) == [good.path]
 
 
+def test_the_end_of_a_file_comes_from_a_server_or_from_a_local_copy(site, entries, tmp_path):
+    site.files["/both"] = b"text half, image half"
+    (tmp_path / "both").write_bytes(site.files["/both"])
+    tail = {"kind": None, "skip_bytes": 11, "sha256": hashlib.sha256(b"image half").hexdigest()}
+    items = [add(entries, name, f"{site.address}/both", **tail) for name in ("served", "copied")]
+    fetch(["served", f"copied={tmp_path / 'both'}"])
+    assert [item.path.read_bytes() for item in items] == [b"image half"] * 2
+
+
 def test_the_text_model_is_pinned_by_revision_and_hash():
-    for item in map(registry.entry, ("siglip-text", "siglip-pieces")):
+    for item in map(registry.entry, ("siglip-text", "siglip-image", "siglip-pieces")):
         assert len(item.sha256 or item.first_bytes_sha256 or "") == 64
         assert all(re.search("/resolve/[0-9a-f]{40}/", source) for source in item.sources)
 
