@@ -18,6 +18,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager, nullcontext
 from itertools import cycle, islice
 from pathlib import Path
@@ -127,7 +128,9 @@ def main(arguments: Sequence[str] | None = None) -> None:
     with TemporaryDirectory() as scratch, one_core_busy() if options.busy else nullcontext():
         checkouts, settings = {"now": ROOT}, options.settings
         if options.clip:
-            clip = long_clip(options.clip, options.frames, options.height, Path(scratch, "clip.mp4"))
+            with ProcessPoolExecutor(1) as other_process:  # a child's peak memory would include this one's
+                arguments_of_clip = options.clip, options.frames, options.height, Path(scratch, "clip.mp4")
+                clip = other_process.submit(long_clip, *arguments_of_clip).result()
             settings = [f"clip.path={clip}", *settings]
         if options.apply:
             return print(timed_filter(options.apply, settings, options.runs).round(2).to_markdown())
