@@ -13,6 +13,7 @@ import numpy as np
 
 from tempcons.compositing.composite import composite
 from tempcons.compositing.layers import Layer, LayerSource, make_layer
+from tempcons.compositing.retouch import make_retouch_layer
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
@@ -69,7 +70,7 @@ class EditedPerson(NamedTuple):
     clip: Clip
     layers: list[Layer]  # from the bottom to the top
     keyframes: Rendered  # of the lowest layer that the user asked for
-    sources: list[LayerSource]  # the inputs of each layer
+    sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
 
 
 def invert_person(config: Config, clip: Clip, context: Context) -> Person:
@@ -106,18 +107,29 @@ def edit_person(
     Raises:
         TempconsError: the edit can't be applied to this face.
     """
-    layers, keyframes, sources = [], [], []
-    for planned in plan_layers(edit, stitch, person.probe):
+    plan = plan_layers(edit, stitch, person.probe)
+    layers, keyframes = [], []
+    sources: list[LayerSource | None] = []
+    for planned in plan:
+        if planned.spec.retouch is not None:
+            layers.append(make_retouch_layer(planned.spec.retouch, person.clip, person.geometry))
+            sources.append(None)
+            continue
         rendered = render(planned)
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick, memory))
-        keyframes.append(rendered)
         sources.append(source)
-    main = next(candidate for candidate, layer in zip(keyframes, layers, strict=True) if not layer.makes_room)
+        keyframes += [] if planned.spec.makes_room else [rendered]
+    main = (
+        keyframes[0] if keyframes else render(plan[0])
+    )  # of retouches alone, the report shows the generator's version
     return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main, sources)
 
 
-def without_phases(edited: EditedPerson, config: Config, background: Clip, context: Context) -> Clip:
+def without_phases(edited: EditedPerson, person: Person, config: Config, background: Clip, context: Context) -> Clip:
     """Composite the ablation of an edit: the same keyframes, with layers baked from their direct edit."""
-    layers = [make_layer(replace(source, last=source.edited), config.stitch, context) for source in edited.sources]
-    return composite(background, edited.sources[0].geometry.aligned.frame_ids, layers, config.edit.span)
+    layers = [
+        layer if source is None else make_layer(replace(source, last=source.edited), config.stitch, context)
+        for layer, source in zip(edited.layers, edited.sources, strict=True)
+    ]
+    return composite(background, person.aligned.frame_ids, layers, config.edit.span)

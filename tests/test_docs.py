@@ -114,8 +114,6 @@ def test_source_files_exist(page):
     known = [*(path.as_posix() for path in source_files()), *(f"/{path}" for path in examples)]
     known.append("/conf/local/default.yaml")  # optional
     missing = [path for path in paths if not any(file.endswith(f"/{path}") for file in known)]
-    if missing == ["tempcons/edit_names.py"]:
-        pytest.xfail("words.md has the old path of tempcons/settings/edit_names.py")
     assert missing == []
 
 

@@ -8,6 +8,7 @@ import pytest
 import torch
 from composed import parsed
 
+from tempcons.api import compose
 from tempcons.app.editor import FrameEditor
 from tempcons.app.sliders import edit_of
 from tempcons.cache import Cache
@@ -16,10 +17,12 @@ from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.choice import count_people
 from tempcons.faces.geometry import estimate_geometry
+from tempcons.faces.raster import silhouette
 from tempcons.family import load_family
 from tempcons.frames import Frames
 from tempcons.metrics.delivered import FaceScorer
-from tempcons.person import invert_person
+from tempcons.person import edit_person, invert_person
+from tempcons.stages import prompt_check
 from tempcons.stages.people import composite_person
 from tempcons.video.clip import read_clip
 
@@ -98,3 +101,38 @@ def test_editing_all_faces_fails_on_a_clip_without_faces(person, context):
     empty = replace(person.clip, frames=Frames(np.zeros((len(person.clip.frames), 64, 64, 3), np.uint8)), key="empty")
     with pytest.raises(InputError, match="no face in any frame"):
         count_people(empty, parsed("align.face=all").align, context)
+
+
+def test_a_prompt_about_the_hairs_colour_changes_no_face(person, context):
+    config = replace(compose("edit=blue hair"), phase="direct")
+    edited = edit_person(person, config.edit, config.stitch, lambda layer: None, person.clip, context)
+    change = edited.clip.frames.take(0).astype(np.float32) - person.clip.frames.take(0)
+    face = silhouette(person.geometry.points[0], change.shape[:2]) > 0.5
+    assert np.abs(change[face]).mean() < 2 and (change[..., 2] - change[..., 0] > 40).sum() > 0.2 * face.sum()
+
+
+@pytest.mark.parametrize(
+    ("prompt", "measured", "strength", "warning"),
+    [
+        ("a goatee", (0.3, 0.9), 1.0, ""),
+        ("a goatee", (0.3, 0.4), 1.2, ""),
+        ("curly hair", (0.3, 0.2), 1.0, ""),
+        ("a parrot", (0.02, 0.4), 1.0, "may not show on this person"),
+    ],
+)
+def test_a_weak_prompt_is_strengthened_and_one_that_does_not_show_is_named(
+    person, context, monkeypatch, caplog, prompt, measured, strength, warning
+):
+    monkeypatch.setattr(prompt_check, "fetch_packaged", lambda names: None)
+    monkeypatch.setattr(prompt_check, "measure_change", lambda *_: measured)
+    checked = prompt_check.check_prompts(compose(f"edit={prompt}"), person, context)
+    assert checked.edit.parts[0].strength == strength
+    assert [warning in record.message for record in caplog.records if record.levelname == "WARNING"] == [True] * bool(
+        warning
+    )
+
+
+def test_long_hair_is_not_made_bald(person, context, monkeypatch, caplog):
+    monkeypatch.setattr(prompt_check, "hair_below_eyes", lambda head: 1.0)
+    assert prompt_check.check_prompts(compose("edit=a bald man"), person, context).edit.parts[0].strength == 0
+    assert "is left out" in caplog.text

@@ -3,5 +3,6 @@ name: angry
 description: lowered brows and a tight mouth
 layer: surface
 surface: {keep_tone: true}
+retouch: [{kind: angry}]
 mobile: {kind: direction, weights: angry, strength: 1.3}
 ffhq: {kind: mapper, weights: styleclip-angry, strength: 0.1}

@@ -1,7 +1,8 @@
-# What a text says, at once and without training: python train.py "edit=a man with a mustache" (docs/words.md).
+# What a text says, at once and without training: python train.py "edit=red hair" (docs/words.md).
 name: ${.target}
-description: what a text says, such as edit="a man with a mustache"
+description: what a text says, such as edit="red hair"
 layer: auto
+check_result: true  # test on one frame whether it shows, and adapt the strength
 source: a person  # what edit.target is compared with
 target: a man with a mustache
 mobile: {kind: words, part: head}

@@ -21,7 +21,7 @@ from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh,
 from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
-from tempcons.settings.surface import SurfaceConfig
+from tempcons.settings.surface import SurfaceConfig, SurfaceRegion
 
 log = logging.getLogger(__name__)
 
@@ -35,6 +35,13 @@ SHADOW_RAMP = 0.2, 0.6  # ramp of log darkness relative to the skin, over which 
 # outline fades out. Farther out it would lie on the background.
 SIDE_FADE = 0.18, 0.28
 OTHER_VIEW_WEIGHT = 0.6  # weight of the other keyframes' detail relative to the best keyframe's
+# Regions as ellipses in head coordinates, mirrored about the nose: centre x and y, half width and half height.
+REGION_ELLIPSES = {
+    "beard": (0.0, 1.55, 1.7, 0.9),
+    "moustache": (0.0, 0.92, 0.6, 0.2),
+    "lips": (0.0, 1.08, 0.5, 0.24),
+    "eyes": (0.53, -0.17, 0.45, 0.3),
+}
 
 
 class UnwrappedView(NamedTuple):
@@ -61,11 +68,22 @@ def bake_surface(keyframes: Keyframes, config: SurfaceConfig) -> Surface:
         change -= np.median(change[_chart_regions().upper_face], axis=0)
     if is_monochrome(geometry.aligned.frames.take(0)):
         change = np.repeat(gray(change)[..., None], 3, axis=2)
-    ratio = np.exp(change * _chart_regions().extent[..., None])
+    extent = _chart_regions().extent
     before, after = np.stack(meshes, axis=1)
     displacement = fit_displacement(geometry.points, before, after, quality)
-    scaled = displacement.scaled(config.displacement)
+    if config.region != "face":
+        inside = _region_weights(config.region)
+        displacement = displacement.confined(inside[: mesh.POINTS])
+        extent = extent * blur(_chart_raster().interpolate(inside[:, None])[..., 0], DETAIL_SIGMA)
+    ratio, scaled = np.exp(change * extent[..., None]), displacement.scaled(config.displacement)
     return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0) * shading, scaled)
+
+
+def _region_weights(region: SurfaceRegion) -> np.ndarray:
+    """Return a weight (N,) in [0, 1] for each point of the template and its rings: 1 inside a region."""
+    x, y = np.abs(append_rings(load_template().shape)[:, 0]), append_rings(load_template().shape)[:, 1]
+    centre_x, centre_y, half_width, half_height = REGION_ELLIPSES[region]
+    return 1 - ramp(np.hypot((x - centre_x) / half_width, (y - centre_y) / half_height), (1.0, 1.3))
 
 
 def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:

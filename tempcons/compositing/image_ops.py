@@ -79,6 +79,19 @@ def guided_filter(guide: np.ndarray, mask: np.ndarray, radius: float, eps: float
     return cv2.blur(cv2.merge([slope_r, slope_g, slope_b]), window), cv2.blur(offset, window)
 
 
+def fill_holes(image: np.ndarray, known: np.ndarray) -> np.ndarray:
+    """Fill an image (H, W, 3) float32 smoothly from where a weight (H, W) in [0, 1] says that it is known.
+
+    Source: the pull-push algorithm of Gortler et al., "The Lumigraph", 1996.
+    """
+    weights = known[..., None]
+    if min(known.shape) < 3:
+        return np.broadcast_to((image * weights).sum((0, 1)) / (known.sum() + 1e-9), image.shape).astype(np.float32)
+    total, weight = cv2.pyrDown(image * weights), cv2.pyrDown(known)
+    coarse = fill_holes(total / (weight[..., None] + np.float32(1e-9)), np.minimum(2 * weight, 1))
+    return weights * image + (1 - weights) * cv2.pyrUp(coarse, dstsize=known.shape[::-1])
+
+
 def smoothstep(x: np.ndarray) -> np.ndarray:
     """Return 0 below 0, 1 above 1, and a smooth transition in between."""
     x = np.clip(x, 0, 1)

@@ -177,14 +177,15 @@ def _mesh_painters(
     start = next(number for number, scene in enumerate(scenes) if first in scene)
     for scene, data in zip(scenes[start:], entries(start), strict=True):
         baked = kind.from_bytes(data)
-        yield from (partial(_paint_mesh_layer, baked, geometry, index) for index in scene if index >= first)
+        yield from (partial(paint_mesh_layer, baked, geometry, index) for index in scene if index >= first)
 
 
 def _read_baked(kind: type[Surface] | type[Glasses], entries: EntryReader, scene: int) -> MeshLayer:
     return kind.from_bytes(next(entries(scene)))
 
 
-def _paint_mesh_layer(layer: MeshLayer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:
+def paint_mesh_layer(layer: MeshLayer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:
+    """Return a frame (H, W, 3) uint8 with a layer on the head of the aligned frame ``index``."""
     buffer = RgbBuffer(frame)
     layer.paint(geometry.head(index), buffer, amount)
     return buffer.pixels

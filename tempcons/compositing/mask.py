@@ -11,6 +11,7 @@ from tempcons.compositing.regions import (
     Region,
     dilated,
     jaw_surround_mask,
+    lower_face_mask,
     occlusion_mask,
     region_mask,
     snap_to_edges,
@@ -42,7 +43,12 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
     region: Region = config.region
     if config.region == "face" and config.tuning is None:
         region = spec.part
-        if spec.domain == "in" and region == "head" and recolours_long_hair(geometry, before, after):
+        if (
+            spec.domain == "in"
+            and region == "head"
+            and spec.spares != "face"
+            and recolours_long_hair(geometry, before, after)
+        ):
             region = "face"
     is_face = spec.domain == "in" and region == "face"
     outlines = jaw_reference_frames(geometry, before, after) if is_face else [geometry.aligned.frames, after]
@@ -51,6 +57,10 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         # The generator would turn a hat into hair.
         keeps_hat = spec.domain == "in" and (config.region, region) == ("face", "head") and geometry.wears(index, "hat")
         opacity = blend_mask(geometry, outlines, "below hat" if keeps_hat else region, config, index, size)
+        if spec.spares == "face":
+            opacity = opacity * (1 - soften(region_mask(geometry, index, size, "features"), JAW_MARGIN))
+        elif spec.spares == "upper_face":
+            opacity = opacity * lower_face_mask(geometry, index, size)
         return opacity * (1 - occlusion_mask(geometry, index, size))
 
     return mask

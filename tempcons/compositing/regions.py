@@ -12,12 +12,14 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 
-Region = Literal["crop", "head", "face", "below hat", "jaw", "eyes", "both eyes"]
+Region = Literal["crop", "head", "face", "below hat", "features", "jaw", "eyes", "both eyes"]
 
 FOREHEAD = 0.2  # eye distances above the mesh, which ends below the hairline
 EYE_BAND = -0.55, 0.7  # vertical extent of the region "eyes", in eye distances
 EAR_OFFSET = np.array([0.55, 0, 0.8])  # offset from that band out and back to the ears, in eye distances
 HAT_BRIM_Y, EAR_Y = -0.65, 0.3  # eye distances below the eyes at which a hat ends, and the jaw begins
+BROWS_Y = -0.45  # the same for the top of the brows
+NOSE_BASE = 2  # index of the mesh point between the nostrils
 JAW_DILATION, LID_DILATION = 0.07, 0.012
 HAIR_SCALE = 1.2, 1.33  # width and height of the head with its hair, relative to the face
 SNAP_RADIUS = 0.06  # how far a mask's border may move to meet an edge
@@ -39,13 +41,23 @@ def region_mask(geometry: Geometry, index: int, size: int, region: Region) -> np
         band = pose.to_head(points[(EYE_BAND[0] < height) & (height < EYE_BAND[1])])
         ears = band + EAR_OFFSET * np.column_stack([np.sign(band[:, 0]), np.ones((len(band), 2))])
         return silhouette(pose.to_image(np.concatenate([band, band * [1.35, 1, 0] - [0, 0, 0.4], ears])), grid) > 0.5
-    if region == "below hat":
-        return silhouette(points[height > HAT_BRIM_Y], grid) > 0.5
+    if region in ("below hat", "features"):
+        return silhouette(points[height > (HAT_BRIM_Y if region == "below hat" else BROWS_Y)], grid) > 0.5
     if region == "jaw":
         return dilated(silhouette(points[height > EAR_Y + 0.25], grid) > 0.5, JAW_DILATION)
     forehead = points[height < HAT_BRIM_Y] - FOREHEAD * pose.scale * pose.rotation[:, 1]
     face = silhouette(np.concatenate([points, forehead]), grid) > 0.5
     return extend_to_hair(face) if region == "head" else face
+
+
+def lower_face_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
+    """Return a mask (size, size) that rises from 0 at the tip of the nose to 1 above the lips and beyond."""
+    points = geometry.in_crop(index, size)
+    nose, lip = points[[NOSE_BASE, mesh.OUTER_LIPS[5]], :2]
+    down = points[mesh.CHIN, :2] - points[mesh.FOREHEAD, :2]
+    rows, columns = np.indices((size, size), np.float32)
+    below = ((columns - nose[0]) * down[0] + (rows - nose[1]) * down[1]) / max(float((lip - nose) @ down), 1e-6)
+    return ramp(below.astype(np.float32), (-0.6, 0.4))
 
 
 def occlusion_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from tempcons.errors import ConfigError, check_number
+from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
 
 
@@ -57,7 +58,7 @@ class StitchConfig:
             raise ConfigError("config", finding, "set stitch.detail=false, or leave stitch.tuning unset")
 
 
-LayerKind = Literal["surface", "accessory", "replacement"]
+LayerKind = Literal["surface", "accessory", "replacement", "retouch"]
 
 
 @dataclass(frozen=True)
@@ -68,8 +69,10 @@ class LayerSpec:
     domain: Literal["in", "out"] = "in"
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     tinted: bool = False  # an accessory has dark lenses
+    retouch: Retouch | None = None  # of a retouch, which doesn't use the generator's images
     # Only for a replacement:
     part: Literal["eyes", "face", "head"] = "face"  # the part of the head that it changes
+    spares: Literal["face", "upper_face"] | None = None  # what stays the source's, within that part
     spares_eyes: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
     makes_room: bool = False  # clears the way for new glasses, so it applies only in scenes where some are worn

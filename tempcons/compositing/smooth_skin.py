@@ -66,16 +66,18 @@ class SmoothSkin:
         skin = _skin_mask(head, grid, hull, small)
         # Normalised convolution, so that brows, lips and hair don't bleed into the skin.
         weights = cv2.merge([skin + np.float32(1e-3)] * 3)
-        total = blur(weights, BLEMISH_SIGMA * unit)
-        base = blur(small * weights, BLEMISH_SIGMA * unit) / total
-        base += blur((small - base) * weights, BLEMISH_SIGMA * unit) / total  # Tukey's twicing keeps the nose's relief
+        depth = max(self.strength, 1)  # deeper wrinkles are wider, and have more contrast
+        sigma = BLEMISH_SIGMA * unit * depth**0.6
+        total = blur(weights, sigma)
+        base = blur(small * weights, sigma) / total
+        base += blur((small - base) * weights, sigma) / total  # Tukey's twicing keeps the nose's relief
         detail = source - grid.upsample(base)
         pores = cv2.subtract(source, blur(source, max(PORE_SIGMA * scale, 0.6)))
         edges, strands = (
             np.sqrt(blur(grid.downsample(gray(band) ** 2), window * unit)) / (gray(base).clip(0) + 2 * DARK)
             for band, window in ((detail, CONTRAST_SIGMA), (pores, 2 * CONTRAST_SIGMA))
         )
-        is_flat = 1 - ramp(edges / max(self.strength, 1) ** 0.5, CONTRAST_RAMP)
+        is_flat = 1 - ramp(edges / depth, CONTRAST_RAMP)
         beard = blur(_beard_mask(head, grid), BLEMISH_SIGMA * unit)
         bare = skin * is_flat * (1 - beard) + np.float32(1e-6)
         noise = max(float(np.average(strands, weights=bare)), MIN_NOISE)

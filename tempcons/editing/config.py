@@ -16,6 +16,7 @@ from tempcons.settings.cli import CONF
 from tempcons.settings.edit_names import Request, resolve
 from tempcons.settings.prompts import check_length
 from tempcons.settings.quoting import is_description
+from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
@@ -98,13 +99,16 @@ class EditConfig:
     threshold: float = 0.1  # style channels that are less relevant to the prompt are left unchanged
     training: TextTrainingConfig | None = None
     stack: list[EditConfig] = field(default_factory=list)  # if set, these edits are applied in order instead
-    # How the edit is composited. "auto" is a surface, unless ``target`` names hair, headwear, eyes or teeth. None is an
+    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.planning.prompts`). None is an
     # accessory if the edit adds glasses, and otherwise a replacement.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     # Overrides ``layer`` when the strength is negative.
     reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     tinted: bool = False  # force dark lenses, since the generator's can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
+    check_result: bool = False  # test on one frame whether ``target`` shows, and adapt the strength
+    spares: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is
+    retouch: list[Retouch] = field(default_factory=list)  # added to the generator's edit, at a positive strength
     span: Span = field(default_factory=Span)  # when the edit is visible in the video; a stack has one span
 
     def __post_init__(self) -> None:

@@ -20,6 +20,7 @@ from tempcons.family import Records
 from tempcons.networks.siglip import LENGTH, UNKNOWN, segment, text_features, tokenize
 from tempcons.settings.edit_names import has_negation
 from tempcons.settings.prompts import check_characters, check_length, unknown_to_tokenizer
+from tempcons.settings.retouch import retouch_for_prompt
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 from tempcons.weights.fetch import fetch_packaged
@@ -86,7 +87,7 @@ def log_prompts(edit: EditConfig, family: str) -> None:
         # A token has at least one character, and each word adds at most one more token.
         if 2 * len(part.target) >= LENGTH and len(segment(part.target, vocabulary())) >= LENGTH:
             log.warning("edit: the text model reads only the first %d tokens of the text, about 50 words", LENGTH - 1)
-        if not is_renderable(part):
+        if not part.check_result and not is_renderable(part):  # else the result itself is checked
             argument = shlex.quote(f"edit.target={part.target}")
             log.warning(
                 "edit: the generator can hardly show %r on a face; edit=nada_text %s trains it as a style",
@@ -97,7 +98,7 @@ def log_prompts(edit: EditConfig, family: str) -> None:
 
 def is_renderable(part: EditConfig) -> bool:
     """Return whether the generator's faces can show a prompt. Named edits always can be shown."""
-    if not part.target:
+    if not part.target or (part.layer == "auto" and part.strength > 0 and retouch_for_prompt(part.target)):
         return True
     text = text_change(part.source, part.target)
     is_in_face_space = (text @ LinearTextModel().axes).norm() >= MIN_FACE_FRACTION * text.norm()

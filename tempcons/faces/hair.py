@@ -24,6 +24,7 @@ DROP = 0.8  # eye distances by which the wide crop lies lower than the head crop
 CERTAIN = 0.8  # probability from which the parser's hair is a sample of its colour
 CONNECTED = 0.25  # probability down to which hair continues from the scalp
 MIN_AREA = 0.25  # square eye distances of certain hair; with less the person is bald
+MIN_HEADWEAR_AREA = 1.5  # the parser is also unsure of a thin fringe of hair
 MIN_CONFIDENCE = 0.6  # mean probability; it was 0.61 to 0.83 on twelve people's hair, and 0.48 and 0.57 on headwear
 BINS, RANGES = (16, 20, 20), ((-3.2, 1.6), (-0.8, 1.2), (-1.2, 0.8))  # of log brightness, red/green and blue/green
 BLACK = 10.0  # intensity that is added before a logarithm
@@ -58,8 +59,13 @@ class HairCrop:
     @property
     def shows_hair(self) -> bool:
         """Whether there is enough certain hair to learn its colour from, and it doesn't look like headwear."""
-        area = (self.probability > CERTAIN).sum() / (SIZE / (2 * HALF_SIDE)) ** 2
-        return bool(area > MIN_AREA and self.probability[self.probability > CONNECTED].mean() > MIN_CONFIDENCE)
+        return _area(self.probability > CERTAIN) > MIN_AREA and not self.is_covered
+
+    @property
+    def is_covered(self) -> bool:
+        """Whether the parser marks much as hair without being sure of it, as it does on hats and headscarves."""
+        marked = self.probability > CONNECTED
+        return bool(_area(marked) > MIN_HEADWEAR_AREA and self.probability[marked].mean() < MIN_CONFIDENCE)
 
     def colour_odds(self) -> np.ndarray:
         """Return the log odds, for each of the ``BINS``, that a colour is hair rather than what surrounds it."""
@@ -77,10 +83,20 @@ class HairCrop:
         return odds / (1 + odds)
 
 
+def hair_below_eyes(head: Head) -> float:
+    """Return the area of hair in the lower half of the head crop, in square eye distances."""
+    return _area(head.masks.hair[MASK_PX // 2 :] > 0.5)
+
+
+def _area(mask: np.ndarray) -> float:
+    """Return the area of a mask at the parser's scale, in square eye distances."""
+    return float(mask.sum() * (2 * HALF_SIDE / SIZE) ** 2)
+
+
 def _read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     """Return the pixels (SIZE, SIZE, 3) at an upright quad, and a mask (SIZE, SIZE) of those inside the frame."""
     size = np.array(frame.size[::-1])
-    step = int(np.clip(round(side_px(quad) / SIZE), 1, size.min()))
+    step = int(np.clip(np.rint(side_px(quad) / SIZE), 1, size.min()))
     low = quad.min(0).clip(0, size - step).astype(int)
     high = np.ceil(quad.max(0)).clip(low + step, size).astype(int)
     image = frame.read((slice(low[1], high[1]), slice(low[0], high[0])), step)

@@ -1,7 +1,6 @@
 """Plan which layers an edit, or a stack of edits, is composited as."""
 
 import logging
-import re
 from dataclasses import astuple, dataclass, field, replace
 from itertools import groupby
 from math import ceil, copysign
@@ -15,19 +14,15 @@ from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
 from tempcons.planning.eyes import spares_eyes
+from tempcons.planning.prompts import BALD, EYES_ONLY, NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
 from tempcons.results import Part
+from tempcons.settings.retouch import Retouch, retouch_for_prompt
 
 log = logging.getLogger(__name__)
 
-LAYER_ORDER = "replacement", "surface", "accessory"  # from the bottom to the top
-# Prompts that a surface can't show. A measurement can't replace this list, because every prompt changes the generator's
-# hair and background by a similar amount.
-NEEDS_REPLACEMENT = re.compile(
-    r"\b(hair\w*|bald\w*|bangs|fringe|curl\w*|braid\w*|afro|\w*locks|locs|ponytail|wig|blonde?|brunette|redhead"
-    r"|hat|cap|beanie|hood|helmet|\w*scarf|\w*glasses|ears?|earrings?|eyes?|wink\w*"
-    r"|teeth|tongue|open mouth|surprised)\b",
-    re.IGNORECASE,
-)
+# From the bottom to the top. What moves the face comes after what colours it, so that the colours move along.
+LAYER_ORDER = "replacement", "scalp", "hair", "smooth", "lipstick", "surface", "angry", "surprised", "accessory"
+MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
 
 
 class PlannedLayer(NamedTuple):
@@ -62,11 +57,20 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         ]
     layers = []
     for part in (part for part in edit.parts if part.strength):
+        if part.layer == "auto" and part.strength > 0 and (dye := retouch_for_prompt(part.target)):
+            layers.append(_plan_retouch(part, dye))
+            continue
+        layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
         kind = _layer_kind(part, family)
         has_region = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
         spec = _layer_spec(part, "replacement" if has_region else kind, family)
         if spec.kind == "replacement" and not spec.removes_glasses:
-            spec = replace(spec, spares_eyes=probe.spares_eyes(part))
+            is_hair = part.layer == "auto" and is_about_hair_only(part.target)
+            spec = replace(spec, spares="face" if is_hair else part.spares, spares_eyes=probe.spares_eyes(part))
+            if part.layer == "auto" and EYES_ONLY.fullmatch(part.target):
+                spec = replace(spec, part="eyes")
+            if is_hair and part.strength > 0 and BALD.search(part.target):
+                layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))
     if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
         log.warning("edit: the stack adds several pairs of glasses; only the last one is used")
@@ -85,7 +89,8 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
 
     def merge_key(layer: PlannedLayer) -> tuple:
         spec = layer.spec
-        return LAYER_ORDER.index(spec.kind), not spec.removes_glasses, astuple(spec.surface)
+        order = LAYER_ORDER.index(spec.retouch.kind if spec.retouch else spec.kind)
+        return order, not spec.removes_glasses, astuple(spec.surface), repr(spec.retouch)
 
     merged = [
         _merge_layers(list(compatible), edit) for _, compatible in groupby(sorted(layers, key=merge_key), merge_key)
@@ -102,6 +107,11 @@ def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
             log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
 
 
+def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
+    strength = min(part.strength * retouch.strength, MAX_RETOUCH_STRENGTH)
+    return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
+
+
 def _layer_kind(part: EditConfig, family: str) -> LayerKind:
     source = part.source_for(family)
     requested = (part.reversed_layer if part.strength < 0 else None) or part.layer
@@ -115,7 +125,8 @@ def _layer_kind(part: EditConfig, family: str) -> LayerKind:
 
 def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
     if kind != "replacement":
-        return LayerSpec(kind, surface=part.surface, tinted=part.tinted)
+        surface = surface_for_prompt(part.target, part.surface) if part.layer == "auto" else part.surface
+        return LayerSpec(kind, surface=surface, tinted=part.tinted)
     source = part.source_for(family)
     removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part
     spec = LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
@@ -127,6 +138,7 @@ def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLaye
     spec = replace(
         specs[0],
         part=max((spec.part for spec in specs), key=get_args(Part).index),
+        spares=specs[0].spares if all(spec.spares == specs[0].spares for spec in specs) else None,
         spares_eyes=all(spec.spares_eyes for spec in specs),
         removes_glasses=all(spec.removes_glasses for spec in specs),
     )

@@ -1,8 +1,11 @@
 """The settings ``edit.surface``, which an edit carries and compositing reads."""
 
 from dataclasses import dataclass
+from typing import Literal
 
 from tempcons.errors import check_number
+
+SurfaceRegion = Literal["face", "beard", "moustache", "lips", "eyes"]
 
 
 @dataclass(frozen=True)
@@ -12,6 +15,7 @@ class SurfaceConfig:
     displacement: float = 1.0  # factor for the change of shape; 0 keeps the person's own shape
     contrast: float = 1.0  # factor for added structure, such as wrinkles
     keep_tone: bool = False  # leave out the edit's change of the overall skin colour
+    region: SurfaceRegion = "face"  # nothing changes outside it; "eyes" includes lids and brows
 
     def __post_init__(self) -> None:
         check_number("edit.surface.displacement", self.displacement, 0)

@@ -73,5 +73,5 @@ def measured_part(rendered: Rendered, config: Config) -> Rendered:
     measured = measured_range(rendered.edited, config)
     if len(measured) == len(rendered.edited.frame_ids):
         return rendered
-    phases = rendered.phases | {"phase2": rendered.phases["phase2"].select(measured)}
+    phases = {name: phase.select(measured) if name == "phase2" else phase for name, phase in rendered.phases.items()}
     return Rendered(rendered.edited.excerpt(measured), phases)

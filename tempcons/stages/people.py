@@ -16,6 +16,7 @@ from tempcons.results import Clip
 from tempcons.stages.job import Job
 from tempcons.stages.keyframes import keyframe_indices, render_keyframes
 from tempcons.stages.long_clip import for_excerpt
+from tempcons.stages.prompt_check import check_prompts
 
 log = logging.getLogger(__name__)
 
@@ -55,6 +56,7 @@ def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], jo
         indices = np.arange(len(person.latents.codes))
         return PersonEdit(config, person, render_keyframes(person, config.edit, indices, config, job.context), None)
     context = job.context.without_logging() if earlier else job.context
+    config = check_prompts(config, person, context.without_logging())
     result = composite_person(config, person, composited_clip(earlier, job), context)
     return PersonEdit(config, person, result.keyframes, result)
 
@@ -73,6 +75,9 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
         is_logged = not has_logged and not layer.spec.makes_room  # a run has one set of training curves
         has_logged |= is_logged
         indices = keyframe_indices(person, layer.spec, config)
+        if layer.spec.retouch is not None:
+            log.info("edit: %s is a retouch, which needs no phases; tempcons apply is faster", layer.edit.name)
+            return render_keyframes(person, layer.edit, indices, replace(config, phase="direct"), context)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
         return render_keyframes(
             person, layer.edit, indices, config, context if is_logged else context.without_logging()

@@ -66,5 +66,5 @@ def test_the_length_of_a_change_is_capped():
 )
 def test_a_prompt_that_faces_cannot_show_gets_a_warning(text, off_face, is_renderable, monkeypatch, caplog):
     monkeypatch.setattr(words, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, off_face]))
-    words.log_prompts(parsed("edit=words", f"edit.target='{text}'").edit, "mobile")
+    words.log_prompts(parsed("edit=words", f"edit.target='{text}'", "edit.check_result=false").edit, "mobile")
     assert ("edit=nada_text 'edit.target=" in caplog.text) != is_renderable

@@ -25,7 +25,10 @@ def plan(*settings, worn=(False, False, False)):
     ("stack", "layers"),
     [
         ("eyeglasses,smile", [("smile", "surface"), ("eyeglasses", "accessory")]),
-        ("smile,angry,beard_off", [("beard_off", "replacement"), ("smile+angry", "surface")]),
+        ("smile,angry,beard_off", [("beard_off", "replacement"), ("smile+angry", "surface"), ("angry", "retouch")]),
+        ("eyeglasses,older", [("older", "retouch"), ("older", "surface"), ("eyeglasses", "accessory")]),
+        ("blond hair,red lipstick", [("blond hair", "retouch"), ("red lipstick", "retouch")]),
+        ("a bald man", [("a bald man", "replacement"), ("a bald man", "retouch")]),
         ("eyeglasses,sunglasses", [("sunglasses", "accessory")]),
         ("eyeglasses:-1", [("eyeglasses", "replacement")]),
         ("smile,nada_sketch", [("nada_sketch+smile", "replacement")]),
@@ -43,7 +46,7 @@ def test_worn_glasses_are_removed_before_new_ones_are_added():
 
 
 def test_a_text_is_a_surface_only_if_it_stays_on_the_skin():
-    assert [plan("edit=words", f"edit.target={text}")[0][1] for text in ("red lipstick", "blond hair")] == [
+    assert [plan("edit=words", f"edit.target={text}")[0][1] for text in ("full lips", "curly hair")] == [
         "surface",
         "replacement",
     ]

@@ -1,0 +1,51 @@
+"""What a text prompt is taken to be about."""
+
+import pytest
+
+from tempcons.errors import ConfigError
+from tempcons.planning.prompts import NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
+from tempcons.settings.retouch import Retouch, retouch_for_prompt
+from tempcons.settings.surface import SurfaceConfig
+
+
+@pytest.mark.parametrize(
+    ("text", "retouch"),
+    [
+        ("blond hair", Retouch("hair", colour="blond")),
+        ("A woman with dark red hair.", Retouch("hair", colour="dark red")),
+        ("dye her hair blue", Retouch("hair", colour="blue")),
+        ("a redhead", Retouch("hair", colour="red")),
+        ("red lipstick", Retouch("lipstick", colour="red")),
+        ("lipstick", Retouch("lipstick")),
+        ("curly hair", None),
+        ("long blond hair", None),
+        ("full lips", None),
+    ],
+)
+def test_a_colour_of_hair_or_lips_needs_no_generator(text, retouch):
+    assert retouch_for_prompt(text) == retouch
+
+
+def test_a_retouch_refuses_an_unknown_colour():
+    with pytest.raises(ConfigError, match="not a colour for hair"):
+        Retouch("hair", colour="curly")
+
+
+@pytest.mark.parametrize(
+    ("text", "region", "keep_tone"),
+    [
+        ("a man with a mustache", "moustache", True),
+        ("facial hair", "beard", True),
+        ("eye shadow", "eyes", True),
+        ("thick eyebrows and full lips", "face", True),
+        ("a tanned person", "face", False),
+    ],
+)
+def test_a_surface_stays_in_the_region_that_its_prompt_names(text, region, keep_tone):
+    assert not NEEDS_REPLACEMENT.search(text)
+    assert surface_for_prompt(text, SurfaceConfig()) == SurfaceConfig(region=region, keep_tone=keep_tone)
+
+
+def test_only_a_prompt_about_nothing_but_hair_spares_the_face():
+    assert all(map(is_about_hair_only, ["a bald man", "long curly hair", "a person with a hat"]))
+    assert not any(map(is_about_hair_only, ["an old man with long hair", "a woman", "facial hair"]))
