@@ -7,7 +7,7 @@ Both terms scale with the frame's own light. The eyes and the inside of the mout
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 import cv2
@@ -145,6 +145,9 @@ class Surface:
         if min(view.size) < 4:
             return
         grid = view.coarse(scale)
+        # A change of shape comes with little more than shading, so on a large face half the resolution is enough.
+        step = 2 if offsets.any() and grid.step >= 3 else 1
+        grid = replace(grid, step=grid.step + grid.step % step)
         raster, visible, weight = project_chart(head, displaced, grid)
         before = frame.read(view.slices)
         source = cv2.cvtColor(before, cv2.COLOR_RGB2RGBA)  # OpenCV is fastest with four channels
@@ -152,14 +155,22 @@ class Surface:
             # Occluders keep their position and shape.
             inverse = raster.interpolate(-offsets[:, :2]) * cv2.merge([blur(visible, 0.05 * scale / grid.step)] * 2)
             source = grid.displace(source, blur(inverse, 0.02 * scale / grid.step))
-        u, v = grid.upsample_maps(raster.interpolate(chart_points()))
-        weight = cv2.merge([cv2.convertScaleAbs(grid.upsample(weight), alpha=255 * amount)] * 4)
+        size = replace(view, step=step).grid[::-1]
+
+        def refine(values: np.ndarray) -> np.ndarray:
+            factor = grid.step // step
+            return values if factor == 1 else cv2.resize(values, None, fx=factor, fy=factor)[: size[1], : size[0]]
+
+        u, v = map(refine, cv2.split(raster.interpolate(chart_points())))
+        weight = cv2.merge([cv2.convertScaleAbs(refine(weight), alpha=255 * amount)] * 4)
         darken, brighten = (
-            _multiply_uint8(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity), weight)
-            for texture in self.textures(texels)
+            _multiply_uint8(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity / step), weight)
+            for texture in self.textures(texels * step)
         )
-        light = cv2.convertScaleAbs(coarse_blur(source, LIGHT_BLUR / texels), beta=DARK)
-        after = cv2.add(_multiply_uint8(source, ~darken), _multiply_uint8(light, brighten, self.peak))
+        light = coarse_blur(source if step == 1 else cv2.resize(source, size), LIGHT_BLUR / texels / step)
+        added = _multiply_uint8(cv2.convertScaleAbs(light, beta=DARK), brighten, self.peak)
+        darken, added = (replace(view, step=step).upsample(one) for one in (darken, added))
+        after = cv2.add(_multiply_uint8(source, ~darken), added)
         frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))
 
 

@@ -87,8 +87,9 @@ class Viewport:
         fraction = offsets - np.floor(offsets)
         half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))
         laplacian = cv2.Laplacian(cv2.cvtColor(warped, cv2.COLOR_RGBA2GRAY), cv2.CV_32F)
-        excess = (laplacian * half_variance).round().astype(np.int16)
-        return cv2.subtract(warped, cv2.merge([excess] * 4), dtype=cv2.CV_8U)
+        # In 8 bits, with saturation: first what is brighter than its surroundings, then what is darker.
+        brighter, darker = (cv2.multiply(laplacian, half_variance, scale=sign, dtype=cv2.CV_8U) for sign in (-1, 1))
+        return cv2.subtract(cv2.add(warped, cv2.merge([brighter] * 4)), cv2.merge([darker] * 4))
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:

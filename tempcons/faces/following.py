@@ -179,6 +179,9 @@ class Follower:
 
         if self._tracks or self._failed_searches % FULL_SEARCH_INTERVAL:
             return confirm(detect(frame, quarters=self._quarters))
+        wants_largest = self.choice.face != "all" and not self.choice.is_named and not self.people
+        if wants_largest and (faces := confirm(detect(frame))):  # then smaller faces don't matter
+            return faces
         if faces := confirm(detect(frame, quarters=self._quarters) if self._quarters else detect_small(frame)):
             return faces
         for quarters in () if self.people else TURNS:

@@ -13,6 +13,7 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.cache import write_json
+from tempcons.compositing.surface import Surface
 from tempcons.errors import InputError, TempconsError, WeightsError
 from tempcons.filters.apply import apply_filter
 from tempcons.filters.filter import Filter
@@ -125,6 +126,10 @@ def truncate_name(text: str, length: int) -> str:
 def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:
     """Return the SHA-256 of everything that a result depends on, except its source."""
     digest = hashlib.sha256(repr((replace(settings, root=Path()), filter_.commercial_use)).encode())
-    for kind, arrays in map(encode_layer, filter_.layers):
-        digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
+    for layer in filter_.layers:
+        if isinstance(layer, Surface):  # compressing its textures would take longer than the first frame
+            digest.update(layer.to_bytes())
+        else:
+            kind, arrays = encode_layer(layer)
+            digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
     return digest.hexdigest()

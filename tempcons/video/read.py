@@ -30,6 +30,8 @@ log = logging.getLogger(__name__)
 SEEK_BEYOND = 300  # frame id up to which decoding from the start is used; it is exact and cheap enough
 SEEK_BACKOFF = 4  # each further seek attempt goes back this many times as far
 
+_last_probed: dict[tuple[Path, int, int, int], VideoInfo] = {}
+
 
 def check_source(path: Path) -> None:
     """Raise InputError unless ``path`` is a readable folder or a readable, non-empty file."""
@@ -103,6 +105,21 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
     """
     if is_animation(path):
         return probe_animation(path)
+    try:
+        stat = path.stat()
+    except OSError:
+        return _probe_video(path, last)  # which says what is wrong
+    version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns
+    if (known := _last_probed.get(version)) is not None:
+        return known
+    info = _probe_video(path, last)
+    if last is None and not info.changes_size:  # then it holds for any part, and a writer needn't probe it again
+        _last_probed.clear()
+        _last_probed[version] = info
+    return info
+
+
+def _probe_video(path: Path, last: int | None) -> VideoInfo:
     with open_video(path) as container:
         stream = video_track(container)
         ticks, frame, sizes = scan(container, path, last)
