@@ -29,7 +29,7 @@ MIN_CONFIDENCE = 0.6  # mean probability; it was 0.61 to 0.83 on twelve people's
 BINS, RANGES = (16, 20, 20), ((-3.2, 1.6), (-0.8, 1.2), (-1.2, 0.8))  # of log brightness, red/green and blue/green
 BLACK = 10.0  # intensity that is added before a logarithm
 MAX_COLOUR_ODDS = 4.0  # limit of the colour's log odds
-BAND_PRIOR = 0.3  # probability of hair just outside the parser's mask
+BANDS = (7, 0.3), (31, 0.06)  # px around the parser's mask, and the probability of hair there
 
 
 @dataclass(frozen=True)
@@ -39,6 +39,7 @@ class HairCrop:
     quad: np.ndarray  # (4, 2) px of the frame
     pixels: np.ndarray  # (SIZE, SIZE, 3) uint8
     probability: np.ndarray  # (SIZE, SIZE) float32; 0 outside the frame and where hair isn't connected to this head
+    face: np.ndarray  # (SIZE, SIZE) float32: the probability of the face
     bins: np.ndarray  # (SIZE, SIZE) flat index of each pixel's colour in a histogram of ``BINS``
 
     @classmethod
@@ -47,14 +48,14 @@ class HairCrop:
         scale = head.pose.scale
         quad = corners(head.quad.mean(0) + np.array([0, DROP * scale]), np.array([HALF_SIDE * scale, 0]))
         pixels, in_frame = _read_crop(frame, quad)
-        wide = parsing.parse(parsing.load_parser(SIZE), pixels)[..., 1]
+        face, wide, _, _ = cv2.split(parsing.parse(parsing.load_parser(SIZE), pixels))
         # The head crop's masks are averaged over time, so they take over where they exist.
         to_wide = source_to_crop(quad, SIZE) @ np.vstack([crop_to_source(head.quad, MASK_PX), [0, 0, 1]])
         interior = cv2.blur(np.pad(np.ones((MASK_PX - 24,) * 2, np.float32), 12), (17, 17))
         steady, weight = (cv2.warpAffine(one, to_wide, (SIZE, SIZE)) for one in (head.masks.hair, interior))
         probability = (wide + 0.5 * weight * (steady - wide)) * in_frame
         scalp = transform(source_to_crop(quad, SIZE), head.pose.to_image(np.array([[0, -0.7, 0.6]]))[:, :2])[0]
-        return cls(quad, pixels, _connected_to(probability, scalp), _colour_bins(pixels, head.light))
+        return cls(quad, pixels, _connected_to(probability, scalp), face, _colour_bins(pixels, head.light))
 
     @property
     def shows_hair(self) -> bool:
@@ -76,9 +77,13 @@ class HairCrop:
 
     def mask(self, colour_odds: np.ndarray) -> np.ndarray:
         """Return the probability of hair (SIZE, SIZE), given the parser and the person's :meth:`colour_odds`."""
-        # The parser's hair ends early, so the colours decide in a band around it.
-        band = cv2.blur(cv2.dilate(self.probability, np.ones((7, 7), np.uint8)), (5, 5))
-        prior = np.maximum(self.probability, BAND_PRIOR * band).clip(1e-4, 0.995)
+        # The parser's hair ends early and has holes, so the colours decide in bands around it.
+        bands = [
+            prior * cv2.blur(cv2.dilate(self.probability, np.ones((width, width), np.uint8)), (width - 2, width - 2))
+            for width, prior in BANDS
+        ]
+        off_face = (1 - self.face) ** 2  # brows and eyes often have the hair's colour
+        prior = np.maximum(self.probability, off_face * np.maximum(*bands)).clip(1e-4, 0.995)
         odds = prior / (1 - prior) * np.exp(colour_odds[self.bins])
         return odds / (1 + odds)
 
