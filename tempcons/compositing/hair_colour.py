@@ -29,6 +29,7 @@ STRANDS = 0.06  # blur that separates strands from shading
 BLACK = 10.0  # intensity that is added before a logarithm, since black hair is noisy
 SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2  # standard deviations of log intensity that dyed hair is given
 MAX_GAINS = 1.1, 2.0  # of shading and strands; more would show the codec's noise
+MAX_HIGHLIGHT = 0.55  # log intensity; what is much brighter than the hair is mostly background between its strands
 NOISE = 1.5  # intensity; smaller differences between neighbouring pixels are the codec's
 AMBIENT_OCCLUSION = 1.0  # log intensity that hair loses where the head and neck hide all light
 WARMTH = 0.0, 0.25  # range of the log ratio of red to green, and of green to blue, in the light
@@ -159,6 +160,7 @@ def _shade_pigment(colour: np.ndarray, white: np.ndarray, shade: np.ndarray) -> 
     By Beer and Lambert's law, light that has passed through more hair is both darker and more saturated.
     """
     steps = np.linspace(-2, 2, 256)[:, None]
+    steps = np.minimum(steps, MAX_HIGHLIGHT * np.tanh(steps.clip(0) / MAX_HIGHLIGHT))
     brightness = max(float(LUMA @ colour), 0.02)
     hue = (colour.clip(0.02) / brightness) ** np.exp(-0.55 * steps)
     linear = brightness * np.exp(steps) * hue / (hue @ LUMA)[:, None]
