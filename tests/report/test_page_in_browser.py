@@ -97,4 +97,16 @@ def test_wipe_shows_two_videos(opened):
     opened.wait_for(f"{left}[2] < 90 && {right}[2] > 90")
     start, end = (opened.point(f"{ALIGNED} .stage", across) for across in (0.5, 0.95))
     opened.drag(start, end)
-    assert pixel(opened, canvas, 54, 40)[2] < 90
+    opened.wait_for(f"{right}[2] < 90")
+
+
+def test_wipe_never_shows_the_right_video_on_the_left_while_that_seeks(opened):
+    left = PIXEL.format(canvas=f"{ALIGNED} .stage canvas", x=10, y=40)
+    opened.wait_for(f"{SETTLED} && {left}[2] > 30")
+    while_seeking = f"""() => {{
+      const wall = document.querySelector('{ALIGNED}'), wipe = wall.querySelector('.wipe');
+      wall.querySelector(`[data-name="${{wipe.querySelector('select').value}}"] video`).currentTime = 1;
+      wipe.dispatchEvent(new Event('input'));
+      return {left}[2];
+    }}"""
+    assert opened.evaluate(while_seeking) < 90

@@ -116,8 +116,8 @@
     const canvas = one("canvas", wipe), pen = canvas.getContext("2d"), { width, height } = canvas;
     const named = (select) => one(`figure[data-name="${CSS.escape(select.value)}"] video`, wipe.closest(".wall"));
     const [left, right] = all("select", wipe).map(named), share = Number(one("input", wipe).value) / 100;
-    if (right.readyState >= 2) pen.drawImage(right, 0, 0, width, height);
-    if (left.readyState >= 2) {
+    if (left.readyState >= 2 && right.readyState >= 2) { // else the last picture stays until the seek has ended
+      pen.drawImage(right, 0, 0, width, height);
       pen.drawImage(left, 0, 0, share * left.videoWidth, left.videoHeight, 0, 0, share * width, height);
     }
     one(".divider", wipe).style.left = `${100 * share}%`;
