@@ -78,6 +78,12 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     return positions[chosen].astype(int).tolist()
 
 
+def frontal_cost(head: Head) -> float:
+    """Return the cost that the best frontal frame minimises."""
+    yaw, pitch = head.pose.view[:2]
+    return _frame_cost(head) + float(np.hypot(yaw, pitch / 2))
+
+
 def _frame_cost(head: Head) -> float:
     """Return a cost that is 0 for an unoccluded, sharp, confidently tracked face with open eyes and a closed mouth."""
     x, y = head.in_masks[:, :2].astype(int).clip(0, len(head.masks.face) - 1).T

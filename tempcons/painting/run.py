@@ -47,6 +47,15 @@ class Painted:
     left_out: tuple[str, ...]  # locations of paint that isn't in the filter
 
 
+@dataclass(frozen=True)
+class Baked:
+    """Painted pictures as a filter; the other fields are those of :class:`Painted`."""
+
+    filter: Filter
+    frame_ids: tuple[int, ...]
+    left_out: tuple[str, ...]
+
+
 def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Painted:
     """Bake painted pictures of a clip into a filter, and write the filter and the filtered clip; overwrite no file.
 
@@ -61,6 +70,13 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
             "paint", f"frame lists {len(settings.frames)} frames for {len(paths)} pictures", "give one for each"
         )
     footage = Footage.open(source, settings.apply)
+    baked = bake_pictures(footage, paths, settings)
+    files = _write_results(baked.filter, footage)
+    return Painted(files["full"], files["filter"], files.get("layer"), baked.frame_ids, baked.left_out)
+
+
+def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettings) -> Baked:
+    """Bake painted pictures into a filter, without writing anything. Raises as :func:`paint` does."""
     pictures = [Picture.read(path, footage.clip.frames.size) for path in paths]
     matches = _match_pictures(footage, pictures, settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
@@ -74,8 +90,7 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
     licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
     # Encode and decode the layer, so that the saved file reproduces this video exactly.
     filter_ = Filter(NAME, (decode_layer(*encode_layer(bake_paint(keyframes))),), licences, commercial_use=True)
-    files, frame_ids = _write_results(filter_, footage), tuple(footage.clip.frame_ids[positions].tolist())
-    return Painted(files["full"], files["filter"], files.get("layer"), frame_ids, tuple(left_out))
+    return Baked(filter_, tuple(footage.clip.frame_ids[positions].tolist()), tuple(left_out))
 
 
 def _match_pictures(footage: Footage, pictures: list[Picture], settings: PaintSettings) -> list[Match]:
