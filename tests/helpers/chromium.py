@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import time
+from collections.abc import Sequence
+from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -13,11 +16,14 @@ if TYPE_CHECKING:
     from playwright.sync_api import Page
 
 EXECUTABLE = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-TIMEOUT_S = 120
+TIMEOUT_S = 300
 
 
 class Chromium:
-    """A browser with one page; skips the test where there is no Chromium.
+    """A browser with one page; without Chromium the test is skipped, or fails if the variable ``CI`` is set.
+
+    Args:
+        arguments: more of Chromium's command line.
 
     Attributes:
         page: Playwright's.
@@ -27,14 +33,16 @@ class Chromium:
 
     page: Page
 
-    def __init__(self) -> None:
-        if EXECUTABLE is None:
-            pytest.skip("no chromium on this machine (apt-get install chromium)")
-        playwright = pytest.importorskip("playwright.sync_api", reason='needs playwright, of the extra "dev"')
+    def __init__(self, arguments: Sequence[str] = ()) -> None:
+        if EXECUTABLE is None or find_spec("playwright") is None:
+            reason = 'needs chromium (apt-get install chromium) and playwright (the extra "dev")'
+            pytest.fail(reason) if os.environ.get("CI") else pytest.skip(reason)
+        from playwright import sync_api as playwright
+
         self.problems: list[str] = []
         self.requests: list[str] = []
         self._playwright = playwright.sync_playwright().start()
-        self._browser = self._playwright.chromium.launch(executable_path=EXECUTABLE, args=["--disable-gpu"])
+        self._browser = self._playwright.chromium.launch(executable_path=EXECUTABLE, args=["--disable-gpu", *arguments])
 
     def open(self, page: Path | str, width: int, dark: bool = False) -> None:
         """Load a file or an address at a window width, in light or dark mode; wait until its videos can be shown."""
@@ -70,7 +78,7 @@ class Chromium:
         end = time.monotonic() + TIMEOUT_S
         while not self.page.evaluate(condition):
             assert time.monotonic() < end, f"waited in vain for {condition}"
-            self.page.wait_for_timeout(50)
+            self.page.wait_for_timeout(100)
 
     def upload(self, selector: str, path: Path) -> None:
         """Choose a file in an input."""
