@@ -1,1 +1,1 @@
-"""A local page on which a face is edited while one drags: ``python -m tempcons.app``."""
+"""A local page that edits a face in a video, a photo or a camera's picture: ``tempcons app``."""

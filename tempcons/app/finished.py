@@ -1,67 +1,130 @@
-"""What was made on the page: it stays in outputs/app, also when the program has ended."""
+"""The saved results in ``output.root/app``: one folder each, which stays until the user deletes it."""
 
-from __future__ import annotations
-
+import json
 import re
+import secrets
 import shlex
-from dataclasses import dataclass
+import shutil
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+from datetime import datetime
 from pathlib import Path
 
 import yaml
 
-from tempcons.app.sliders import known
+from tempcons.app.sliders import title_and_range
+from tempcons.errors import InputError
+from tempcons.runtime.json_file import write_json
 
-RUNS = Path("outputs/app")
-SECONDS = RUNS / "seconds.json"  # how long stages took on this machine
-MOST = 24  # that are listed
-PICTURES = (".jpg", ".png")
+RESULTS_ROUTE, REPORTS_ROUTE = "/outputs/app", "/reports"
+RECORD = "result.json"
+PHOTO_SUFFIXES = (".jpg", ".png")
 
 
 @dataclass(frozen=True)
 class Finished:
-    """A video or picture that was made."""
+    """A saved video or picture."""
 
-    # addresses on the page; a picture has no report
-    file: str
-    report: str
-    name: str  # of the file that is saved
+    id: str  # the name of its folder
+    file: str  # its URL
+    report: str  # the URL of its run's report; empty if there is none
+    name: str  # for the download
     is_photo: bool
-    made: float  # when, in seconds since 1970
-    command: str  # makes the same from the command line
+    made: float  # Unix time
+    command: str  # makes the same on the command line
 
-    @classmethod
-    def read(cls, folder: Path) -> Finished:
-        """What a run has left in its folder.
+
+class Results:
+    """The folder of results.
+
+    Args:
+        runs: the temporary folder of the runs. Their reports show the source, so they stay there.
+    """
+
+    def __init__(self, root: Path, runs: Path) -> None:
+        self.root, self.runs = root, runs
+        self._run_folders: dict[str, Path] = {}  # by the id of their result
+
+    def new_folder(self) -> Path:
+        """Return the path for a new result, without creating it."""
+        return self.root / f"{datetime.now():%Y-%m-%d_%H-%M-%S}_{secrets.token_hex(4)}"
+
+    def add(
+        self, folder: Path, file: Path, extras: Iterable[Path], name: str, command: str, run: Path | None = None
+    ) -> Finished:
+        """Copy a result and the files that go with it into a :meth:`new_folder`, atomically.
 
         Raises:
-            OSError: it didn't end well.
+            InputError: it can't be written.
         """
-        settings = yaml.safe_load((folder / "config" / "overrides.yaml").read_text(encoding="utf-8"))
-        values = dict(one.split("=", 1) for one in settings)
-        source = Path(values.pop("clip.path").strip("'").replace("\\'", "'"))
-        for name in ("output.cache", "edit"):
-            values.pop(name, None)
-        edits = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
-        file = next(folder.glob("full.*"), folder / "side_by_side.mp4")
-        report = folder / "report.html"
-        return cls(
-            file=f"/{file.as_posix()}",
-            report=f"/{report.as_posix()}" if report.exists() else "",
-            name=f"{source.stem} ({', '.join(dict.fromkeys(known(one)[0].lower() for one in edits))}){file.suffix}",
-            is_photo=file.suffix in PICTURES,
-            made=file.stat().st_mtime,
-            command=shlex.join(["tempcons", f"clip.path={source.name}", *map("=".join, values.items())]),
-        )
-
-
-def finished() -> list[Finished]:
-    """The newest of them first."""
-    found = []
-    for folder in sorted(RUNS.iterdir(), reverse=True):
+        partial = folder.with_name(f".{folder.name}.partial")
         try:
-            found.append(Finished.read(folder))
-        except OSError:
-            continue  # stopped, or still being made
-        if len(found) == MOST:
-            break
-    return found
+            partial.mkdir(parents=True)
+            shutil.copyfile(file, partial / f"full{file.suffix}")
+            for path in extras:
+                shutil.copyfile(path, partial / path.name)
+            write_json(partial / RECORD, {"name": name, "command": command})
+            partial.rename(folder)
+        except OSError as error:
+            shutil.rmtree(partial, ignore_errors=True)
+            finding = f"Can't write to {self.root} ({error.strerror})"
+            raise InputError("page", finding, "free some space, and save again") from error
+        if run is not None:
+            self._run_folders[folder.name] = run
+        return self.read(folder)
+
+    def read(self, folder: Path) -> Finished:
+        """Describe the result in a folder; raise OSError if there is none."""
+        file = next(folder.glob("full.*"), folder / "side_by_side.mp4")
+        if (folder / RECORD).exists():
+            record = json.loads((folder / RECORD).read_text(encoding="utf-8"))
+        else:
+            record = _record_of_run(folder)
+        url = f"{RESULTS_ROUTE}/{folder.name}"
+        finished = Finished(
+            id=folder.name,
+            file=f"{url}/{file.name}",
+            report=f"{url}/report.html" if (folder / "report.html").exists() else "",
+            name=f"{record['name']}{file.suffix}",
+            is_photo=file.suffix in PHOTO_SUFFIXES,
+            made=file.stat().st_mtime,
+            command=record["command"],
+        )
+        return self.refresh(finished)
+
+    def refresh(self, finished: Finished) -> Finished:
+        """Add the URL of the run's report, if that has been written."""
+        run = self._run_folders.get(finished.id)
+        has_report = run is not None and (run / "report.html").exists()
+        return replace(finished, report=f"{REPORTS_ROUTE}/{run.name}/report.html") if run and has_report else finished
+
+    def newest_first(self) -> list[Finished]:
+        """List the results, the newest first."""
+        results = []
+        for folder in sorted(self.root.glob("[!.]*"), reverse=True):
+            try:
+                results.append(self.read(folder))
+            except (OSError, ValueError, KeyError):
+                continue  # not a result, or a run that was stopped
+        return sorted(results, key=lambda result: -result.made)
+
+    def delete(self, result_id: str) -> bool:
+        """Delete a result's folder, and return whether there was one."""
+        if all(result.id != result_id for result in self.newest_first()):
+            return False
+        shutil.rmtree(self.root / result_id)
+        return True
+
+
+def _record_of_run(folder: Path) -> dict[str, str]:
+    """Return the name and command of a whole run folder, which is what earlier versions of the page saved."""
+    settings = yaml.safe_load((folder / "config" / "overrides.yaml").read_text(encoding="utf-8"))
+    values = dict(setting.split("=", 1) for setting in settings)
+    source = Path(values.pop("clip.path").strip("'").replace("\\'", "'"))
+    for name in ("output.cache", "edit"):
+        values.pop(name, None)
+    edits = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
+    return {
+        "name": f"{source.stem} ({', '.join(dict.fromkeys(title_and_range(edit)[0].lower() for edit in edits))})",
+        "command": shlex.join(["tempcons", f"clip.path={source.name}", *map("=".join, values.items())]),
+    }

@@ -1,5 +1,6 @@
 """Start and watch the worker processes that invert a clip or write a video."""
 
+import asyncio
 import json
 import os
 import signal
@@ -9,6 +10,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from threading import Timer
 
 from tempcons import errors
 from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX
@@ -16,6 +18,8 @@ from tempcons.runtime.events import Event
 from tempcons.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
 
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # exit codes; the last one is Windows'
+POLL_S = 0.1
+GRACE_S = 5.0  # after which a process that was asked to stop is killed; an import may swallow the interrupt
 
 
 class Job:
@@ -43,6 +47,7 @@ class Job:
         self.log, self._durations = log, durations
         self._estimate = Estimate(stages, frames, load_durations(durations))
         self._progress, self._bytes_read = Progress("Waiting", 0.0, self._estimate.left_s), 0
+        self._killer: Timer | None = None
         log.with_suffix(EVENTS_SUFFIX).write_bytes(b"")
         log.with_suffix(ERROR_SUFFIX).unlink(missing_ok=True)
         worker = [sys.executable, "-m", "tempcons.app.worker"]
@@ -65,11 +70,15 @@ class Job:
 
     @property
     def was_stopped(self) -> bool:
-        return self.process.poll() in STOPPED
+        # A process that is interrupted while it starts may exit with any code.
+        return self.process.poll() in STOPPED or (self._killer is not None and bool(self.process.returncode))
 
     def stop(self) -> None:
         """Ask the process to end. Its finished stages stay in the cache."""
-        if self.is_running:
+        if self.is_running and self._killer is None:
+            self._killer = Timer(GRACE_S, self.process.kill)  # does nothing once the process has ended
+            self._killer.daemon = True
+            self._killer.start()
             self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))  # the former on Windows
 
     @property
@@ -82,6 +91,14 @@ class Job:
         except FileNotFoundError:
             return errors.TempconsError("page", "Something went wrong", f"see {self.log} while the program runs")
         return getattr(errors, name, errors.TempconsError)(*fields)
+
+    async def wait(self) -> None:
+        """Wait until the process has ended, and raise its error if it failed."""
+        while self.is_running:
+            await asyncio.sleep(POLL_S)
+        self.progress()  # saves the durations of the last stages
+        if self.error is not None:
+            raise self.error
 
     def progress(self) -> Progress:
         """Read the new events, and estimate the progress. No time is left once the process has ended."""

@@ -17,12 +17,15 @@ MESSAGES: dict[type[errors.TempconsError], str] = {
 }
 
 
-def describe_error(error: errors.TempconsError, source: Path | None = None) -> str:
+def describe_error(error: errors.TempconsError, source: Path | None = None, *others: Path) -> str:
     """Return the page's message for an error about the file ``source``.
 
-    Other errors keep their own finding and remedy, without the stage and the temporary folder of the file.
+    Other errors keep their own finding and remedy, without the stage and the temporary folders of ``source``
+    and of ``others``.
     """
     if source is not None and type(error) in MESSAGES:
         return MESSAGES[type(error)].format(name=source.name)
     text = f"{error.what}; {error.hint}" if error.hint else error.what
-    return text if source is None else text.replace(f"{source.parent}{os.sep}", "")
+    for path in filter(None, (source, *others)):
+        text = text.replace(f"{path.parent}{os.sep}", "")
+    return text

@@ -1,104 +1,209 @@
-"""Somebody in a clip: can be edited on its first frame at once, and on the others once learned."""
+"""One person of a clip: where their face is, and the best version so far of each edit for it.
 
-from __future__ import annotations
+An edit improves in up to three steps. A ready-made filter shows at once. Other edits are baked from one good frame,
+which the encoder inverts in seconds. Meanwhile a worker inverts the whole part as a run does, and the edits are baked
+again from that.
+"""
 
 import asyncio
-import re
 from collections.abc import Sequence
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from dataclasses import dataclass, field
+from typing import NamedTuple
 
-from tempcons.api import compose
-from tempcons.app.finished import SECONDS
+import numpy as np
+
+from tempcons.app import generator_process
+from tempcons.app.heads import Heads
 from tempcons.app.jobs import Job
-from tempcons.errors import ConfigError, TempconsError
-from tempcons.faces.attributes import TAKE_OFF
-from tempcons.runtime.time_left import INVERSION
+from tempcons.app.library import Choice
+from tempcons.app.opening import Opened, clamp_part, format_place
+from tempcons.app.painter import Weighted
+from tempcons.app.tracking import face_box
+from tempcons.app.worker import IDLE
+from tempcons.app.workspace import Workspace
+from tempcons.errors import FaceChoiceError, TempconsError
+from tempcons.filters.filter import Filter
+from tempcons.frames import evenly_spaced
+from tempcons.painting.canvas import frontal_cost
+from tempcons.runtime.time_left import INVERSION, equivalent_frames
 from tempcons.settings.people import face_box_at
 
-if TYPE_CHECKING:  # the page is there before the networks
-    from tempcons.app.editor import FrameEditor
+POSTER_FRAMES = 20  # among which the frame for tiles and quick bakes is chosen; more than a blink lasts
+MAX_REFINED_FRAMES = 600  # a longer part is not inverted for the preview
 
-FIRST = ("inversion=encoder", "clip.num_frames=2")  # enough for one frame
+
+class Editor(NamedTuple):
+    """Refers to an inverted clip in the generator's process."""
+
+    arguments: generator_process.Arguments
+    frame_ids: set[int]
+
+
+@dataclass
+class Resolved:
+    """How a person's edits can be shown right now."""
+
+    filters: list[Weighted] = field(default_factory=list)
+    replacements: list[Choice] = field(default_factory=list)  # they need the generator for each frame
+    pending: list[Choice] = field(default_factory=list)  # they are being baked
 
 
 class Person:
-    """What is known of somebody.
+    """A face that the user chose.
 
     Args:
-        settings: of a run that edits nobody else.
-        frames: of the clip.
-        lock: a file; people who have the same one are learned one after the other.
+        index: of the face in ``opened``.
 
     Attributes:
-        editor: None: not yet.
-        is_whole: all frames can be edited.
-        lacks: edits that take off what isn't there.
-        error: why they can't be edited.
+        poster: the id of a good frame: frontal, sharp, with open eyes.
+        lacks: the edits that remove something which the person doesn't wear, or isn't yet known to.
+        refined: the editor of the inverted part, once it is ready.
+        revision: increases whenever frames that were rendered before would look different now.
+        error: why the refinement failed.
     """
 
-    def __init__(self, settings: Sequence[str], frames: int, lock: Path) -> None:
-        self.settings, self.frames, self.lock = settings, frames, lock
-        self.editor: FrameEditor | None = None
+    def __init__(self, opened: Opened, index: int, workspace: Workspace) -> None:
+        self.place, self._frames, self._workspace = opened.places[index], opened.frames, workspace
+        box = opened.boxes[index] * opened.frames.scale if self.place else None
+        self.heads, self.poster, self.lacks = (
+            Heads(opened.frames, box, workspace),
+            opened.seen,
+            {"beard_off", "glasses_off"},
+        )
+        self.refined: Editor | None = None
         self.inversion: Job | None = None
-        self.is_whole = self.is_left = False
-        self.lacks: list[str] = []
         self.error: TempconsError | None = None
+        self.revision = 0
+        self._quick: Editor | None = None
+        self._refinement: asyncio.Task | None = None
+        self._bakes: dict[tuple[Choice, bool], asyncio.Task[Filter | None]] = {}  # by edit at ±1, and if refined
 
-    async def learn(self, log: Path) -> None:
-        """Make the first frame ready, then all of them."""
-        try:
-            await self._learn(log)
-        except Exception:  # whatever it is, the page must not wait on
-            self.error = TempconsError("page", "Something went wrong", "see the program's terminal")
-            raise
+    async def choose_poster(self, part: range) -> None:
+        """Choose the best of the frames that follow the one in which the face was found."""
+        candidates = range(self.poster, min(self.poster + POSTER_FRAMES, len(self._frames)))
+        heads = {frame: tracked.head() for frame in candidates if (tracked := await self.heads.at(frame))}
+        if heads:
+            self.poster = min(heads, key=lambda frame: (frame not in part, frontal_cost(heads[frame])))
+            self.lacks -= {"glasses_off"} if heads[self.poster].masks.shows_glasses else set()
 
-    async def _learn(self, log: Path) -> None:
-        others = [one for one in self.settings if not one.startswith("inversion")]
-        try:
-            await asyncio.to_thread(self._open, [*others, *FIRST])
-        except ConfigError as error:
-            self.error = error
-            return
-        except TempconsError:
-            pass  # the face comes later
-        if self.is_left:
-            return
-        self.inversion = Job(["invert", *self.settings], log, self.lock, INVERSION, self.frames, SECONDS)
-        await asyncio.to_thread(self.inversion.process.wait)
-        if self.inversion.was_stopped:
-            return
-        self.error = self.inversion.error
-        if self.error is None:
-            await asyncio.to_thread(self._open, self.settings)
-            self.is_whole = True
+    def resolve(self, choices: Sequence[Choice], refine: bool = True) -> Resolved:
+        """Return the best available version of each edit, and start baking the better ones.
 
-    def _open(self, settings: Sequence[str]) -> None:
-        from tempcons.app.editor import open_editor
+        Raises:
+            TempconsError: an edit can't be made. The next call tries it again.
+        """
+        resolved, library = Resolved(), self._workspace.library
+        for choice in choices:
+            filter_, bake = library.find(choice), None
+            if refine and self.refined is not None and library.has_run(choice):
+                bake = self._bake(choice, refined=True)
+            if filter_ is None and (bake is None or not bake.done()):
+                bake = self._bake(choice, refined=False)
+            if bake is not None and bake.done():
+                if bake.exception() is not None:
+                    self._bakes = {key: task for key, task in self._bakes.items() if task is not bake}
+                if (filter_ := bake.result()) is None:
+                    resolved.replacements.append(choice)
+            elif filter_ is None:
+                resolved.pending.append(choice)
+            if filter_ is not None:
+                resolved.filters.append(Weighted(filter_, abs(choice.strength)))
+        return resolved
 
-        editor = open_editor(compose(*settings))
-        self.lacks = [edit for edit in TAKE_OFF if not editor.has(edit)]
-        self.editor = editor
+    async def resolve_all(self, choices: Sequence[Choice], refine: bool = True) -> Resolved:
+        """Call :meth:`resolve` until no edit is pending."""
+        while (resolved := self.resolve(choices, refine)).pending:
+            await asyncio.wait([self._bake(choice, refined=False) for choice in resolved.pending])
+        return resolved
 
-    @property
-    def state(self) -> dict[str, Any]:
-        """What the page shows of them."""
-        return {"chosen": True, "editable": self.editor is not None, "whole": self.is_whole, "lacks": self.lacks}
+    def editor_for(self, frame_id: int) -> Editor | None:
+        """Return the best editor that has inverted a frame, if there is one."""
+        return next((editor for editor in (self.refined, self._quick) if editor and frame_id in editor.frame_ids), None)
 
-    def leave(self) -> None:
-        """Another clip takes the place of this one."""
-        self.is_left = True
+    async def place_in(self, part: range) -> str:
+        """Return the centre of the face where a part first shows it, in source pixels.
+
+        Raises:
+            FaceChoiceError: the part doesn't show the face.
+        """
+        for position in evenly_spaced(len(part), POSTER_FRAMES):
+            if (tracked := await self.heads.at(part[position])) is not None:
+                return format_place(face_box(tracked.head()) / self._frames.scale)
+        raise FaceChoiceError("page", "the face isn't found in this part", "trim the video to another part")
+
+    def refine(self, part: range) -> None:
+        """Start inverting a part in the background, unless that is done, running, or would take too long."""
+        if self._refinement is None and len(part) <= MAX_REFINED_FRAMES:
+            self._refinement = self._workspace.start(self._refine(part))
+
+    def stop_refining(self, forget: bool = False) -> None:
+        """Stop the inversion, which resumes from the cache later. ``forget`` also drops a finished one."""
+        if self._refinement is not None and (forget or not self._refinement.done()):
+            self._refinement.cancel()
+            self._refinement = self.error = None
         if self.inversion is not None:
             self.inversion.stop()
+        if forget and self.refined is not None:
+            self.refined, self.revision = None, self.revision + 1
+            self._bakes = {key: task for key, task in self._bakes.items() if not key[1]}
+
+    def _bake(self, choice: Choice, refined: bool) -> asyncio.Task[Filter | None]:
+        unit, editor = Choice(choice.name, float(np.sign(choice.strength))), self.refined if refined else None
+
+        async def bake() -> Filter | None:
+            arguments = (editor or await self._quick_editor()).arguments
+            filter_ = await self._workspace.generate(generator_process.bake, arguments, str(unit))
+            self.revision += refined
+            return filter_
+
+        if (unit, refined) not in self._bakes:
+            self._bakes[unit, refined] = self._workspace.start(bake())
+        return self._bakes[unit, refined]
+
+    async def _quick_editor(self) -> Editor:
+        if self._quick is None:
+            arguments = await self._arguments(clamp_part(self.poster, self.poster, len(self._frames)))
+            arguments = [argument for argument in arguments if not argument.startswith("inversion")]
+            self._quick = await self._open_editor((*arguments, "inversion=encoder"))
+        return self._quick
+
+    async def _open_editor(self, arguments: generator_process.Arguments) -> Editor:
+        frame_ids, removable = await self._workspace.generate(generator_process.open_clip, arguments)
+        self.lacks = self.lacks - removable
+        return Editor(arguments, set(frame_ids))
+
+    async def _arguments(self, part: range) -> list[str]:
+        """Return the settings of a run on this person, such that a run for the same part reuses its inversion."""
+        arguments = self._workspace.options.run_arguments(self._frames.clip.source) + part_arguments(part)
+        if not self.place:
+            return [*arguments, "align.face=largest"]
+        place = await self.place_in(part)
+        return [*arguments, "align.face=0", box_argument(place), "stitch.recolour=false"]
+
+    async def _refine(self, part: range) -> None:
+        try:
+            arguments = await self._arguments(part)
+            frames, kind = equivalent_frames(len(part), self._frames.clip.frames.size), job_kind(part, "run")
+            task = ["invert", *arguments]
+            job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, IDLE)
+            await job.wait()
+            if not job.was_stopped:
+                self.refined = await self._open_editor(tuple(arguments))
+                self.revision += 1
+        except TempconsError as error:
+            self.error = error
 
 
-def without_face(settings: Sequence[str]) -> list[str]:
-    """Settings that don't say whose face is edited."""
-    return [one for one in settings if not re.match(r"align\.face(_box)?=", one)]
+def part_arguments(part: range) -> list[str]:
+    """Return the settings that select a range of frames; none for a photo."""
+    return [f"clip.start={part.start}", f"clip.num_frames={len(part)}", "clip.end=null"] if len(part) > 1 else []
 
 
-def at_place(settings: Sequence[str], place: str) -> list[str]:
-    """Settings that edit the face at a place of its first frame, as ``people=[smile@320x180]`` does."""
-    x, y = map(int, place.split("x"))
-    box = ",".join(map(str, face_box_at(x, y)))
-    return [*without_face(settings), f"align.face_box=[{box}]", "stitch.recolour=false"]
+def box_argument(place: str) -> str:
+    """Return the setting that chooses the face at a place such as "320x180"."""
+    return f"align.face_box=[{','.join(map(str, face_box_at(*map(int, place.split('x')))))}]"
+
+
+def job_kind(part: range, task: str) -> str:
+    """Name a kind of job, under which its durations are remembered."""
+    return task if len(part) > 1 else f"photo_{task}"

@@ -1,66 +1,100 @@
-"""Pictures of a clip as JPEG, for the page: with an edit, or as the file has them."""
+"""Render a frame of an open file with the edits that a request names."""
 
-import cv2
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
 import numpy as np
-from multidict import MultiMapping
 
-from tempcons.app.opening import read_frames
+from tempcons.app import generator_process
+from tempcons.app.library import Choice
+from tempcons.app.painter import Painter, Weighted, encode_jpeg, portrait
+from tempcons.app.person import Person
 from tempcons.app.session import Session
-from tempcons.app.sliders import edit_of
-from tempcons.editing.config import TIMES
+from tempcons.app.tracking import Tracked
+from tempcons.faces.head import Head
+from tempcons.results import Span
+from tempcons.video.buffer import RgbBuffer
 
-JPEG_QUALITY, MOST_PX = 92, 1600  # no window shows more
-FACE_PX = 160
-NEAR = 0.7  # of the generator's square, which has the hair too
-
-
-def draw_frame(session: Session, query: MultiMapping[str]) -> bytes:
-    """The frame ``id`` as it was, or with each ``person=smile:0.5+older:1@320x180`` edited at its time."""
-    return _jpeg(_edited(session, query))
+Edits = Sequence[tuple[Person, list[Choice]]]
 
 
-def draw_face(session: Session, query: MultiMapping[str]) -> bytes:
-    """The same of the square around the face of the first ``person``, small."""
-    image, person, at = _edited(session, query), session.people.get(_place(query["person"])), _frame_id(session, query)
-    if person and person.editor and at in person.editor.aligned.frame_ids:
-        aligned = person.editor.aligned
-        quad = aligned.quads[aligned.frame_ids.tolist().index(at)]
-        quad = quad.mean(0) + NEAR * (quad - quad.mean(0))
-        (left, top), (right, bottom) = quad.min(0).clip(0).astype(int), quad.max(0).astype(int)
-        image = image[top:bottom, left:right]
-    return _jpeg(cv2.resize(image, (FACE_PX, FACE_PX), interpolation=cv2.INTER_AREA))
+@dataclass(frozen=True)
+class Picture:
+    """A rendered frame, and the names of the edits that it lacks."""
+
+    jpeg: bytes
+    pending: list[str]  # they are being baked; ask again
+    missing: list[str]  # replacements, for which this frame hasn't been inverted
 
 
-def draw_still(session: Session, query: MultiMapping[str]) -> bytes:
-    """The file at the time ``at`` in seconds."""
-    times = session.opened.times_s
-    frame_id = min(int(np.searchsorted(times, float(query["at"]))), len(times) - 1)
-    return _jpeg(next(read_frames(session.opened.clip.source, [frame_id])))
+async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span) -> Picture:
+    """Render a frame with the edits that are ready, without waiting for the others."""
+    for person, choices in edits:
+        session.refine(person, choices)
+    resolved = [(person, person.resolve(choices)) for person, choices in edits]
+    replacements = [(person, versions.replacements) for person, versions in resolved]
+    image, missing = await _draw_replacements(session, frame_id, replacements, span)
+    amount = float(span.weights(session.clip.timestamps_s[[frame_id]])[0])
+
+    # Everybody is tracked even without filters: that decodes the frames ahead, and an edit then shows without delay.
+    heads = {person: await person.heads.at(frame_id) for person in list(session.people.values())}
+    filters = [(person.place, heads[person], versions.filters) for person, versions in resolved]
+
+    def paint() -> bytes:
+        return encode_jpeg(_paint_filters(session, session.painter, frame_id, image, filters, amount))
+
+    pending = [choice.name for _, versions in resolved for choice in versions.pending]
+    return Picture(await session.workspace.paint(paint), pending, missing)
 
 
-def _edited(session: Session, query: MultiMapping[str]) -> np.ndarray:
-    clip, frame_id = session.clip_so_far, _frame_id(session, query)
-    image = clip.frames.take(clip.frame_ids.tolist().index(frame_id))
-    span = {name: query.get(name) for name in TIMES}
-    for text in query.getall("person", []):
-        person = session.people.get(_place(text))
-        if person and person.editor and frame_id in person.editor.clip.frame_ids:
-            edits = text.partition("@")[0].split("+")
-            image = person.editor.draw(frame_id, edit_of(edits, span), image)
-    return image
+async def render_portrait(session: Session, frame_id: int, person: Person, choices: list[Choice]) -> Picture:
+    """Render the small picture of a tile, and wait until its edit is baked."""
+    resolved = await person.resolve_all(choices, refine=False)
+    image, missing = await _draw_replacements(session, frame_id, [(person, resolved.replacements)], Span())
+
+    tracked = await person.heads.at(frame_id, reads_ahead=False)
+
+    def paint() -> bytes:
+        pixels = _paint_filters(session, Painter(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0)
+        return encode_jpeg(pixels if tracked is None else portrait(pixels, tracked.head()))
+
+    return Picture(await session.workspace.paint(paint), [], missing)
 
 
-def _place(person: str) -> str:
-    return person.partition("@")[2]
+def span_for(span: Span, replacements: Sequence[Choice], session: Session) -> Span:
+    """Return the span without a fade if that would blend two faces of different shape, and so double the lips."""
+    tiles = session.workspace.library.tiles
+    reshapes = any(choice.name not in tiles or tiles[choice.name].group != "style" for choice in replacements)
+    return replace(span, fade_s=0.0) if reshapes else span
 
 
-def _frame_id(session: Session, query: MultiMapping[str]) -> int:
-    """The frame that is asked for, or the nearest one: a page may still ask for those of the clip before."""
-    ids = session.clip_so_far.frame_ids
-    return int(ids[np.abs(ids - int(query["id"])).argmin()])
+async def _draw_replacements(
+    session: Session, frame_id: int, edits: Edits, span: Span
+) -> tuple[np.ndarray | None, list[str]]:
+    """Return the frame at full size with the generator's pixels (None without any), and the missing edits."""
+    editors = [(person.editor_for(frame_id), choices) for person, choices in edits if choices]
+    missing = [choice.name for editor, choices in editors if editor is None for choice in choices]
+    span = span_for(span, [choice for _, choices in edits for choice in choices], session)
+    people = [(editor.arguments, list(map(str, choices))) for editor, choices in editors if editor is not None]
+    return await session.workspace.generate(generator_process.draw, frame_id, people, span) if people else None, missing
 
 
-def _jpeg(image: np.ndarray) -> bytes:
-    if (smaller := MOST_PX / max(image.shape)) < 1:
-        image = cv2.resize(image, None, fx=smaller, fy=smaller, interpolation=cv2.INTER_AREA)
-    return cv2.imencode(".jpg", image[..., ::-1], [cv2.IMWRITE_JPEG_QUALITY, JPEG_QUALITY])[1].tobytes()
+def _paint_filters(
+    session: Session,
+    painter: Painter,
+    frame_id: int,
+    image: np.ndarray | None,
+    filters: Sequence[tuple[str, Tracked | None, list[Weighted]]],
+    amount: float,
+) -> np.ndarray:
+    """Paint each person's filters, given with the person's place and head, on ``image`` or else on the source."""
+
+    def first_seen(tracked: Tracked) -> tuple[Head, RgbBuffer]:
+        return tracked.packed_first.head(0), RgbBuffer(session.frames.take(tracked.start))
+
+    frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
+    for place, tracked, own in filters:
+        if tracked is not None and own:
+            painter.paint(own, tracked.head(), frame, (place, tracked.start), partial(first_seen, tracked), amount)
+    return frame.pixels

@@ -1,152 +1,132 @@
-"""A clip on the page: people in it are learned, their edits are drawn, and videos are made."""
-
-from __future__ import annotations
+"""A file that is open on the page: its trimmed part, the chosen people, and the latest export."""
 
 import asyncio
 import secrets
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
-from datetime import datetime
-from pathlib import Path
 from typing import Any
 
-import yaml
+import numpy as np
 
-from tempcons.app.finished import RUNS, SECONDS, Finished
-from tempcons.app.jobs import Job
+from tempcons.app.export import Export
+from tempcons.app.library import Choice, parse_person
 from tempcons.app.messages import describe_error
-from tempcons.app.opening import Opened
-from tempcons.app.person import Person, at_place, without_face
-from tempcons.errors import AmbiguousFaceError, InputError, TempconsError
-from tempcons.results import Clip
-from tempcons.runtime.time_left import INVERSION, Estimate, Progress, load_durations, run_stages
-
-EVERYBODY = "align.face=all"
+from tempcons.app.opening import Opened, clamp_part
+from tempcons.app.painter import Painter
+from tempcons.app.person import MAX_REFINED_FRAMES, Person
+from tempcons.app.workspace import Workspace
+from tempcons.errors import InputError, TempconsError
+from tempcons.runtime.time_left import Estimate, equivalent_frames, load_durations, run_stages
+from tempcons.video.clip import ROUNDED_S
 
 
 class Session:
-    """What has been done with a clip.
-
-    Args:
-        opened: the clip.
-        temporary: a folder for logs.
+    """The state of one open file.
 
     Attributes:
-        people: those who can be edited, by the places of their faces, such as "320x180"; "" is the only one.
+        part: the ids of the frames that are saved.
+        people: those who were chosen, by the places of their faces; see :attr:`Opened.places`.
     """
 
-    def __init__(self, opened: Opened, temporary: Path) -> None:
-        self.name, self.opened, self.temporary = secrets.token_hex(8), opened, temporary
+    def __init__(self, opened: Opened, workspace: Workspace) -> None:
+        self.name, self.opened, self.workspace = secrets.token_hex(8), opened, workspace
+        self.frames, self.clip, self.part = opened.frames, opened.frames.clip, opened.part
         self.people: dict[str, Person] = {}
-        self.run: Job | None = None
-        self.folder = Path()
+        self.painter = Painter()
+        self.export: Export | None = None
+        self._choosing = asyncio.Lock()
 
-    @property
-    def clip_so_far(self) -> Clip:
-        """Its first frames; all that can be edited once somebody has been learned."""
-        whole = (one.editor.clip for one in self.people.values() if one.editor and one.is_whole)
-        return next(whole, self.opened.clip)
+    async def choose(self, places: Iterable[str]) -> None:
+        """Start tracking the faces at these places too."""
+        async with self._choosing:
+            for index, place in enumerate(self.opened.places):
+                if place in places and place not in self.people:
+                    person = Person(self.opened, index, self.workspace)
+                    await person.choose_poster(self.part)
+                    self.people[place] = person
 
-    async def learn(self, places: Iterable[str] | None = None) -> None:
-        """Learn the people at these places too; None: the one whom a run would edit, if there is no doubt."""
-        if places is None:
-            chosen, several = self.opened.chosen, len(self.opened.faces) > 1
-            places = [] if chosen is None else [self.opened.places[chosen]] if several else [""]
-        new, lock = [place for place in places if place not in self.people], self.temporary / "inversions.lock"
-        for place in new:
-            settings = at_place(self.opened.settings, place) if place else self.opened.settings
-            self.people[place] = Person(settings, self.opened.count, lock)
-        learning = [self.people[place].learn(self.temporary / f"{self.name}_{place}.log") for place in new]
-        await asyncio.gather(*learning)
-        if "" in self.people and isinstance(self.people[""].error, AmbiguousFaceError):
-            del self.people[""]  # a second one comes later: the user has to say who it is
+    def edits(self, texts: Iterable[str]) -> list[tuple[Person, list[Choice]]]:
+        """Parse each ``smile:1+beard:0.5@320x180``; people who haven't been chosen are left out."""
+        return [(self.people[place], choices) for place, choices in map(parse_person, texts) if place in self.people]
 
-    def start_run(self, settings: Sequence[str]) -> None:
-        """Make the video with these settings too; a run that was stopped continues where it ended.
+    def frame_at(self, time_s: float) -> int:
+        """Return the id of the first frame that begins at or after a time; the frame count if there is none."""
+        return int(np.searchsorted(self.clip.timestamps_s, time_s - ROUNDED_S))
 
-        Raises:
-            InputError: it isn't known whose face is edited.
-        """
+    def trim(self, from_s: float, to_s: float) -> None:
+        """Keep only the frames between two times."""
+        part = clamp_part(self.frame_at(from_s), self.frame_at(to_s), len(self.frames))
+        if part != self.part:
+            self.part = part
+            self.leave()
+
+    def refine(self, person: Person, choices: Sequence[Choice]) -> None:
+        """Start the person's inversion if one of the edits gains from it, unless an export needs the processor."""
+        if not (self.export and self.export.is_running) and any(map(self.workspace.library.has_run, choices)):
+            person.refine(self.part)
+
+    def check_ready(self) -> None:
+        """Raise InputError unless an export can start."""
         if not self.people:
-            raise InputError("page", "first choose the face to edit")
-        self.folder = RUNS / f"{datetime.now():%Y-%m-%d_%H-%M-%S}_{secrets.token_hex(8)}"
-        self.folder.mkdir(parents=True)
-        names_them = any(one.startswith(("people=", "align.face=")) for one in settings)
-        own = without_face(self.opened.settings) if names_them else self.opened.settings
-        # Without an excerpt, as the page has inverted all frames for its previews.
-        chosen = [*own, *settings, "excerpt_frames=null"]
-        (self.folder / "config").mkdir()
-        (self.folder / "config" / "overrides.yaml").write_text(yaml.safe_dump(chosen), encoding="utf-8")
-        lock, log = self.temporary / "runs.lock", self.folder / "log"
-        stages = run_stages([1] * _count(settings, len(self.opened.faces)), len(self.opened.times_s) == 1)
-        self.run = Job(["run", str(self.folder), *chosen], log, lock, stages, self.opened.count, SECONDS)
+            raise InputError("page", "First choose the face to edit")
+        if self.export is not None and self.export.is_running:
+            raise InputError("page", "This file is being saved already", "wait for that, or stop it")
+
+    def start_export(self, export: Export) -> None:
+        """Start an export. Its run takes over from the preview's inversions, through the cache."""
+        self.check_ready()
+        if export.plan.run is not None:
+            for person in self.people.values():
+                person.stop_refining()
+        if self.export is not None:
+            self.export.stop()  # its report may still be in the making
+        self.export = export
+        self.workspace.start(export.run())
 
     def leave(self) -> None:
-        """Another clip takes its place; a run that is under way continues."""
+        """Stop and forget the inversions. An export continues."""
         for person in self.people.values():
-            person.leave()
+            person.stop_refining(forget=True)
 
-    def end(self) -> None:
-        """End its processes, and wait until they write nothing more."""
-        self.leave()
-        for job in (self.run, *(person.inversion for person in self.people.values())):
-            if job is not None:
-                job.stop()
-                job.process.wait()
-
-    def state(self) -> dict[str, Any]:
-        """All that the page shows of it, as plain values."""
-        clip, people, places = self.clip_so_far, self.people, self.opened.places
-        is_whole = any(person.is_whole for person in people.values())
-        count = None if is_whole else 1
-        found: dict[str, Any] = {
-            "error": self._describe(next((person.error for person in people.values() if person.error), None)),
+    def state(self, with_frames: bool = True) -> dict[str, Any]:
+        """Return all that the page shows of this file, as JSON types."""
+        times_s, people = self.clip.timestamps_s, self.people.values()
+        edges_s = [*times_s.tolist(), float(times_s[-1] + np.diff(times_s[-2:]).sum())]
+        frames = equivalent_frames(len(self.part), self.clip.frames.size)
+        state: dict[str, Any] = {
+            "name": self.clip.source.name,
+            "error": self._describe(next((person.error for person in people if person.error), None)),
             "asks": not people,
-            "faces": [
-                {"box": box, "place": place, "chosen": False, **(people[place].state if place in people else {})}
-                for box, place in zip(self.opened.faces, [""] if "" in people else places, strict=True)
-            ],
-            "seen_s": self.opened.seen_s,
-            "size": clip.frames.size,
-            "whole": is_whole,
-            "photo": len(self.opened.times_s) == 1,
-            "length_s": self.opened.length_s,
-            "part": self.opened.part,
-            "frame_ids": clip.frame_ids[:count].tolist(),
-            "times_s": clip.timestamps_s[:count].tolist(),
-            "takes_s": Estimate(run_stages([1])[len(INVERSION) :], self.opened.count, load_durations(SECONDS)).left_s,
+            "faces": [self._face_state(*face) for face in zip(self.opened.boxes, self.opened.places, strict=True)],
+            "seen_s": edges_s[self.opened.seen],
+            "size": self.clip.frames.size,
+            "whole": any(person.refined for person in people),
+            "refinable": len(self.part) <= MAX_REFINED_FRAMES,
+            "revision": sum(person.revision for person in people),
+            "photo": len(self.frames) == 1,
+            "length_s": edges_s[-1],
+            "part": (edges_s[self.part.start], edges_s[self.part.stop]),
+            "takes_s": Estimate(
+                run_stages([1]), frames, load_durations(self.workspace.options.durations("run"))
+            ).left_s,
         }
-        jobs = [person.inversion for person in people.values() if person.inversion]
-        if any(job.is_running for job in jobs):
-            found["progress"] = _together([job.progress() for job in jobs])
-        if self.run is not None:
-            found["run"] = self._run_state(self.run)
-        return found
+        if with_frames:
+            state |= {"frame_ids": self.clip.frame_ids.tolist(), "times_s": edges_s[:-1]}
+        # Inversions run one after the other, and show as one.
+        if jobs := [job.progress() for person in people if (job := person.inversion) and job.is_running]:
+            state["progress"] = asdict(max(jobs, key=lambda job: job.passed_s)) | {
+                "left_s": sum(j.left_s for j in jobs)
+            }
+        if self.export is not None:
+            state["run"] = self.export.state() | {"error": self._describe(self.export.error)}
+        return state
+
+    def _face_state(self, box: np.ndarray, place: str) -> dict[str, Any]:
+        state = {"box": box.tolist(), "place": place, "chosen": place in self.people}
+        if (person := self.people.get(place)) is not None:
+            state |= {"editable": True, "whole": person.refined is not None}
+            state |= {"lacks": sorted(person.lacks), "poster": person.poster}
+        return state
 
     def _describe(self, error: TempconsError | None) -> str | None:
-        return None if error is None else describe_error(error, self.opened.clip.source)
-
-    def _run_state(self, run: Job) -> dict[str, Any]:
-        if run.was_stopped or run.error is not None:
-            return {"error": self._describe(run.error), "stopped": run.was_stopped}
-        found: dict[str, Any] = {"progress": asdict(run.progress())} if run.is_running else {}
-        if not found or any(self.folder.glob("full.*")):  # a video is there before its figures
-            found["result"] = asdict(Finished.read(self.folder))
-        return found
-
-
-def _together(several: Sequence[Progress]) -> dict[str, Any]:
-    """Jobs that run one after the other, as one."""
-    under_way = next((one for one in several if one.left_s), several[-1])
-    return {
-        "step": under_way.step,
-        "passed_s": sum(one.passed_s for one in several),
-        "left_s": sum(one.left_s for one in several),
-    }
-
-
-def _count(settings: Sequence[str], faces: int) -> int:
-    """How many people a run edits."""
-    if EVERYBODY in settings:
-        return faces
-    return next((one.count("@") for one in settings if one.startswith("people=")), 1)
+        return None if error is None else describe_error(error, self.clip.source)

@@ -1,16 +1,13 @@
-"""Which edits the page offers, under which names, how far their sliders go, and what they mean."""
+"""The generator's edits that the page offers: their titles, and the range of their strength."""
 
-from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import yaml
 
-from tempcons.config import build_dataclass
-from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.settings.cli import CONF
 
-# What is known of edits, in the order of the page: their names for people, and the strengths between which faces still
-# look real, found by looking at three people. An edit that is missing here comes last, from 0 to its usual strength.
+# Title, and the lowest and highest strength at which three test faces still looked real, in the page's order.
+# An edit that is missing here comes last, with strengths from 0 to 1.
 KNOWN = {
     "smile": ("Smile", -0.6, 1.1),
     "surprised": ("Surprised", 0.0, 1.0),
@@ -27,49 +24,40 @@ KNOWN = {
     "nada_pixar": ("Cartoon", 0.0, 0.8),
     "nada_sketch": ("Sketch", 0.0, 1.0),
 }
-# Edits that are each other's opposite share a slider.
-OPPOSITES = {"older": "younger", "masculine": "feminine"}
-KINDS = ("direction", "mapper")
-LOOKS = ("generator", "checkpoint")  # one at a time
+OPPOSITES = {"older": "younger", "masculine": "feminine"}  # each pair shares a slider
+IN_DOMAIN, STYLES = ("direction", "mapper"), ("generator", "checkpoint")  # kinds of edits
 
 
 @dataclass(frozen=True)
 class Slider:
-    """An edit from ``low`` to ``high``."""
+    """An edit with strengths from ``low`` to ``high``, as ``GET /edits`` lists it."""
 
-    # names of the edit, and of the one that takes its place below 0, if there is any
-    plus: str
-    minus: str
-    # the same for people
+    plus: str  # the edit's name
+    minus: str  # the name of the opposite edit, which negative strengths mean; may be empty
     title: str
     minus_title: str
     low: float
     high: float
-    is_look: bool  # only one of these at a time
+    is_look: bool  # whether it is a style
 
 
 def sliders(family: str) -> list[Slider]:
-    """One for each edit that a family has without more settings; looks last."""
-    looks = {}
+    """List the edits that a family has without further settings, styles last."""
+    is_style = {}
     for path in sorted((CONF / "edit").glob("*.yaml")):
         values = yaml.safe_load(path.read_text(encoding="utf-8"))
         source = values.get(family) or {}
-        if source.get("weights") and source["kind"] in KINDS + LOOKS and "component" not in values:
-            looks[values["name"]] = source["kind"] in LOOKS
-    minus = {plus: name for plus, name in OPPOSITES.items() if looks.keys() >= {name, plus}}
-    order, found = [*KNOWN, *looks], []
-    for name in sorted(looks.keys() - minus.values(), key=lambda name: (looks[name], order.index(name))):
-        other = minus.get(name, "")
-        (title, low, high), (other_title, _, lowest) = known(name), known(other)
-        found.append(Slider(name, other, title, other_title, -lowest if other else low, high, looks[name]))
-    return found
+        if source.get("weights") and source["kind"] in IN_DOMAIN + STYLES and "component" not in values:
+            is_style[values["name"]] = source["kind"] in STYLES
+    opposites = {plus: minus for plus, minus in OPPOSITES.items() if is_style.keys() >= {minus, plus}}
+    order, result = [*KNOWN, *is_style], []
+    for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
+        minus = opposites.get(name, "")
+        (title, low, high), (minus_title, _, minus_high) = title_and_range(name), title_and_range(minus)
+        result.append(Slider(name, minus, title, minus_title, -minus_high if minus else low, high, is_style[name]))
+    return result
 
 
-def known(edit: str) -> tuple[str, float, float]:
-    """An edit's name for people, and its least and greatest strength."""
-    return KNOWN.get(edit, (edit.replace("_", " ").capitalize(), 0.0, 1.0))
-
-
-def edit_of(stack: Sequence[str], span: Mapping[str, str | None] | None = None) -> EditConfig:
-    """What ``edit.stack`` with these edits means, with ``edit.from``, ``edit.to`` and ``edit.fade``."""
-    return parse_edit({"name": "stack", "description": "", "stack": list(stack), **(span or {})}, build_dataclass)
+def title_and_range(edit: str) -> tuple[str, float, float]:
+    """Return an edit's title, and its lowest and highest strength."""
+    return KNOWN.get(edit, (edit.removeprefix("nada_").replace("_", " ").capitalize(), 0.0, 1.0))

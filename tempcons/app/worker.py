@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from filelock import FileLock
@@ -19,6 +20,7 @@ from tempcons.runtime.json_file import write_json
 from tempcons.settings.cli import report_errors
 
 EVENTS_SUFFIX, ERROR_SUFFIX = ".events", ".error"
+IDLE = 19  # the niceness of a job that may use only idle cores
 
 
 def invert(*settings: str) -> None:
@@ -36,7 +38,19 @@ def run(folder: str, *settings: str) -> None:
     pipeline.run(config, Path(folder))
 
 
-TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run}
+def apply(filter_path: str, source: str, folder: str, *settings: str) -> None:
+    """Apply a filter file to a video or a photo, and write the result into a folder."""
+    from tempcons.app.painter import switch_glasses
+    from tempcons.filters.apply import apply_filter
+    from tempcons.filters.file import load_filter
+    from tempcons.filters.settings import parse_settings
+    from tempcons.video.output import Targets
+
+    filter_ = switch_glasses(load_filter(Path(filter_path)))
+    apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
+
+
+TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run, "apply": apply}
 
 
 def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None:
@@ -45,6 +59,11 @@ def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None
     signal.signal(getattr(signal, "SIGBREAK", signal.SIGINT), signal.default_int_handler)
     if hasattr(os, "nice"):
         os.nice(int(niceness))
+    if int(niceness) == IDLE and hasattr(
+        os, "SCHED_IDLE"
+    ):  # on Linux, niceness alone still delays the preview's frames
+        with suppress(OSError):  # some sandboxes refuse it
+            os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     logging.basicConfig(level=logging.INFO, format="[%(asctime)s][%(name)s][%(levelname)s] - %(message)s")
     with (
         report_errors(),

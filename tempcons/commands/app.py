@@ -13,15 +13,17 @@ except ImportError as error:
 
 from tempcons.app.server import Server
 from tempcons.errors import TempconsError
+from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.runtime.streams import opencv_in_one_thread
 
 HOST = "127.0.0.1"
 
 
 async def serve(settings: list[str], port: int) -> None:
-    """Serve the page until the program is stopped; uploads go with it."""
+    """Serve the page until the program is stopped. Uploads and the cache are deleted then."""
     with tempfile.TemporaryDirectory(prefix="tempcons-", ignore_cleanup_errors=True) as temporary:
         server = Server(settings, Path(temporary))
-        runner = web.AppRunner(server.application(), handle_signals=True)
+        runner = web.AppRunner(server.application(), handle_signals=True, access_log=None, shutdown_timeout=1.0)
         await runner.setup()
         try:
             await web.TCPSite(runner, HOST, port).start()
@@ -29,22 +31,26 @@ async def serve(settings: list[str], port: int) -> None:
             raise SystemExit(f"error: port {port} is in use; set --port=0 for a free one") from error
         print(f"open http://{HOST}:{runner.addresses[0][1]}", flush=True)
         try:
-            await server.load_networks()
-            await asyncio.Event().wait()
+            with opencv_in_one_thread():  # a face is too small for its thread pool
+                await server.load_networks()
+                await asyncio.Event().wait()
         finally:
             server.stop()
             await runner.cleanup()
-            await asyncio.get_running_loop().shutdown_default_executor()  # it may still write what must go now
+            await asyncio.get_running_loop().shutdown_default_executor()  # its threads may still write there
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Read the arguments, and serve the page."""
-    parser = argparse.ArgumentParser(prog="tempcons app", description="Edit a face in a video, by sliders.")
-    parser.add_argument("settings", nargs="*", help="of all runs, as for train.py: trainer=24gb clip.num_frames=60")
+    """Parse the arguments, and serve the page."""
+    parser = argparse.ArgumentParser(
+        prog="tempcons app", description="Edit a face in a video, a photo or the camera, in the browser."
+    )
+    parser.add_argument("settings", nargs="*", help="for all runs, as for train.py: trainer=24gb clip.num_frames=60")
     parser.add_argument("--port", type=int, default=7860)
-    given = parser.parse_args(arguments)
+    parsed = parser.parse_args(arguments)
+    keep_freed_memory()
     try:
-        asyncio.run(serve(given.settings, given.port))
+        asyncio.run(serve(parsed.settings, parsed.port))
     except TempconsError as error:
         raise SystemExit(f"error: {error}") from None
     except (web.GracefulExit, KeyboardInterrupt):

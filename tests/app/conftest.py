@@ -1,43 +1,60 @@
-"""The page's server, and a browser with the page opened."""
+"""One server for all tests of the page, and a browser for each file of them."""
 
 import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
-from chromium import Chromium
+from app_page import AppPage
 from tiny import ROOT
+from videos import demo_clip
 
-QUICK = ["phase=direct", "inversion=encoder", "logger.wandb=disabled"]
+from experiments.bench_page import fake_camera
+
+QUICK = ["inversion=encoder", "phase1.steps=2", "phase2.steps=2", "metrics.every_epochs=0"]
+
+
+@pytest.fixture(scope="session")
+def output_root(tmp_path_factory) -> Path:
+    return tmp_path_factory.mktemp("results")
+
+
+@pytest.fixture(scope="session")
+def address(tmp_path_factory, output_root) -> Iterator[str]:
+    """The address of a server whose runs are short. It must leave only results behind."""
+    if not os.environ.get("CI"):
+        pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
+    demo_clip()
+    folder, temporary = tmp_path_factory.mktemp("app"), tmp_path_factory.mktemp("temporary")
+    command = [sys.executable, "-m", "tempcons.app", "--port=0", f"output.root={output_root}", *QUICK]
+    environment = {**os.environ, "PYTHONPATH": str(ROOT), "TMPDIR": str(temporary)}
+    with subprocess.Popen(command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True) as server:
+        assert server.stdout is not None
+        yield next(line.split()[1] for line in server.stdout if line.startswith("open "))
+        server.terminate()
+    assert not [*folder.iterdir(), *temporary.glob("tempcons-*")]
 
 
 @pytest.fixture(scope="module")
-def page(request, tmp_path_factory) -> Iterator[str]:
-    """The address of a page whose runs are short; a file's ``SETTINGS`` are added."""
-    settings = [*QUICK, *getattr(request.module, "SETTINGS", [])]
-    command, folder = [sys.executable, "-m", "tempcons.app", "--port=0", *settings], tmp_path_factory.mktemp("app")
-    environment = {**os.environ, "PYTHONPATH": str(ROOT)}
-    with subprocess.Popen(command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True) as program:
-        assert program.stdout is not None
-        yield next(line.split()[1] for line in program.stdout if line.startswith("open "))
-        program.terminate()
-
-
-@pytest.fixture(scope="module")
-def browser(page) -> Iterator[Chromium]:
-    """The page, opened once for the tests of a file."""
-    started = Chromium()
-    started.open(page, 1280)
-    started.wait_for("document.querySelectorAll('#tiles button').length > 5")
-    yield started
-    started.close()
+def browser(request, address, tmp_path_factory) -> Iterator[AppPage]:
+    """The start page. A test file that sets ``CAMERA`` gets a camera that shows the demo clip."""
+    arguments = []
+    if getattr(request.module, "CAMERA", False):
+        arguments = fake_camera(tmp_path_factory.mktemp("camera") / "camera.mjpeg")
+    page = AppPage(arguments)
+    page.visit(address)
+    yield page
+    page.close()
 
 
 @pytest.fixture(autouse=True)
-def clean(request) -> Iterator[None]:
-    """Nothing goes wrong in the page, whatever is done on it."""
+def no_errors(request) -> Iterator[None]:
+    """Nothing goes wrong in the page's scripts, whatever a test does."""
     yield
     if "browser" in request.fixturenames:
         problems = request.getfixturevalue("browser").problems
-        assert not [problem for problem in problems if "422" not in problem]  # how a file is refused
+        unexpected = [problem for problem in problems if "422" not in problem]  # the status of a refusal
+        problems.clear()
+        assert not unexpected

@@ -1,50 +1,72 @@
-"""What the page is served with; no network and no browser."""
+"""The page's tiles, the syntax of its edits, and its results; without a server."""
 
-import asyncio
 import shlex
+import subprocess
+import sys
 from pathlib import PosixPath
 
-import numpy as np
 import pytest
 import yaml
+from tiny import ROOT
 
-from tempcons.app.finished import Finished
-from tempcons.app.opening import part_settings
-from tempcons.app.person import at_place
+from tempcons.app.export import span_arguments
+from tempcons.app.finished import Results
+from tempcons.app.library import Choice, Library, parse_person
 from tempcons.app.sliders import sliders
-
-pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
-
-from aiohttp.test_utils import TestClient, TestServer
-
-from tempcons.app.server import Server
+from tempcons.app.tiles import list_tiles, tiles_for_text
+from tempcons.results import Span
 
 
-def test_every_edit_without_further_settings_has_a_slider(tmp_path, monkeypatch):
-    found = {slider.plus: slider for slider in sliders("mobile")}
-    assert found.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
-    assert found["older"].minus == "younger" and found["older"].low < 0 and "younger" not in found
-    assert [name for name, slider in found.items() if slider.is_look] == ["nada_pixar", "nada_sketch"]
-    assert found["eyeglasses"].low == found["beard"].low == 0, "nobody takes off what isn't there"
+def test_every_edit_without_further_settings_has_a_slider():
+    by_name = {slider.plus: slider for slider in sliders("mobile")}
+    assert by_name.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
+    assert by_name["older"].minus == "younger" and by_name["older"].low < 0 and "younger" not in by_name
+    assert {name for name, slider in by_name.items() if slider.is_look} >= {"nada_pixar", "nada_sketch"}
+    assert by_name["eyeglasses"].low == by_name["beard"].low == 0, "nobody takes off what isn't there"
 
 
-def test_a_new_edit_has_a_slider_by_itself(tmp_path, monkeypatch):
+def test_a_new_edit_gets_a_tile(tmp_path, monkeypatch):
     (tmp_path / "edit").mkdir()
-    (tmp_path / "edit" / "glasses_off.yaml").write_text(
-        "name: glasses_off\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
+    (tmp_path / "edit" / "wink.yaml").write_text(
+        "name: wink\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
     )
     monkeypatch.setattr("tempcons.app.sliders.CONF", tmp_path)
-    [slider] = sliders("mobile")
-    assert (slider.title, slider.low, slider.high) == ("Glasses off", 0, 1)
+    tile = list_tiles("mobile")[-1]
+    assert (tile.title, tile.section, tile.high, tile.is_filter) == ("Wink", "Face", 1, False)
 
 
-def test_another_face_takes_the_place_of_the_one_before():
-    assert at_place(["align.face=1", "seed=2"], "10x20")[:2] == ["seed=2", "align.face_box=[9.0,19.0,11.0,21.0]"]
+def test_tiles_that_claim_to_be_filters_are():
+    library = Library("mobile")
+    for tile in library.tiles.values():
+        assert (library.find(Choice(tile.name, 1)) is not None) == tile.is_filter, tile.name
+        assert library.has_run(Choice(tile.name, 1)) == tile.has_run, tile.name
 
 
-def test_a_part_between_two_times():
-    assert part_settings(np.arange(100) / 25, 1.0, 2.0) == ["clip.start=25", "clip.num_frames=25"]
-    assert part_settings(np.arange(100) / 25, 9.0, 9.0) == ["clip.start=98", "clip.num_frames=2"]
+@pytest.mark.parametrize(
+    ("text", "names"),
+    [
+        ("glasses", ["glasses"]),
+        ("CARTOON", ["nada_pixar"]),
+        ("round  glasses", ["round_glasses"]),
+        ("no beard", ["beard_off"]),
+        ("spectacles and a beard", ["glasses", "beard"]),
+        ("crimson lips", ["lipstick:crimson"]),
+        ("curly hair", ["curly hair"]),
+        ("not angry", ["not angry"]),
+    ],
+)
+def test_a_text_means_tiles_or_a_prompt(text, names):
+    assert [tile.name for tile in tiles_for_text(text, list_tiles("mobile"))] == names
+
+
+def test_edits_are_parsed_with_colours_strengths_and_place():
+    place, choices = parse_person("smile:-0.5+lipstick:#123456+hair:blue:1+beard:0@320x180")
+    assert (place, choices) == ("320x180", [("smile", -0.5), ("lipstick:#123456", 1), ("hair:blue", 1)])
+
+
+def test_a_span_moves_with_a_trimmed_video():
+    assert span_arguments(Span(3.0, 5.0, 0.2), 2.0) == ["edit.from=1.000s", "edit.to=3.000s", "edit.fade=0.2s"]
+    assert span_arguments(Span(1.0, None), 2.0) == span_arguments(Span()) == []
 
 
 class WindowsPath(PosixPath):
@@ -59,7 +81,7 @@ class WindowsPath(PosixPath):
     __fspath__ = as_posix
 
 
-def test_what_was_made_has_a_name_and_addresses(tmp_path, monkeypatch):
+def test_a_run_folder_of_an_earlier_version_is_listed(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     folder = WindowsPath("outputs/app/run")
     (folder / "config").mkdir(parents=True)
@@ -69,35 +91,23 @@ def test_what_was_made_has_a_name_and_addresses(tmp_path, monkeypatch):
     (folder / "config" / "overrides.yaml").write_text(
         yaml.safe_dump([*settings, "output.cache='/tmp/cache'"]), encoding="utf-8"
     )
-    found = Finished.read(folder)
-    assert (found.file, found.report) == ("/outputs/app/run/full.mp4", "/outputs/app/run/report.html")
-    assert found.name == "Tom's clip (smile, glasses).mp4"
-    assert shlex.split(found.command) == ["tempcons", "clip.path=Tom's clip.mov", *settings[:2]]
+    result = Results(folder.parent, tmp_path).read(folder)
+    assert (result.file, result.report) == ("/outputs/app/run/full.mp4", "/outputs/app/run/report.html")
+    assert result.name == "Tom's clip (smile, glasses).mp4"
+    assert shlex.split(result.command) == ["tempcons", "clip.path=Tom's clip.mov", *settings[:2]]
 
 
-def test_a_video_of_several_people_is_named_by_their_edits(tmp_path, monkeypatch):
-    (tmp_path / "config").mkdir()
-    (tmp_path / "full.mp4").touch()
-    people = "people=[smile:1+beard:0.5@320x180,smile:1@90x180]"
-    (tmp_path / "config" / "overrides.yaml").write_text(
-        yaml.safe_dump(["clip.path=talk.mp4", people]), encoding="utf-8"
-    )
-    found = Finished.read(tmp_path)
-    assert found.name == "talk (smile, beard).mp4" and people in found.command
+def test_only_results_are_listed_and_deleted(tmp_path):
+    results = Results(tmp_path / "app", tmp_path)
+    (tmp_path / "video.mp4").touch()
+    result = results.add(results.new_folder(), tmp_path / "video.mp4", [], "me (beard)", "")
+    (results.root / "notes").mkdir()
+    assert results.newest_first() == [result] and result.name == "me (beard).mp4"
+    assert [results.delete(name) for name in ("notes", "..", result.id, result.id)] == [False, False, True, False]
+    assert [path.name for path in results.root.iterdir()] == ["notes"]
 
 
-def test_only_pages_of_this_machine_are_answered(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-
-    async def statuses() -> list[int]:
-        async with TestClient(TestServer(Server([], tmp_path).application())) as client:
-            own = f"http://127.0.0.1:{client.port}"
-            asked = [
-                client.get("/"),
-                client.get("/clips/none", headers={"Origin": own}),
-                client.get("/", headers={"Host": "elsewhere.example"}),
-                client.post("/clips", headers={"Origin": "http://elsewhere.example"}),
-            ]
-            return [(await answer).status for answer in asked]
-
-    assert asyncio.run(statuses()) == [200, 404, 403, 403]
+def test_the_server_does_not_import_pytorch():
+    pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
+    code = "import sys, tempcons.commands.app; sys.exit('torch' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=False).returncode == 0

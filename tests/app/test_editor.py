@@ -1,4 +1,4 @@
-"""Single frames of an inverted clip."""
+"""Editing single frames of an inverted clip."""
 
 from dataclasses import replace
 
@@ -9,8 +9,7 @@ from template_face import geometry_of
 from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
-from tempcons.app.editor import FrameEditor
-from tempcons.app.sliders import edit_of
+from tempcons.app.editor import FrameEditor, parse_stack
 from tempcons.frames import Frames, to_frames
 from tempcons.person import Person
 from tempcons.results import Aligned, Clip, Latents, Span
@@ -18,13 +17,13 @@ from tempcons.results import Aligned, Clip, Latents, Span
 TOTAL = 3
 
 
-def test_a_frame_is_edited_alone_and_when_the_edit_shows(tmp_path):
+def test_a_frame_is_edited_only_with_a_face_and_within_the_span(tmp_path):
     family, (frames, points) = tiny_family(), face_frames(TOTAL)
     ids, codes = np.arange(TOTAL) + 40, tiny_codes(family.generator, TOTAL)
     quads = np.stack([quad_from_landmarks(face) for face in points])
-    drawn = Frames(to_frames(family.generator.synthesis(codes[1:])))
+    rendered = Frames(to_frames(family.generator.synthesis(codes[1:])))
     clip = Clip(Frames(frames), ids, ids / 25, 25.0, tmp_path, "pyav", "clip")
-    aligned = Aligned(drawn, ids[1:], points[1:], quads[1:], np.ones(TOTAL - 1, bool), (), "aligned")
+    aligned = Aligned(rendered, ids[1:], points[1:], quads[1:], np.ones(TOTAL - 1, bool), (), "aligned")
     latents = Latents(codes[1:], ids[1:], family.generator, "latents")
     person = Person(clip, aligned, latents, family, lambda: geometry_of(aligned))
     editor = FrameEditor(person, small_context(tmp_path, family), parsed().stitch)
@@ -37,7 +36,6 @@ def test_a_frame_is_edited_alone_and_when_the_edit_shows(tmp_path):
     assert [(editor.draw(at, late) != frames[at - 40]).any() for at in (41, 42)] == [False, True]
 
 
-def test_an_edit_is_what_the_command_line_makes_of_it():
-    edit = edit_of(["smile:0.5", "younger:1"], {"from": "1.5", "to": None, "fade": "0.2"})
+def test_a_stack_is_parsed_as_on_the_command_line():
+    edit = parse_stack(["smile:0.5", "younger:1"])
     assert [(part.name, part.strength) for part in edit.parts] == [("smile", 0.5), ("younger", 1.0)]
-    assert edit.span == Span(1.5, None, 0.2)

@@ -47,6 +47,13 @@ def test_a_job_is_stopped_as_windows_does_it(tmp_path, popen, monkeypatch):
     assert job.was_stopped and job.error is None
 
 
+def test_a_job_that_is_stopped_while_it_starts_has_not_failed(tmp_path, popen):
+    job = start(tmp_path, "invert")
+    job.stop()
+    popen.return_value.poll.return_value = popen.return_value.returncode = 1
+    assert job.was_stopped and job.error is None
+
+
 @pytest.mark.slow
 def test_an_error_reaches_the_server_with_its_type(tmp_path):
     job = start(tmp_path, "run", str(tmp_path), "no_such_setting=1")

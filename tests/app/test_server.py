@@ -1,4 +1,4 @@
-"""What the server answers for clips of several kinds, without a browser; nothing is learned here."""
+"""The server's routes, without a browser."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -7,16 +7,15 @@ from typing import Any
 
 import numpy as np
 import pytest
-from videos import demo_clip, encode, moving_square, read_all
+from videos import demo_clip, encode, read_all
 
 pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 
 from aiohttp.test_utils import TestClient, TestServer
 
-from tempcons.app.person import Person
 from tempcons.app.server import Server
-
-pytestmark = pytest.mark.slow
+from tempcons.app.workspace import Workspace
+from tempcons.errors import ConfigError
 
 
 @pytest.fixture(scope="module")
@@ -24,78 +23,100 @@ def frames() -> np.ndarray:
     return read_all(demo_clip())[::12, ::2, ::2]
 
 
-def served(folder: Any, ask: Callable[[TestClient], Awaitable[None]]) -> None:
+def converse(folder: Path, conversation: Callable[[TestClient], Awaitable[None]], *settings: str) -> None:
     """Run a conversation with a server of its own."""
 
-    async def talk() -> None:
-        async with TestClient(TestServer(Server([], folder).application())) as client:
-            await ask(client)
+    async def serve() -> None:
+        server = Server([f"output.root={folder}", *settings], folder / "temporary")
+        try:
+            async with TestClient(TestServer(server.application())) as client:
+                await conversation(client)
+        finally:
+            server.stop()
 
-    asyncio.run(talk())
-
-
-@pytest.fixture(autouse=True)
-def nothing_is_learned(tmp_path, monkeypatch) -> None:
-    async def learn(person: Person, log: Path) -> None:
-        pass
-
-    monkeypatch.setattr(Person, "learn", learn)
-    monkeypatch.chdir(tmp_path)
+    asyncio.run(serve())
 
 
-async def drop(client: TestClient, path: Any) -> dict[str, Any]:
-    """The state of a clip that was dropped."""
-    answer = await client.post(f"/clips?name={path.name}", data=path.read_bytes())
-    return await state(client, (await answer.json())["clip"])
+async def drop(client: TestClient, path: Path) -> dict[str, Any]:
+    """Upload a file, and return its state."""
+    response = await client.post("/clips", params={"name": path.name}, data=path.read_bytes())
+    return await state(client, (await response.json())["clip"])
 
 
 async def state(client: TestClient, clip: str) -> dict[str, Any]:
     return {"clip": clip, **await (await client.get(f"/clips/{clip}")).json()}
 
 
-def test_people_are_chosen_before_anything_is_made(tmp_path, frames):
-    video = encode(tmp_path / "two.mp4", np.concatenate([frames, frames[:, :, ::-1]], axis=2))
+def test_only_pages_of_this_machine_are_answered(tmp_path):
+    async def conversation(client: TestClient) -> None:
+        requests = [
+            client.get("/"),
+            client.get("/clips/none", headers={"Origin": f"http://127.0.0.1:{client.port}"}),
+            client.get("/", headers={"Host": "elsewhere.example"}),
+            client.post("/clips", headers={"Origin": "http://elsewhere.example"}),
+            client.get("/camera/watch", headers={"Origin": "http://elsewhere.example"}),
+            client.delete("/finished/none"),
+        ]
+        assert [(await response).status for response in requests] == [200, 404, 403, 403, 403, 404]
 
-    async def ask(client: TestClient) -> None:
+    converse(tmp_path, conversation)
+
+
+def test_an_output_root_that_is_a_file_is_refused(tmp_path):
+    (tmp_path / "file").touch()
+    with pytest.raises(ConfigError, match=r"output\.root"):
+        Server([f"output.root={tmp_path / 'file'}"], tmp_path)
+
+
+def test_a_prompt_asks_before_it_downloads_the_text_model(tmp_path, monkeypatch):
+    monkeypatch.setenv("TEMPCONS_CACHE", str(tmp_path / "empty"))
+    monkeypatch.setenv("TEMPCONS_OFFLINE", "1")
+
+    async def conversation(client: TestClient) -> None:
+        assert await (await client.post("/words?text=curly hair&ask")).json() == {"download_mb": 441}
+        assert (await (await client.post("/words?text=glasses")).json())["shown"]
+        assert (await client.post("/words?text=curly hair")).status == 422
+
+    converse(tmp_path, conversation)
+
+
+def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path, frames, monkeypatch):
+    video, tasks = encode(tmp_path / "two.mp4", np.concatenate([frames, frames[:, :, ::-1]], axis=2)), []
+
+    def start_job(workspace, task, *_):
+        tasks.append(task)
+        raise ConfigError("test", "no run")
+
+    monkeypatch.setattr(Workspace, "start_job", start_job)
+
+    async def conversation(client: TestClient) -> None:
         two = await drop(client, video)
         assert two["asks"] and len(two["faces"]) == 2
         refused = await client.post(f"/clips/{two['clip']}/run", json={"settings": []})
         assert (refused.status, "face" in await refused.text()) == (422, True)
-        for number, face in enumerate(two["faces"]):
+        for count, face in enumerate(two["faces"], 1):
             await client.post(f"/clips/{two['clip']}/face", params={"place": face["place"]})
             now = await state(client, two["clip"])
-            assert not now["asks"] and sum(one["chosen"] for one in now["faces"]) == number + 1
+            assert not now["asks"] and sum(face["chosen"] for face in now["faces"]) == count
+        await client.post(f"/clips/{two['clip']}/run", json={"settings": ["people=[smile@160x90]"]})
+        assert (await state(client, two["clip"]))["run"]["error"] == "no run"
+        assert tasks[0][0] == "run" and "people=[smile@160x90]" in tasks[0]
 
-    served(tmp_path, ask)
+    converse(tmp_path, conversation)
 
 
-def test_a_long_video_opens_in_part(tmp_path, frames):
+def test_a_long_video_is_trimmed_and_shown_anywhere(tmp_path, frames):
     video = encode(tmp_path / "long.mp4", np.tile(frames, (21, 1, 1, 1)), rate=5)  # 25 s
 
-    async def ask(client: TestClient) -> None:
+    async def conversation(client: TestClient) -> None:
         long = await drop(client, video)
         assert (long["part"], round(long["length_s"], 1)) == ([0, 10], 25.2)
-        answer = await client.post(f"/clips/{long['clip']}/part", params={"from": 20, "to": 22})
-        assert (await state(client, (await answer.json())["clip"]))["part"] == [20, 22]
-        picture = await client.get(f"/clips/{long['clip']}/part", params={"at": 21})
-        assert picture.content_type == "image/jpeg"
+        for times, part in (((20, 22), [20, 22]), ((99, 99), [24.8, 25.2])):
+            response = await client.post(f"/clips/{long['clip']}/part", params={"from": times[0], "to": times[1]})
+            assert (await state(client, (await response.json())["clip"]))["part"] == pytest.approx(part)
+        for path in ("part?at=21", "frame?id=120&person=sunglasses:1", "frame?id=999", "face?id=3&person=goatee"):
+            assert (await client.get(f"/clips/{long['clip']}/{path}")).content_type == "image/jpeg"
+        for path, status in (("frame?id=nan", 400), ("frame?id=0&person=goatee:9", 422), ("frame?id=0&from=x", 422)):
+            assert (await client.get(f"/clips/{long['clip']}/{path}")).status == status
 
-    served(tmp_path, ask)
-
-
-def test_what_is_no_video_or_shows_no_face_is_refused_and_the_clip_before_stays(tmp_path, frames):
-    (tmp_path / "notes.mp4").write_text("Dear diary", encoding="utf-8")
-    encode(tmp_path / "square.mp4", moving_square(4, 240, 320))
-    video = encode(tmp_path / "me.mp4", frames)
-
-    async def ask(client: TestClient) -> None:
-        mine = await drop(client, video)
-        for name, message in (
-            ("notes.mp4", "notes.mp4 can't be opened"),
-            ("square.mp4", "No face was found in square"),
-        ):
-            answer = await client.post(f"/clips?name={name}", data=(tmp_path / name).read_bytes())
-            assert answer.status == 422 and (await answer.text()).startswith(message)
-        assert await state(client, mine["clip"]) == mine
-
-    served(tmp_path, ask)
+    converse(tmp_path, conversation, "clip.end=10s")

@@ -1,157 +1,157 @@
-// Opens a clip, and shows what the server says of it.
+// The entry point: opens files, switches between the views, follows the server's state, and handles the keyboard.
 
-import { $, ask, complain, open } from "./shared.js";
-import { draw } from "./picture.js";
-import { drawTiles, isEditable, offer, people, settings, settle } from "./edits.js";
-import { hideResult, listFinished, showReport, showResult } from "./result.js";
-import { part, showPart, showTimes, trim } from "./times.js";
-import { span } from "./span.js";
-import { stop } from "./play.js";
-import { showPeople } from "./who.js";
+import { get, post, upload } from "./api.js";
+import { startCamera } from "./camera.js";
+import { $, onFile, sleep } from "./dom.js";
+import { clearMessages, showError, showMessage, whileBusy } from "./messages.js";
+import { addPaint, isFilterFile, isPaintedFrame, loadFilter } from "./own_filters.js";
+import { player, seek, togglePlay } from "./player.js";
+import { listResults } from "./results.js";
+import { canRedo, canReset, canUndo, emit, enter, forgetSaved, on, redo, reset, saved, store, undo } from "./store.js";
+import "./people.js";
+import "./saving.js";
+import "./words.js";
 
-const STORED = "tempcons-clip"; // a page that is opened again continues where it was
+const POLL_MS = 500;
 
-// What is there stays until the server has opened something better.
-async function replace(path, body, name) {
-  complain("");
-  $("opening").textContent = `Opening ${name}`;
-  $("opening").hidden = false;
-  try {
-    const { clip } = await (await ask(path, { method: "POST", body })).json();
-    for (const id of ["time", "from", "to"]) $(id).value = $(id).defaultValue; // of the clip before
-    begin(clip);
-  } catch (error) {
-    complain(error);
-  }
-  $("opening").hidden = true;
-}
+// Opening
 
-async function upload(file) {
-  if (!file) return;
-  if (open.state.progress) {
-    $("question").returnValue = ""; // of an earlier question
-    $("question").showModal();
-    await new Promise((answered) => $("question").addEventListener("close", answered, { once: true }));
-    if ($("question").returnValue !== "open") return;
-  }
-  await replace(`/clips?name=${encodeURIComponent(file.name)}`, file, file.name);
-}
-
-function begin(name) {
-  Object.assign(open, { clip: name, state: {} });
-  localStorage.setItem(STORED, name);
-  stop();
-  trim(false);
-  hideResult();
-  watch(name);
-}
-
-async function watch(name) {
-  while (open.clip === name) {
-    try {
-      const now = await (await ask(`/clips/${name}`)).json();
-      if (open.clip === name) show(now);
-    } catch (error) {
-      if (error.status === 404) return forget();
-      complain(error);
-    }
-    await new Promise((done) => setTimeout(done, 500));
-  }
-}
-
-// The program was started anew: its clips are gone, what was made is not.
-function forget() {
-  localStorage.removeItem(STORED);
-  Object.assign(open, { clip: null, state: {} });
-  enter(false);
-}
-
-// The editor, or the place to drop a video.
-function enter(on) {
-  $("editor").hidden = !on;
-  $("start").hidden = on;
-  $("other").hidden = !on;
-  $("back").hidden = on || !open.clip;
-}
-
-// What the server says of the clip
-
-function show(now) {
-  const before = open.state, isNew = !before.frame_ids;
-  open.state = now;
-  const [wrong, known] = [now, before].map((one) => one.error || one.run?.error);
-  if (wrong !== known) complain(wrong);
-  if (isNew) enter(true);
-  settle();
-  const ready = (state) => `${state.frame_ids?.length} ${state.faces?.map(({ editable, whole }) => [editable, whole])}`;
-  if (isNew || ready(now) !== ready(before)) {
-    $("time").max = Math.max(now.frame_ids.length - 1, 0);
-    $("times").hidden = !now.whole || now.photo;
-    showTimes();
-    showPart();
-    draw();
-  }
-  showPeople();
-  drawTiles();
-  const preparing = !isEditable() && !now.asks && !now.error && { step: "Getting the first picture ready" };
-  progress("learning", preparing || now.progress, isEditable() ? "You can try edits on this picture already." : "");
-  const made = now.run?.result;
-  progress("running", now.run?.progress, made ? "The video is finished; its report follows." : "");
-  enable();
-  if (made && made.file !== $("result").dataset.file && made.file !== before.run?.result?.file) {
-    showResult(made, true);
-    listFinished();
-  } else if (made && made.file === $("result").dataset.file) showReport(made);
-}
-
-// What can be done now.
-function enable() {
-  const { state } = open, what = state.photo ? "picture" : "video";
-  $("tiles").disabled = $("sliders").disabled = $("text").disabled = state.asks || !isEditable();
-  $("go").disabled = !people().length || state.asks || Boolean(state.run?.progress);
-  $("go").textContent = state.run?.stopped ? "Go on" : `Make the ${what}`; // from the last finished step
-  $("takes").textContent = $("go").disabled || state.photo || !state.takes_s ? "" : `Takes ${minutes(state.takes_s * Math.max(people().length, 1))}`;
-}
-
-function progress(id, found, note) {
-  $(id).hidden = !found;
-  if (!found) return;
-  const { step, passed_s: passed, left_s: left } = found, bar = $(id).querySelector("progress");
-  if (left === undefined) bar.removeAttribute("value");
-  else bar.value = passed / (passed + left || 1);
-  $(id).querySelector("span").textContent = `${step}${left === undefined ? "" : `, ${minutes(left)} left`}. ${note}`;
-}
-
-const minutes = (seconds) => (seconds < 60 ? "less than a minute" : `about ${Math.round(seconds / 60)} min`);
-
-// What the user does
-
-$("file").addEventListener("change", () => {
-  upload($("file").files[0]);
-  $("file").value = ""; // the same file may be chosen again
-});
-$("demo").addEventListener("click", () => replace("/clips", undefined, "the demo clip"));
-$("other").addEventListener("click", () => {
-  complain("");
-  enter(false);
-});
-$("back").addEventListener("click", () => enter(true));
-$("this-part").addEventListener("click", () => replace(`/clips/${open.clip}/part?${part()}`, undefined, "this part"));
-for (const kind of ["dragover", "dragleave", "drop"])
-  addEventListener(kind, (event) => {
-    event.preventDefault();
-    document.body.classList.toggle("over", kind === "dragover");
-    if (kind === "drop") upload(event.dataTransfer.files[0]);
+// What is open stays until the server has opened the new file.
+function open(name, send) {
+  clearMessages();
+  return whileBusy(`Opening ${name}…`, async () => {
+    const { clip: clipId } = await send(), wasSaving = store.clip?.run?.progress;
+    await showFile({ clipId });
+    if (wasSaving) showMessage("The previous file is still being saved. It will appear under “Saved”.");
   });
-document.addEventListener("edited", enable);
+}
 
-$("go").addEventListener("click", async () => {
-  const chosen = [...settings(), ...Object.entries(span()).map(([name, value]) => `edit.${name}=${value}s`)];
-  $("go").disabled = true;
-  await ask(`/clips/${open.clip}/run`, { method: "POST", body: JSON.stringify({ settings: chosen }) }).catch(complain);
+// Show a file that the server has open, with the user's earlier choices if there are any.
+async function showFile({ clipId, defaultTrim, who, ...earlier }) {
+  const clip = await get(`/clips/${clipId}`);
+  clip.defaultTrim = defaultTrim ?? clip.part.map((seconds) => [...clip.times_s, clip.length_s].indexOf(seconds));
+  enter("file", { clipId, clip, who: who ?? clip.faces.find(({ chosen }) => chosen)?.place, ...earlier });
+  watch(clip);
+}
+
+function openFile(file) {
+  if (isFilterFile(file)) loadFilter(file);
+  else if (isPaintedFrame(file)) addPaint(file);
+  else open(file.name, () => upload("/clips", file));
+}
+
+async function resume() {
+  try {
+    if (saved()) await showFile(saved());
+  } catch (error) {
+    if (error.status !== 404) return showError(error);
+    forgetSaved(); // the program was restarted
+    showView();
+  }
+}
+
+async function watch(clip) {
+  let closeError = null;
+  while (await sleep(POLL_MS).then(() => store.clip === clip)) {
+    try {
+      const state = await get(`/clips/${store.clipId}?brief`);
+      if (store.clip !== clip) return;
+      Object.assign(clip, { progress: null }, state);
+      emit("clip");
+      closeError?.();
+      closeError = null;
+    } catch (error) {
+      closeError ??= showError(error);
+      if (error.status !== 404) continue;
+      forgetSaved();
+      enter("start");
+    }
+  }
+}
+
+// Views
+
+function showView() {
+  document.body.dataset.view = store.clip?.photo ? "photo" : store.view;
+  $("start").hidden = store.view !== "start";
+  $("editor").hidden = store.view === "start";
+  $("back").hidden = !saved();
+  if (store.clip) $("editor").style.setProperty("--aspect", `${store.clip.size[1]} / ${store.clip.size[0]}`);
+  else $("editor").style.removeProperty("--aspect");
+  if (store.view === "start") listResults().catch(showError);
+}
+
+function showHistory() {
+  $("undo").disabled = !canUndo();
+  $("redo").disabled = !canRedo();
+  $("reset").disabled = !canReset();
+}
+
+function compare(showsOriginal) {
+  if (store.showsOriginal === showsOriginal) return;
+  store.showsOriginal = showsOriginal;
+  emit("compare");
+}
+
+const clearing = (action) => () => {
+  clearMessages();
+  return action();
+};
+const CLICKS = {
+  home: clearing(() => enter("start")),
+  other: () => $("file").click(),
+  drop: () => $("file").click(),
+  demo: () => open("the demo clip", () => post("/clips")),
+  back: resume,
+  camera: clearing(startCamera),
+  "use-camera": clearing(startCamera),
+  "show-results": clearing(async () => {
+    enter("start");
+    if (await listResults().catch(showError)) $("finished").scrollIntoView({ behavior: "smooth" });
+    else showMessage("Nothing has been saved yet.", { kind: "brief" });
+  }),
+  undo: clearing(undo),
+  redo: clearing(redo),
+  reset: clearing(reset),
+};
+for (const [id, action] of Object.entries(CLICKS)) $(id).addEventListener("click", action);
+
+onFile($("file"), openFile);
+for (const type of ["dragover", "dragleave", "drop"]) {
+  addEventListener(type, (event) => {
+    event.preventDefault();
+    document.body.classList.toggle("over", type === "dragover");
+    if (type === "drop" && event.dataTransfer.files.length) openFile(event.dataTransfer.files[0]);
+  });
+}
+
+for (const id of ["frame", "compare"]) $(id).addEventListener("pointerdown", (event) => event.button || compare(true));
+$("frame").addEventListener("contextmenu", (event) => store.showsOriginal && event.preventDefault()); // a long touch
+for (const type of ["pointerup", "pointercancel", "keyup", "blur"]) addEventListener(type, () => compare(false));
+
+// Keyboard
+
+const isTyping = ({ target }) => target.matches?.("input:not([type=range]), dialog *");
+const isPlayKey = (event) => event.key === " " && store.view === "file" && !store.clip.photo && !isTyping(event);
+
+addEventListener("keydown", (event) => {
+  if (store.view === "start" || isTyping(event)) return;
+  const key = event.key.toLowerCase(), hasControl = event.ctrlKey || event.metaKey;
+  if (isPlayKey(event)) event.repeat || togglePlay(); // also on a focused tile, which Enter toggles
+  else if (key === "enter" && event.target === $("compare")) compare(true);
+  else if (hasControl && (key === "z" || key === "y")) CLICKS[key === "y" || event.shiftKey ? "redo" : "undo"]();
+  else if (/^arrow(left|right)$/.test(key) && store.view === "file" && !event.altKey && event.target.type !== "range") {
+    seek(player.frame + (key === "arrowleft" ? -1 : 1));
+  } else return;
+  event.preventDefault();
 });
-$("stop").addEventListener("click", () => ask(`/clips/${open.clip}/stop`, { method: "POST" }));
+addEventListener("keyup", (event) => isPlayKey(event) && event.preventDefault()); // else Firefox clicks the focused button
 
-await offer();
-await listFinished();
-if (localStorage.getItem(STORED)) begin(localStorage.getItem(STORED));
+on("view", showView);
+on("commit", showHistory);
+
+const { tiles, results } = await get("/tiles");
+for (const tile of tiles) store.tiles.set(tile.name, tile);
+$("folder").textContent = results;
+enter("start");
+await resume();

@@ -1,0 +1,212 @@
+"""Routes under ``/clips``: open a file, render its frames, paint on it, and export it."""
+
+import asyncio
+import json
+import math
+import shutil
+from collections.abc import Mapping
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Any
+
+import cv2
+from aiohttp import web
+
+from tempcons.app.export import Export, Plan
+from tempcons.app.finished import Results
+from tempcons.app.messages import describe_error
+from tempcons.app.opening import clamp_part, open_file
+from tempcons.app.painter import encode_jpeg
+from tempcons.app.pictures import Picture, render_frame, render_portrait
+from tempcons.app.planning import plan_export, plan_run
+from tempcons.app.session import Session
+from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
+from tempcons.app.workspace import Workspace
+from tempcons.errors import InputError, TempconsError
+from tempcons.faces.following import LAG, PersonChoice
+from tempcons.filters.filter import Filter
+from tempcons.filters.settings import ApplySettings
+from tempcons.painting.canvas import frame_id_in
+from tempcons.painting.footage import Footage
+from tempcons.painting.run import bake_pictures
+from tempcons.painting.settings import PaintSettings
+from tempcons.results import Span
+from tempcons.video.clip import DEMO, ClipConfig, find_source
+from tempcons.weights.fetch import fetch_packaged
+
+MAX_SESSIONS = 4  # files that stay open, for other tabs of the browser
+
+
+class ClipRoutes:
+    """Holds the open files."""
+
+    def __init__(self, workspace: Workspace, results: Results) -> None:
+        self._workspace, self._results = workspace, results
+        self.sessions: dict[str, Session] = {}
+
+    def routes(self) -> list[web.RouteDef]:
+        gets = {"source": self.source, "frame": self.frame, "face": self.face, "part": self.still}
+        gets |= {"canvas": self.canvas, "filter": self.filter}
+        posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint}
+        posts |= {"save": self.save, "run": self.run, "stop": self.stop}
+        return [
+            web.post("/clips", self.open),
+            web.get("/clips/{clip}", self.state),
+            *(web.get(f"/clips/{{clip}}/{name}", handler) for name, handler in gets.items()),
+            *(web.post(f"/clips/{{clip}}/{name}", handler) for name, handler in posts.items()),
+        ]
+
+    def _session(self, request: web.Request) -> Session:
+        session = self.sessions.get(request.match_info["clip"])
+        if session is None:
+            raise web.HTTPNotFound(text="This file is no longer open. Drop it again.")
+        request[SOURCE] = session.clip.source
+        return session
+
+    async def open(self, request: web.Request) -> web.Response:
+        """Open the file in the request's body, or the demo clip if no ``name`` is given."""
+        is_demo = request.query.get("name", DEMO) == DEMO
+        source = await asyncio.to_thread(_demo_clip) if is_demo else await receive(request, self._workspace)
+        settings, folder = self._workspace.options.apply, self._workspace.new_folder("previews")
+        try:
+            opened = await asyncio.to_thread(open_file, source, settings, folder)
+            session = Session(opened, self._workspace)
+            await session.choose([] if opened.chosen is None else [opened.places[opened.chosen]])
+        except TempconsError as error:
+            if not is_demo:
+                shutil.rmtree(source.parent, ignore_errors=True)
+            raise web.HTTPUnprocessableEntity(text=describe_error(error, source)) from error
+        for other in self.sessions.values():
+            other.leave()
+        self.sessions[session.name] = session
+        for name in list(self.sessions)[:-MAX_SESSIONS]:
+            del self.sessions[name]
+        return web.json_response({"clip": session.name})
+
+    async def state(self, request: web.Request) -> web.Response:
+        """Return :meth:`Session.state`; ``brief`` leaves out the lists of frames."""
+        return web.json_response(self._session(request).state("brief" not in request.query))
+
+    async def source(self, request: web.Request) -> web.FileResponse:
+        return web.FileResponse(self._session(request).clip.source)
+
+    async def choose_faces(self, request: web.Request) -> web.Response:
+        """Edit the faces at each ``place=320x180`` too."""
+        await self._session(request).choose(request.query.getall("place"))
+        return web.json_response({})
+
+    async def trim(self, request: web.Request) -> web.Response:
+        """Keep the part between the seconds ``from`` and ``to``."""
+        session = self._session(request)
+        session.trim(_number(request, "from"), _number(request, "to"))
+        return web.json_response({"clip": session.name})
+
+    async def frame(self, request: web.Request) -> web.Response:
+        """Return the frame ``id`` with each ``person=smile:0.5+older:1@320x180``, between ``from`` and ``to``."""
+        session = self._session(request)
+        edits, span = session.edits(request.query.getall("person", [])), _span(request.query, session)
+        return _picture_response(await render_frame(session, _frame_id(request, session), edits, span))
+
+    async def face(self, request: web.Request) -> web.Response:
+        """Return a small square with the face of ``person`` in the frame ``id``."""
+        session = self._session(request)
+        for person, choices in session.edits([request.query["person"]]):
+            return _picture_response(await render_portrait(session, _frame_id(request, session), person, choices))
+        raise InputError("page", "First choose the face to edit")
+
+    async def still(self, request: web.Request) -> web.Response:
+        """Return the unedited frame at the second ``at``."""
+        session = self._session(request)
+        frame_id = min(session.frame_at(_number(request, "at")), len(session.frames) - 1)
+        return jpeg_response(await self._workspace.paint(lambda: encode_jpeg(session.frames.take(frame_id))))
+
+    async def canvas(self, request: web.Request) -> web.Response:
+        """Return the frame ``id`` at full size, as a PNG to paint on."""
+        session = self._session(request)
+        frame_id = _frame_id(request, session)
+        bgr = cv2.cvtColor(await asyncio.to_thread(session.clip.frames.take, frame_id), cv2.COLOR_RGB2BGR)
+        png = await asyncio.to_thread(lambda: cv2.imencode(".png", bgr)[1].tobytes())
+        return download(png, f"{session.clip.source.stem}_frame_{frame_id}.png", "image/png")
+
+    async def paint(self, request: web.Request) -> web.Response:
+        """Bake the painted frame in the request's body; return its tile, and where paint was left out."""
+        session, picture = self._session(request), await receive(request, self._workspace)
+        try:
+            filter_, left_out = await asyncio.to_thread(_bake_paint, session, picture)
+        except TempconsError as error:
+            message = describe_error(TempconsError("paint", error.what), picture, session.clip.source)
+            hint = "Download a frame, paint on the skin, brows or lips, and keep all of it in the picture."
+            raise web.HTTPUnprocessableEntity(text=f"{message}. {hint}") from error
+        return web.json_response({"tile": asdict(self._workspace.library.add(filter_, "Paint")), "left_out": left_out})
+
+    async def filter(self, request: web.Request) -> web.Response:
+        """Return the edits of ``person`` as a filter file."""
+        session, label = self._session(request), self._workspace.library.label
+        for person, choices in session.edits([request.query["person"]]):
+            resolved = await person.resolve_all(choices)
+            for choice in resolved.replacements:
+                finding = f"“{label(choice.name)}” can't be a filter, because it is generated for each video"
+                raise InputError("page", finding, "turn it off to save the other edits")
+            return await download_filter(resolved.filters, [label(choice.name) for choice in choices], self._workspace)
+        raise InputError("page", "First choose the face to edit")
+
+    async def save(self, request: web.Request) -> web.Response:
+        """Export the edits, given as for :meth:`frame`. ``quality=best`` makes them by a full run."""
+        session = self._session(request)
+        session.check_ready()
+        edits, is_best = session.edits(request.query.getall("person", [])), request.query.get("quality") == "best"
+        return self._export(session, await plan_export(session, edits, _span(request.query, session), is_best))
+
+    async def run(self, request: web.Request) -> web.Response:
+        """Export by a run with the JSON body's ``settings``, as on the command line."""
+        session = self._session(request)
+        session.check_ready()
+        return self._export(session, plan_run(session, (await request.json())["settings"]))
+
+    async def stop(self, request: web.Request) -> web.Response:
+        if (export := self._session(request).export) is not None:
+            export.stop()
+        return web.json_response({})
+
+    def _export(self, session: Session, plan: Plan) -> web.Response:
+        session.start_export(Export(plan, session.clip, self._workspace, self._results))
+        return web.json_response({})
+
+
+def _demo_clip() -> Path:
+    fetch_packaged(["demo-clip"])
+    return find_source(ClipConfig(DEMO))
+
+
+def _bake_paint(session: Session, picture: Path) -> tuple[Filter, list[str]]:
+    """Bake a painted frame. If its name says which frame it is, only the frames around that one are read."""
+    frame_id, part, total = frame_id_in(picture), session.part, len(session.frames)
+    if frame_id is not None:
+        part = clamp_part(frame_id - LAG, frame_id + LAG, total)
+    clip = ClipConfig("any") if total == 1 else ClipConfig("any", part.start, len(part))
+    settings = PaintSettings(replace(ApplySettings(), person=PersonChoice("all"), clip=clip))
+    baked = bake_pictures(Footage.open(session.clip.source, settings.apply), [picture], settings)
+    return baked.filter, list(baked.left_out)
+
+
+def _number(request: web.Request, name: str) -> float:
+    try:
+        if math.isfinite(value := float(request.query[name])):
+            return value
+    except (KeyError, ValueError):
+        pass
+    raise web.HTTPBadRequest(text=f"The parameter {name} must be a number.")
+
+
+def _frame_id(request: web.Request, session: Session) -> int:
+    """Return the requested frame, or the nearest one that exists."""
+    return min(max(int(_number(request, "id")), 0), len(session.frames) - 1)
+
+
+def _span(query: Mapping[str, Any], session: Session) -> Span:
+    return Span.parse(query) if len(session.frames) > 1 else Span()
+
+
+def _picture_response(picture: Picture) -> web.Response:
+    lacking = json.dumps({"pending": picture.pending, "missing": picture.missing})
+    return jpeg_response(picture.jpeg, **{"X-Lacking": lacking})

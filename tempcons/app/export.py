@@ -1,0 +1,186 @@
+"""Write a result in worker processes. It is made in the temporary folder, and only the edited file is kept."""
+
+import asyncio
+import shlex
+import shutil
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from tempcons.app.finished import Finished, Results
+from tempcons.app.jobs import POLL_S, Job
+from tempcons.app.person import job_kind, part_arguments
+from tempcons.app.workspace import Workspace
+from tempcons.errors import TempconsError
+from tempcons.filters.file import SUFFIX, save_filter
+from tempcons.filters.filter import Filter
+from tempcons.results import Clip, Span
+from tempcons.runtime.events import WRITE_VIDEO
+from tempcons.runtime.time_left import (
+    GEOMETRY,
+    PHASES,
+    REPORTING,
+    Estimate,
+    Progress,
+    Stage,
+    equivalent_frames,
+    load_durations,
+    run_stages,
+)
+
+NICENESS = 5  # below the preview, above its inversions
+# Not counted: the report comes after the result, and a long clip fits its mesh out of order.
+SKIPPED = REPORTING + GEOMETRY
+DRAFT_CODES = Stage("draft_codes", "Learning the face", 14, per_frame=False)
+FILTERING = Stage(WRITE_VIDEO, "Writing the video", 4)
+
+
+class FilterPass(NamedTuple):
+    """A filter to apply, and the setting that chooses the face for it."""
+
+    filter: Filter
+    face: str
+
+
+@dataclass(frozen=True)
+class Plan:
+    """What an export does."""
+
+    part: range  # frame ids
+    run: list[str] | None  # the settings of the run that comes first, if there is one
+    layers: list[int]  # the run's, for each person, at most
+    passes: list[FilterPass]
+    span: Span  # of the filters
+    labels: list[str]  # of the edits, for the file's name
+
+
+def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
+    """Return the settings for a span in a video that begins ``offset_s`` into the source; none for an endless one."""
+    times = {"from": span.start_s, "to": span.end_s}
+    times = {name: seconds - offset_s for name, seconds in times.items() if seconds is not None and seconds >= offset_s}
+    arguments = [f"edit.{name}={seconds:.3f}s" for name, seconds in times.items()]
+    return [*arguments, f"edit.fade={span.fade_s:g}s"] if arguments else []
+
+
+class Export:
+    """Carries out a plan.
+
+    Attributes:
+        result: the saved file, once it is there. A run's report follows later.
+        error: why it failed.
+    """
+
+    def __init__(self, plan: Plan, clip: Clip, workspace: Workspace, results: Results) -> None:
+        self.plan, self._clip, self._workspace, self._results = plan, clip, workspace, results
+        self.result: Finished | None = None
+        self.error: TempconsError | None = None
+        self._is_stopped, self._jobs = False, list[Job]()
+        self._frames = equivalent_frames(len(plan.part), clip.frames.size)
+        filtering = FILTERING if len(plan.part) > 1 else replace(FILTERING, label="Saving the picture", per_frame=False)
+        self._filter_stages = [filtering] * len(plan.passes)
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the result is still to come."""
+        return self.result is None and self.error is None and not self._is_stopped
+
+    def stop(self) -> None:
+        """Stop the workers. The same export, started again, resumes from the cache."""
+        self._is_stopped = self.result is None
+        for job in self._jobs:
+            job.stop()
+
+    async def run(self) -> None:
+        """Make and save the result, or set :attr:`error`."""
+        folder, stored = self._workspace.new_folder("runs"), self._results.new_folder()
+        try:
+            file, commands = await self._make(folder, stored)
+            if self._is_stopped:
+                return
+            name = f"{self._clip.source.stem} ({', '.join(dict.fromkeys(self.plan.labels))})"
+            command = "\n".join(shlex.join(["tempcons", *arguments]) for arguments in commands)
+            filters = list(folder.glob(f"filter_*{SUFFIX}"))
+            self.result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, folder)
+            await self._jobs[0].wait()  # a run writes its other files after the video
+        except TempconsError as error:
+            self.error = error
+        except Exception:  # the page must not wait forever; the traceback goes to the terminal
+            self.error = TempconsError("page", "Something went wrong", "see the program's terminal")
+            raise
+        if self.result is not None and stored.exists():  # the user may have deleted it meanwhile
+            # After several steps, the last one's layer and the run's filter hold only a part of the edit.
+            whole_edit = [*file.parent.glob("layer.*"), *folder.glob(f"filter{SUFFIX}")] if len(commands) == 1 else []
+            for path in (*folder.glob("manifest.json"), *whole_edit):
+                await asyncio.to_thread(shutil.copyfile, path, stored / path.name)
+
+    async def _make(self, folder: Path, stored: Path) -> tuple[Path, list[list[str]]]:
+        """Do the run and the filter passes; return the final file, and the arguments of equivalent commands."""
+        file, name, commands = self._clip.source, self._clip.source.name, list[list[str]]()
+        if self.plan.run is not None:
+            file = await self._run_pipeline(self.plan.run, folder)
+            commands.append([f"clip.path={name}", *self._workspace.options.arguments, *self.plan.run])
+        for number, filter_pass in enumerate(self.plan.passes, 1):
+            if self._is_stopped:
+                break
+            path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", filter_pass.filter)
+            settings = self._filter_settings(filter_pass, is_first=not commands)
+            file = await self._apply(path, file, settings)
+            commands.append(["apply", str(stored / path.name), "PREVIOUS_RESULT" if commands else name, *settings])
+        return file, commands
+
+    def state(self) -> dict[str, Any]:
+        """Return what the page shows of the export."""
+        if self.result is not None:
+            return {"result": asdict(self._results.refresh(self.result))}
+        return {"progress": asdict(self._progress())} if self.is_running else {"stopped": self._is_stopped}
+
+    def _progress(self) -> Progress:
+        """Return the current worker's progress, with the time of the passes that follow."""
+        started = len(self._jobs) - (self.plan.run is not None)
+        durations = load_durations(self._workspace.options.durations(job_kind(self.plan.part, "filter")))
+        later_s = Estimate(self._filter_stages[max(started, 0) :], self._frames, durations).left_s
+        if not self._jobs:
+            return Progress("Starting", 0.0, later_s)
+        *earlier, current = (job.progress() for job in self._jobs)
+        return Progress(current.step, current.passed_s + sum(job.passed_s for job in earlier), current.left_s + later_s)
+
+    async def _run_pipeline(self, settings: Sequence[str], folder: Path) -> Path:
+        """Run the pipeline until its video is written, and return that."""
+        is_draft = "draft=true" in settings
+        stages = [stage for stage in run_stages(self.plan.layers, len(self.plan.part) == 1) if stage not in SKIPPED]
+        if is_draft:
+            kept = [stage for stage in stages if stage not in PHASES and stage.name not in ("codes", "invert")]
+            stages = [DRAFT_CODES if stage.name == "rough_codes" else stage for stage in kept]
+        task = ["run", str(folder), *self._workspace.options.run_arguments(self._clip.source), *settings]
+        job = self._start(task, "draft" if is_draft else "run", stages)
+        while job.is_running and not any(folder.glob("full.*")):
+            await asyncio.sleep(POLL_S)
+        if (video := next(folder.glob("full.*"), None)) is None:
+            await self._wait(job)
+        return video or next(folder.glob("full.*"), folder / "side_by_side.mp4")  # the latter with another ``phase``
+
+    def _filter_settings(self, filter_pass: FilterPass, is_first: bool) -> list[str]:
+        """Return the settings of a pass. Only the first one reads the source, and has to trim it."""
+        part = self.plan.part
+        offset_s = 0.0 if is_first or not part.start else float(self._clip.timestamps_s[part.start])
+        trim = part_arguments(part) if is_first and len(part) < len(self._clip.frames) else []
+        span = span_arguments(self.plan.span, offset_s)
+        return [filter_pass.face, *trim, *span, *self._workspace.options.render_arguments]
+
+    async def _apply(self, filter_path: Path, source: Path, settings: Sequence[str]) -> Path:
+        folder = filter_path.with_suffix("")
+        task = ["apply", str(filter_path), str(source), str(folder), *settings]
+        await self._wait(self._start(task, "filter", self._filter_stages[:1]))
+        return next(folder.glob("full.*"), source)  # there is none if the export was stopped
+
+    def _start(self, task: Sequence[str], kind: str, stages: Sequence[Stage]) -> Job:
+        job = self._workspace.start_job(task, job_kind(self.plan.part, kind), stages, self._frames, NICENESS)
+        self._jobs.append(job)
+        if self._is_stopped:
+            job.stop()
+        return job
+
+    async def _wait(self, job: Job) -> None:
+        await job.wait()
+        self._is_stopped |= job.was_stopped

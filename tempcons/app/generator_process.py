@@ -1,0 +1,80 @@
+"""The preview's uses of PyTorch. They run in a helper process, and the server itself never imports it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from tempcons.api import compose
+from tempcons.filters.filter import Filter
+from tempcons.results import Span
+
+if TYPE_CHECKING:
+    from tempcons.app.editor import FrameEditor
+
+MAX_EDITORS = 6  # a quick and a refined one for three people; others are opened again from the cache
+
+Arguments = tuple[str, ...]
+"""The settings of a run, which identify the editor of its inverted clip."""
+
+
+def prepare(arguments: Arguments) -> None:
+    """Check the settings, fetch the generator, and import what the first edit needs."""
+    config = compose(*arguments)
+    from tempcons.app import editor  # noqa: F401
+    from tempcons.preflight import fetch_files
+
+    fetch_files(config)
+
+
+@lru_cache(maxsize=MAX_EDITORS)
+def _editor(arguments: Arguments) -> FrameEditor:
+    from tempcons.app.editor import open_editor
+
+    return open_editor(compose(*arguments))
+
+
+def open_clip(arguments: Arguments) -> tuple[list[int], set[str]]:
+    """Invert a clip; return the ids of its frames, and the edits that would find something to remove in it."""
+    from tempcons.faces.attributes import TAKE_OFF
+
+    editor = _editor(arguments)
+    return editor.person.clip.frame_ids.tolist(), set(filter(editor.has_attribute_for, TAKE_OFF))
+
+
+def bake(arguments: Arguments, edit: str) -> Filter | None:
+    """Call :meth:`FrameEditor.bake`."""
+    from tempcons.app.editor import parse_stack
+
+    return _editor(arguments).bake(parse_stack([edit]))
+
+
+def draw(frame_id: int, people: Sequence[tuple[Arguments, list[str]]], span: Span) -> np.ndarray | None:
+    """Return a frame (H, W, 3) at full size, with the edits of one person after the other."""
+    from tempcons.app.editor import parse_stack
+
+    image = None
+    for arguments, edits in people:
+        image = _editor(arguments).draw(frame_id, replace(parse_stack(edits), span=span), image)
+    return image
+
+
+def files_for_text(text: str, family: str) -> list[str]:
+    """Check that a text can be read, and return the names of the weights that it needs."""
+    from tempcons.app.editor import parse_stack
+    from tempcons.editing.words import check_texts
+
+    check_texts(edit := parse_stack([text]), family)
+    return edit.official_weights(family)
+
+
+def is_renderable_text(text: str) -> bool:
+    """Return whether the generator's faces can show what a text says."""
+    from tempcons.app.editor import parse_stack
+    from tempcons.editing.words import is_renderable
+
+    return all(map(is_renderable, parse_stack([text]).parts))

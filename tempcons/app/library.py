@@ -1,0 +1,89 @@
+"""The edits that requests name: ready-made filters, the user's own, and the generator's."""
+
+import re
+import secrets
+from functools import lru_cache
+from typing import NamedTuple
+
+from tempcons.app.tiles import OWN, Tile, list_tiles
+from tempcons.compositing.accessory import Glasses
+from tempcons.errors import ConfigError
+from tempcons.filters.catalogue import ALIASES, READY_MADE, find_filter
+from tempcons.filters.filter import Filter
+from tempcons.filters.settings import MAX_STRENGTH
+
+OWN_PREFIX = "own:"
+CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")
+
+
+class Choice(NamedTuple):
+    """An edit that the user chose."""
+
+    name: str  # see :class:`Tile`
+    strength: float
+
+    def __str__(self) -> str:
+        return f"{self.name}:{self.strength:g}"
+
+
+def parse_person(text: str) -> tuple[str, list[Choice]]:
+    """Parse ``smile:0.5+lipstick:berry:1@320x180`` into the place of a face and its edits; the place may be empty.
+
+    Raises:
+        ConfigError: a strength is out of range.
+    """
+    edits, _, place = text.partition("@")
+    matches = filter(None, map(CHOICE.fullmatch, edits.split("+")))
+    choices = [Choice(match["name"], float(match["strength"] or 1)) for match in matches]
+    if any(abs(choice.strength) > MAX_STRENGTH for choice in choices):
+        raise ConfigError("page", f"{edits} is too strong", f"{MAX_STRENGTH:g} at most")
+    return place, [choice for choice in choices if choice.strength]
+
+
+class Library:
+    """Looks up edits by name.
+
+    Attributes:
+        tiles: by name, in the page's order.
+    """
+
+    def __init__(self, family: str) -> None:
+        self.tiles = {tile.name: tile for tile in list_tiles(family)}
+        self._own: dict[str, Filter] = {}
+
+    def add(self, filter_: Filter, title: str) -> Tile:
+        """Add a filter that was loaded or painted, and return its tile."""
+        tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN)
+        if any(isinstance(layer, Glasses) for layer in filter_.layers):
+            tile = Tile(tile.name, title, title, OWN, "glasses", low=1.0, high=1.0)
+        self.tiles[tile.name], self._own[tile.name] = tile, filter_
+        return tile
+
+    def find(self, choice: Choice) -> Filter | None:
+        """Return the filter for a choice, at strength 1; None if only the generator can make it.
+
+        Raises:
+            ConfigError: an unknown colour, or a filter that was loaded before the program was restarted.
+        """
+        if choice.name.startswith(OWN_PREFIX):
+            if choice.name not in self._own:
+                raise ConfigError("page", "This filter is no longer loaded", "load it again")
+            return self._own[choice.name]
+        kind = choice.name.partition(":")[0]
+        # Only known names reach the catalogue, which would take any other for a path.
+        is_ready_made = ALIASES.get(kind, kind) in READY_MADE and "." not in choice.name
+        return _ready_made(choice.name) if is_ready_made and choice.strength > 0 else None
+
+    def has_run(self, choice: Choice) -> bool:
+        """Return whether a run can make a choice for one face."""
+        return self.find(choice) is None or (choice.name in self.tiles and self.tiles[choice.name].has_run)
+
+    def label(self, name: str) -> str:
+        """Return what an edit is called in the names of results."""
+        tile = self.tiles.get(ALIASES.get(name, name))
+        return (tile.label if tile else " ".join(reversed(name.split(":")))).lower()
+
+
+@lru_cache(maxsize=64)
+def _ready_made(name: str) -> Filter:
+    return find_filter(name)

@@ -1,0 +1,55 @@
+"""The settings of ``tempcons app``, read without importing PyTorch."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Self
+
+from tempcons.api import setting
+from tempcons.filters.settings import SETTINGS, ApplySettings, parse_settings
+from tempcons.settings import cli
+
+# Somebody who looks away for a moment still gets a video. Curves would be deleted with the temporary folder.
+DEFAULTS = "align.on_missing=keep_original", "logger.wandb=disabled"
+
+
+@dataclass(frozen=True)
+class Options:
+    """What the server and its jobs need to know of the command line."""
+
+    arguments: tuple[str, ...]  # as given
+    temporary: Path  # holds uploads, the cache and reports: everything that shows the unedited face
+    results: Path
+    family: str
+    apply: ApplySettings  # the settings that filters share with runs
+
+    @classmethod
+    def parse(cls, arguments: Sequence[str], temporary: Path) -> Self:
+        """Read settings as ``train.py`` takes them.
+
+        Raises:
+            ConfigError: an unknown setting or a wrong value.
+        """
+        composed = cli.compose(arguments)
+        shared = [argument for argument in arguments if argument.partition("=")[0] in SETTINGS]
+        results = Path(composed.output.root).expanduser() / "app"
+        return cls(tuple(arguments), temporary, results, composed.family.name, parse_settings(shared))
+
+    @property
+    def render_arguments(self) -> list[str]:
+        """The arguments that say how a video is encoded."""
+        return [argument for argument in self.arguments if argument.startswith("render.")]
+
+    def run_arguments(self, source: Path) -> list[str]:
+        """Return the settings that all runs on a file start from. The user's ``output.cache`` wins over ours."""
+        return [
+            *DEFAULTS,
+            setting("output.cache", self.temporary / "cache"),
+            *(argument for argument in self.arguments if not argument.startswith(("align.face=", "align.face_box="))),
+            setting("clip.path", source),
+            setting("output.root", self.temporary / "runs"),
+        ]
+
+    def durations(self, kind: str) -> Path:
+        """Return the file that holds how long the stages of a kind of job took on this machine."""
+        return self.results / ".durations" / f"{kind}.json"

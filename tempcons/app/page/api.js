@@ -1,0 +1,32 @@
+// Requests to the server. A failed one throws an Error with the server's message, and with its HTTP status.
+
+import { create } from "./dom.js";
+
+export const ENDED = "The program has ended. Start it again: tempcons app";
+
+export async function request(path, options) {
+  const response = await fetch(path, options).catch(() => {
+    throw new Error(ENDED);
+  });
+  if (!response.ok) throw Object.assign(new Error(await response.text()), { status: response.status });
+  return response;
+}
+
+export const get = async (path) => (await request(path)).json();
+export const post = async (path, body) => (await request(path, { method: "POST", body })).json();
+export const upload = (path, file) => post(`${path}?${new URLSearchParams({ name: file.name })}`, file);
+export const openSocket = (path) => new WebSocket(`ws://${location.host}${path}`);
+
+// Save a response under the name that the server gives it. Unlike a link, this throws if the request fails.
+export async function download(path) {
+  const response = await request(path);
+  const name = decodeURIComponent(response.headers.get("Content-Disposition").split("UTF-8''")[1]);
+  saveBlob(await response.blob(), name);
+  return name;
+}
+
+export function saveBlob(blob, name) {
+  const link = create("a", { href: URL.createObjectURL(blob), download: name });
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}

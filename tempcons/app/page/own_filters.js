@@ -1,0 +1,48 @@
+// The user's own filters: painted on a frame, loaded from a file, or saved to one.
+
+import { download, upload } from "./api.js";
+import { $, onFile } from "./dom.js";
+import { showMessage, whileBusy } from "./messages.js";
+import { pause, player } from "./player.js";
+import { addTile, choices, formatPerson, on, places, store } from "./store.js";
+import { choose } from "./tiles.js";
+
+export const isFilterFile = ({ name }) => name.endsWith(".safetensors");
+
+// A picture with the name of a frame that was downloaded from the open file.
+export function isPaintedFrame({ name, type }) {
+  return store.view === "file" && type.startsWith("image/") && name.startsWith(`${store.clip.name.replace(/\.\w+$/, "")}_frame_`);
+}
+
+function add(tile) {
+  addTile(tile);
+  if (store.view === "start" || store.clip?.asks) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
+  else choose(store.tiles.get(tile.name));
+}
+
+export const loadFilter = (file) => whileBusy(`Loading ${file.name}…`, async () => add((await upload("/filters", file)).tile));
+
+export function addPaint(file) {
+  return whileBusy("Putting the paint on the face…", async () => {
+    const { tile, left_out: leftOut } = await upload(`/clips/${store.clipId}/paint`, file);
+    add(tile);
+    if (leftOut.length) showMessage("Some of the paint lies outside the face, and is left out.");
+  });
+}
+
+$("get-canvas").addEventListener("click", () => {
+  pause();
+  whileBusy("Getting the frame…", async () => {
+    const name = await download(`/clips/${store.clipId}/canvas?id=${player.frame}`);
+    showMessage(`Paint on ${name} in any program, then drop it here.`);
+  });
+});
+$("save-filter").addEventListener("click", () => {
+  const query = new URLSearchParams({ person: formatPerson(choices(), places()[0]) });
+  whileBusy("Saving the filter…", () => download(`${store.view === "camera" ? "/camera" : `/clips/${store.clipId}`}/filter?${query}`));
+});
+$("put-canvas").addEventListener("click", () => $("painted").click());
+$("load-filter").addEventListener("click", () => $("filter-file").click());
+onFile($("painted"), addPaint);
+onFile($("filter-file"), loadFilter);
+on("edit", () => ($("save-filter").disabled = !choices().length));

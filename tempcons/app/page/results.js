@@ -1,0 +1,95 @@
+// Saved results: one of them in a dialog, and the list of all on the start page.
+
+import { get, request } from "./api.js";
+import { $, create } from "./dom.js";
+import { showError } from "./messages.js";
+
+const { keepInStep, seekTo } = window; // from in_step.js, which the report uses too
+const before = $("before"), after = $("after");
+let shown = null; // the result in the dialog
+let offset = 0; // seconds of the original before the saved part
+
+const stem = (name) => name.replace(/\.\w+$/, "");
+
+// original: {url, offset} of the video that the result was made from, if that is still open.
+export function showResult(result, original) {
+  [shown, offset] = [result, original?.offset ?? 0];
+  $("title").textContent = stem(result.name);
+  $("movies").hidden = result.is_photo;
+  $("photo").hidden = !result.is_photo;
+  (result.is_photo ? $("photo") : after).src = result.file;
+  $("beside").hidden = !original || result.is_photo;
+  $("beside").dataset.url = original?.url;
+  showOriginal(false);
+  Object.assign($("save"), { href: result.file, download: result.name });
+  $("command").textContent = result.command;
+  $("command").parentElement.hidden = !result.command;
+  $("delete").textContent = "Delete";
+  showReport(result);
+  if (!$("result").open) $("result").showModal();
+}
+
+// A run's report is finished later than its video.
+export function showReport(result) {
+  if (result.id === shown?.id) Object.assign($("report"), { hidden: !result.report, href: result.report });
+}
+
+export async function listResults() {
+  const results = await get("/finished");
+  $("finished").hidden = !results.length;
+  $("made").replaceChildren(...results.map(createEntry));
+  return results.length;
+}
+
+// Videos load only when they come into view.
+const observer = new IntersectionObserver((entries) => {
+  for (const { target, isIntersecting } of entries) if (isIntersecting && !target.src) target.src = target.dataset.src;
+});
+
+function createEntry(result) {
+  const picture = result.is_photo ? create("img", { alt: "" }) : create("video", { muted: true, preload: "metadata", playsInline: true, tabIndex: -1 });
+  picture.ariaHidden = true; // the name says it
+  picture.dataset.src = result.is_photo ? result.file : `${result.file}#t=0.1`;
+  observer.observe(picture);
+  const date = new Date(1000 * result.made).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+  const parts = [picture, create("span", {}, stem(result.name)), create("small", {}, date)];
+  return create("li", {}, create("button", { onclick: () => showResult(result) }, ...parts));
+}
+
+// The first click asks, the second deletes.
+async function deleteShown() {
+  if ($("delete").textContent === "Delete") return void ($("delete").textContent = "Delete for good?");
+  const { id } = shown;
+  $("result").close();
+  await request(`/finished/${encodeURIComponent(id)}`, { method: "DELETE" });
+  await listResults();
+}
+
+// The original plays in step with the result.
+
+function showOriginal(isShown) {
+  before.hidden = !isShown;
+  $("beside").ariaPressed = isShown;
+  if (!isShown) return before.pause();
+  before.src = $("beside").dataset.url;
+  follow();
+}
+
+function follow() {
+  if (before.hidden) return;
+  if (after.paused) before.pause();
+  else if (before.paused && !before.ended) before.play().catch(() => {});
+  if (!after.paused && !before.ended) keepInStep(after, before, offset);
+  requestAnimationFrame(follow);
+}
+
+for (const type of ["pause", "seeking"]) after.addEventListener(type, () => before.hidden || seekTo(before, after.currentTime + offset));
+before.addEventListener("error", () => showOriginal(false)); // not every browser plays every file
+$("beside").addEventListener("click", () => showOriginal(before.hidden));
+$("delete").addEventListener("click", () => deleteShown().catch(showError));
+$("close-result").addEventListener("click", () => $("result").close());
+$("result").addEventListener("close", () => {
+  if ($("result").open) return; // another result has been opened since
+  after.pause();
+  showOriginal(false);
+});

@@ -1,0 +1,74 @@
+// "Save now" and "Best quality", and the one progress line: of an export if there is one, else of the preview's inversion.
+
+import { get, post } from "./api.js";
+import { $ } from "./dom.js";
+import { showError, showMessage, whileBusy } from "./messages.js";
+import { pause } from "./player.js";
+import { showReport, showResult } from "./results.js";
+import { editQuery, emit, on, store, timeOf, trimmed } from "./store.js";
+import { sendTrim } from "./timeline.js";
+
+let isStarting = false;
+let known = {}; // what has been shown of the server's state: {clipId, resultId, error, whole}
+
+function formatLeft(seconds) {
+  if (seconds < 5) return "almost done";
+  return seconds < 55 ? `about ${5 * Math.ceil(seconds / 5)} s left` : `about ${Math.round(seconds / 60)} min left`;
+}
+
+async function save(quality) {
+  const { clipId, clip } = store, query = editQuery();
+  query.set("quality", quality);
+  isStarting = true;
+  pause();
+  showButtons();
+  await whileBusy("Preparing…", async () => {
+    await sendTrim();
+    await post(`/clips/${clipId}/save?${query}`);
+    Object.assign(clip, await get(`/clips/${clipId}?brief`));
+  });
+  isStarting = false;
+  if (clipId === store.clipId) emit("clip");
+}
+
+function showButtons() {
+  if (store.view !== "file") return;
+  const tiles = Object.values(store.edit.people).flat().map(({ name }) => store.tiles.get(name));
+  const canImprove = tiles.some((tile) => tile.has_run), minutes = Math.max(1, Math.round(store.clip.takes_s / 60));
+  $("go").disabled = !tiles.length || isStarting || Boolean(store.clip.run?.progress);
+  $("best").disabled = $("go").disabled || !canImprove;
+  if (!canImprove) $("best").title = "These filters are saved at their best by “Save now”";
+  else $("best").title = `Makes the edit for this face${store.clip.photo ? "" : `: about ${minutes} min or more`}`;
+}
+
+function showProgress() {
+  const exporting = store.clip?.run?.progress, progress = exporting ?? store.clip?.progress;
+  $("progress").hidden = !progress;
+  $("stop").hidden = !exporting;
+  if (!progress) return;
+  const { step, passed_s: passed, left_s: left } = progress;
+  $("progress").querySelector("span").textContent = `${exporting ? step : "Refining the preview for this face"}, ${formatLeft(left)}`;
+  $("progress").querySelector("progress").value = passed / (passed + left || 1);
+}
+
+// Show each result and each error once.
+function showNews() {
+  const { clipId, clip } = store, result = clip.run?.result, error = clip.run?.error ?? clip.error;
+  if (known.clipId === clipId) {
+    if (error && error !== known.error) showError(error);
+    if (clip.whole && !known.whole) showMessage("The preview is now made for this face.", { kind: "brief" });
+    if (result && result.id !== known.resultId) {
+      pause();
+      showResult(result, { url: `/clips/${clipId}/source`, offset: trimmed()[0] && timeOf(trimmed()[0]) });
+    }
+  }
+  if (result) showReport(result);
+  known = { clipId, resultId: result?.id, error, whole: clip.whole };
+}
+
+$("go").addEventListener("click", () => save("now"));
+$("best").addEventListener("click", () => save("best"));
+$("stop").addEventListener("click", () => post(`/clips/${store.clipId}/stop`).catch(showError));
+on("clip edit", showButtons);
+on("view clip", showProgress);
+on("clip", showNews);

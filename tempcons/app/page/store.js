@@ -1,0 +1,152 @@
+// The page's state, and the history of the user's choices. Other modules listen to its events:
+// "view" (another file, the camera or the start page), "clip" (news from the server), "tiles", "edit",
+// "commit" (an edit is finished), "compare", "frame" (the player moved) and "camera-face" (there is one for the tiles).
+
+const STORAGE_KEY = "tempcons-page"; // a reloaded page continues where it was
+const MAX_RESHAPING = 3; // edits of the skin and the shape; more of them smear the mouth
+export const EVERYBODY = "all";
+
+export const store = {
+  view: "start", // "start", "file" or "camera"
+  clipId: null,
+  clip: null, // the server's state of the open file
+  tiles: new Map(), // by name
+  who: "", // the place of the face whose edits are shown; "" for the only one; or EVERYBODY
+  showsOriginal: false,
+  edit: blankEdit(),
+};
+
+// people: [{name, strength}] by place, the oldest first. trim, span: [first frame, end frame], or null for the default.
+function blankEdit() {
+  return { people: {}, trim: null, span: null, fade: 0.5 };
+}
+
+const events = new EventTarget();
+export const emit = (type) => events.dispatchEvent(new Event(type));
+export function on(types, listener) {
+  for (const type of types.split(" ")) events.addEventListener(type, listener);
+}
+
+// People and their edits
+
+export const places = () => (store.who === EVERYBODY ? store.clip.faces.map(({ place }) => place) : [store.who]);
+export const choices = () => store.edit.people[places()[0]] ?? [];
+export const currentFace = () => store.clip?.faces.find(({ place, chosen }) => chosen && place === places()[0]);
+export const formatPerson = (list, place) => list.map(({ name, strength }) => `${name}:${strength}`).join("+") + (place ? `@${place}` : "");
+
+function setChoices(list) {
+  for (const place of places()) store.edit.people[place] = structuredClone(list);
+  emit("edit");
+}
+
+// A style redraws the whole face, and so replaces the generator's other edits.
+function conflict(first, second) {
+  const isStyle = [first, second].some(({ group }) => group === "style");
+  return (first.group && first.group === second.group) || (isStyle && first.has_run && second.has_run);
+}
+
+// Turn a tile on, and those that don't go with it off. Returns the tile that had to make room, if any.
+export function turnOn(tile) {
+  const tileOf = ({ name }) => store.tiles.get(name);
+  let list = choices().filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
+  list.push({ name: tile.name, strength: Math.min(1, tile.high) });
+  const reshaping = list.filter((choice) => tileOf(choice).reshapes);
+  const dropped = reshaping.length > MAX_RESHAPING ? reshaping[0] : null;
+  list = list.filter((choice) => choice !== dropped);
+  setChoices(list);
+  commit();
+  return dropped && tileOf(dropped);
+}
+
+export function turnOff(name) {
+  setChoices(choices().filter((choice) => choice.name !== name));
+  commit();
+}
+
+export const setStrength = (name, strength) => setChoices(choices().map((choice) => (choice.name === name ? { name, strength } : choice)));
+
+// Show somebody else's edits. Choosing everybody gives the shown edits to all.
+export function setWho(who) {
+  const shown = choices();
+  store.who = who;
+  if (who === EVERYBODY) setChoices(shown);
+  else emit("edit");
+  commit();
+}
+
+export function addTile(tile) {
+  if (store.tiles.has(tile.name)) return;
+  store.tiles.set(tile.name, { ...tile, isAdded: true });
+  emit("tiles");
+}
+
+// Times
+
+export const frameCount = () => store.clip.times_s.length;
+export const timeOf = (frame) => store.clip.times_s[frame] ?? store.clip.length_s;
+export const trimmed = () => store.edit.trim ?? store.clip.defaultTrim;
+
+// The edits and their span, as the parameters of a request.
+export function editQuery() {
+  const query = new URLSearchParams(), { people, span, fade } = store.edit;
+  for (const [place, list] of Object.entries(people)) if (list.length) query.append("person", formatPerson(list, place));
+  if (span?.[0] > 0) query.set("from", timeOf(span[0]));
+  if (span && span[1] < frameCount()) query.set("to", timeOf(span[1]));
+  if (span) query.set("fade", fade);
+  return query;
+}
+
+// History
+
+let past = [], future = [], present = JSON.stringify(store.edit);
+export const canUndo = () => past.length > 0;
+export const canRedo = () => future.length > 0;
+export const canReset = () => editQuery().size > 0 || store.edit.trim !== null;
+
+// Record a finished change for undo.
+export function commit() {
+  const snapshot = JSON.stringify(store.edit);
+  if (snapshot !== present) [past, future, present] = [[...past, present], [], snapshot];
+  announce();
+}
+
+function travel(from, to) {
+  if (!from.length) return;
+  to.push(present);
+  store.edit = JSON.parse((present = from.pop()));
+  emit("edit");
+  announce();
+}
+
+export const undo = () => travel(past, future);
+export const redo = () => travel(future, past);
+
+export function reset() {
+  store.edit = blankEdit();
+  emit("edit");
+  commit();
+}
+
+function announce() {
+  if (store.view === "file") {
+    const { clipId, who, edit } = store, added = [...store.tiles.values()].filter(({ isAdded }) => isAdded);
+    localStorage.setItem(STORAGE_KEY, JSON.stringify({ clipId, who, edit, added, defaultTrim: store.clip.defaultTrim }));
+  }
+  emit("commit");
+}
+
+// Views
+
+export const saved = () => JSON.parse(localStorage.getItem(STORAGE_KEY));
+export const forgetSaved = () => localStorage.removeItem(STORAGE_KEY);
+
+// Show a file or the camera, with a history of its own. Nothing carries over but the user's own filters.
+export function enter(view, { clipId = null, clip = null, who = "", edit = blankEdit(), added = [] } = {}) {
+  for (const tile of store.tiles.values()) if (tile.isAdded && !tile.is_filter) store.tiles.delete(tile.name);
+  for (const tile of added) store.tiles.set(tile.name, tile);
+  Object.assign(store, { view, clipId, clip, who, edit });
+  [past, future, present] = [[], [], JSON.stringify(edit)];
+  for (const type of ["view", "tiles", "edit"]) emit(type);
+  if (clip) emit("clip");
+  announce();
+}

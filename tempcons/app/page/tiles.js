@@ -1,0 +1,142 @@
+// The tiles, each with a small picture of the user's own face, and a slider for each chosen one.
+
+import { request } from "./api.js";
+import { $, create, icon } from "./dom.js";
+import { showMessage } from "./messages.js";
+import { choices, commit, currentFace, formatPerson, on, setStrength, store, turnOff, turnOn } from "./store.js";
+
+const SECTIONS = ["Glasses", "Facial hair", "Hair", "Skin and lips", "Face", "Styles", "Your own"];
+const BLANK = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg'/>";
+
+const buttons = () => [...$("tiles").querySelectorAll(".tile")];
+const inView = new Set();
+const observer = new IntersectionObserver((entries) => {
+  for (const { target, isIntersecting } of entries) inView[isIntersecting ? "add" : "delete"](target);
+  loadPictures();
+});
+
+export function choose(tile) {
+  const dropped = turnOn(tile);
+  if (dropped) showMessage(`${dropped.label} was turned off: more than three changes of the face would smear it.`, { kind: "brief" });
+}
+
+function showTiles() {
+  const known = new Map(buttons().map((button) => [button.dataset.edit, button]));
+  observer.disconnect();
+  inView.clear();
+  const sections = SECTIONS.map((title) => {
+    const tiles = [...store.tiles.values()].filter(({ section }) => section === title);
+    const grid = create("div", { className: "grid" }, ...tiles.map((tile) => known.get(tile.name) ?? createTile(tile)));
+    return create("section", {}, create("h2", {}, title), grid);
+  });
+  $("tiles").replaceChildren(...sections);
+  for (const button of buttons()) observer.observe(button);
+  showAvailable();
+  showChoices();
+}
+
+function createTile(tile) {
+  const picture = create("img", { alt: "", src: BLANK }), title = create("span", {}, tile.title);
+  const button = create("button", { className: "tile", title: tile.label, ariaLabel: tile.label }, picture, title);
+  button.dataset.edit = tile.name;
+  button.addEventListener("click", () => (button.ariaPressed === "true" ? turnOff(tile.name) : choose(tile)));
+  return button;
+}
+
+function showAvailable() {
+  const lacks = currentFace()?.lacks ?? ["glasses_off", "beard_off"];
+  $("tiles").disabled = $("text").disabled = Boolean(store.clip?.asks);
+  for (const button of buttons()) {
+    const tile = store.tiles.get(button.dataset.edit);
+    button.hidden = store.view === "camera" ? !tile.is_filter : lacks.includes(tile.name);
+  }
+  for (const section of $("tiles").children) {
+    section.hidden = section !== $("tiles").lastChild && !section.querySelector(".tile:not([hidden])"); // the tools follow the last
+  }
+}
+
+// Sliders
+
+function showChoices() {
+  const chosen = choices();
+  for (const button of buttons()) button.ariaPressed = chosen.some(({ name }) => name === button.dataset.edit);
+  const adjustable = chosen.filter(({ name }) => store.tiles.get(name).low < store.tiles.get(name).high); // not accessories
+  const rows = [...$("sliders").children];
+  if (rows.map((row) => row.dataset.edit).join("+") !== adjustable.map(({ name }) => name).join("+")) {
+    $("sliders").replaceChildren(...adjustable.map(({ name }) => createSlider(store.tiles.get(name))));
+    $("sliders").scrollTop = $("sliders").scrollHeight;
+  }
+  adjustable.forEach(({ strength }, index) => {
+    const [, input, output] = $("sliders").children[index].children;
+    input.value = strength;
+    input.ariaValueText = output.textContent = `${Math.round(100 * strength)} %`;
+    input.style.setProperty("--now", `${(100 * (strength - input.min)) / (input.max - input.min)}%`);
+  });
+}
+
+function createSlider({ name, label, low, high }) {
+  const input = create("input", { type: "range", min: low, max: high, step: 0.05, ariaLabel: label });
+  input.addEventListener("input", () => setStrength(name, Number(input.value)));
+  input.addEventListener("change", commit);
+  const remove = create("button", { className: "plain", ariaLabel: `Turn off ${label}`, onclick: () => turnOff(name) }, icon("close"));
+  const row = create("div", { className: "slider" }, create("span", { title: label }, label), input, create("output"), remove);
+  row.dataset.edit = name;
+  return row;
+}
+
+// Pictures are loaded when their tile is in view. Those of filters never wait for the generator's.
+
+let cameraFace = 0; // counts the faces that the camera has had ready; 0 while it has none
+let cameraFaces = 0;
+const isLoading = { filters: false, generator: false };
+
+function pictureUrl(tile) {
+  const face = currentFace(), edit = [{ name: tile.name, strength: Math.min(1, tile.high) }];
+  if (store.view === "camera") return cameraFace && `/camera/face?${new URLSearchParams({ person: formatPerson(edit), n: cameraFace })}`;
+  return face && `/clips/${store.clipId}/face?${new URLSearchParams({ id: face.poster, person: formatPerson(edit, face.place) })}`;
+}
+
+function loadPictures() {
+  for (const queue in isLoading) if (!isLoading[queue]) loadQueue(queue);
+}
+
+async function loadQueue(queue) {
+  const tileOf = (button) => store.tiles.get(button.dataset.edit), urlOf = (button) => tileOf(button) && pictureUrl(tileOf(button));
+  const isDue = (button) =>
+    inView.has(button) && urlOf(button) && urlOf(button) !== button.dataset.url && tileOf(button).is_filter === (queue === "filters");
+  isLoading[queue] = true;
+  for (let button; (button = buttons().find(isDue)); ) {
+    const url = (button.dataset.url = urlOf(button));
+    // A tile without a picture still works, and choosing it shows the error.
+    const blob = await request(url).then((response) => response.blob(), () => null);
+    if (blob && url === urlOf(button)) setPicture(button, URL.createObjectURL(blob));
+  }
+  isLoading[queue] = false;
+}
+
+function setPicture(button, source) {
+  URL.revokeObjectURL(button.firstChild.src);
+  button.firstChild.src = source;
+  button.classList.toggle("loaded", source !== BLANK);
+}
+
+// Blank the pictures of another file or person.
+function dropStalePictures() {
+  for (const button of buttons()) {
+    const tile = store.tiles.get(button.dataset.edit);
+    if (!button.dataset.url || (tile && button.dataset.url === pictureUrl(tile))) continue;
+    delete button.dataset.url;
+    setPicture(button, BLANK);
+  }
+  loadPictures();
+}
+
+on("view", () => {
+  cameraFace = 0;
+  $("panel").scrollTop = 0;
+});
+on("camera-face", () => (cameraFace = ++cameraFaces));
+on("tiles", showTiles);
+on("clip commit", showAvailable);
+on("edit", showChoices);
+on("tiles commit camera-face", dropStalePictures);

@@ -1,0 +1,42 @@
+// Edits in the user's own words. Texts are handled one after the other, so that none is lost while the model downloads.
+
+import { post } from "./api.js";
+import { $ } from "./dom.js";
+import { ask, showMessage, whileBusy } from "./messages.js";
+import { addTile, store } from "./store.js";
+import { choose } from "./tiles.js";
+
+let queue = Promise.resolve(); // of the prompts that wait for the text model
+
+const read = (text, parameters = "") => post(`/words?${new URLSearchParams({ text })}${parameters}`);
+
+async function submit(text) {
+  const { clipId } = store;
+  let answer = await whileBusy(`Reading “${text}”…`, () => read(text, "&ask"));
+  if (answer && store.view === "camera" && !answer.tiles?.every((tile) => tile.is_filter)) {
+    return showMessage(`“${text}” needs a video or a photo. Save it as a filter there, and load that here.`);
+  }
+  if (answer?.download_mb) answer = await (queue = queue.then(() => readAfterDownload(text)));
+  if (!answer) return void ($("text").value ||= text); // it can be tried again
+  if (clipId !== store.clipId) return;
+  for (const tile of answer.tiles) {
+    addTile(tile);
+    choose(store.tiles.get(tile.name));
+  }
+  if (!answer.shown) showMessage(`This program can hardly show “${text}” on a face.`);
+}
+
+async function readAfterDownload(text) {
+  const answer = await whileBusy(`Reading “${text}”…`, () => read(text, "&ask"));
+  if (!answer?.download_mb) return answer; // an earlier text has fetched the model
+  const size = `${(answer.download_mb / 1000).toFixed(1)} GB`;
+  if (!(await ask(`“${text}” needs a text model: a download of ${size}, once.`, "Download"))) return null;
+  return whileBusy(`Downloading the text model (${size}). “${text}” follows; you can go on editing.`, () => read(text));
+}
+
+$("words").addEventListener("submit", (event) => {
+  event.preventDefault();
+  const text = $("text").value.replace(/[^\p{L}\p{N}#' -]+/gu, " ").trim(); // other characters separate edits in a request
+  $("text").value = "";
+  if (text) submit(text);
+});

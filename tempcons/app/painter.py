@@ -1,0 +1,120 @@
+"""Paint filters onto single frames that come in any order, and encode these for the browser."""
+
+from collections.abc import Callable, Hashable, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.accessory import Glasses
+from tempcons.errors import ConfigError
+from tempcons.faces.head import Head
+from tempcons.filters.file import MAX_LAYERS
+from tempcons.filters.filter import Filter, stack
+from tempcons.video.buffer import FrameBuffer
+
+JPEG_QUALITY = 90
+CACHED = 24  # fitted filters; a scaled surface takes 6 MB
+PORTRAIT_PX, PORTRAIT_SIDE, PORTRAIT_RISE = 160, 1.6, 0.1  # the last two in heights of the face
+
+
+class Weighted(NamedTuple):
+    """A filter, and the strength to apply it with."""
+
+    filter: Filter
+    strength: float
+
+
+class SwitchedGlasses(Glasses):
+    """Glasses that appear in the middle of a fade, because a half-transparent pair looks like a ghost."""
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Glasses:
+        return SwitchedGlasses(**vars(super().fitted_to(head, frame)))
+
+    def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        if amount >= 0.5:
+            super().paint(head, frame)
+
+
+def switch_glasses(filter_: Filter) -> Filter:
+    """Return the filter with glasses that are either on or off."""
+    layers = (SwitchedGlasses(**vars(layer)) if isinstance(layer, Glasses) else layer for layer in filter_.layers)
+    return replace(filter_, layers=tuple(layers))
+
+
+def combine(filters: Sequence[Weighted]) -> Filter:
+    """Stack filters at their strengths into one that fits into a file.
+
+    Raises:
+        ConfigError: no filter, two pairs of glasses, or too many layers.
+    """
+    stacked = stack([filter_.scaled(strength) for filter_, strength in filters])
+    if len(stacked.layers) > MAX_LAYERS:
+        raise ConfigError("page", f"These edits have {len(stacked.layers)} layers", f"keep {MAX_LAYERS} at most")
+    return stacked
+
+
+class Painter:
+    """Fits each filter to a face once, and then paints it. Use an instance from one thread only."""
+
+    def __init__(self) -> None:
+        self._fitted: dict[Hashable, tuple[Filter, Filter]] = {}  # the original is held, so that its id stays unique
+
+    def paint(
+        self,
+        filters: Sequence[Weighted],
+        head: Head,
+        frame: FrameBuffer,
+        track: Hashable,
+        first_seen: Callable[[], tuple[Head, FrameBuffer]],
+        amount: float = 1.0,
+    ) -> None:
+        """Paint filters onto a head.
+
+        Args:
+            track: identifies the face for as long as it is followed.
+            first_seen: returns the head and the unedited frame that the filters are fitted to.
+            amount: in [0, 1], how far the edit has faded in.
+        """
+        if not filters or not amount:
+            return
+        for layer in stack([self._fit(weighted, track, first_seen) for weighted in filters]).layers:
+            layer.paint(head, frame, amount)
+
+    def _fit(self, weighted: Weighted, track: Hashable, first_seen: Callable[[], tuple[Head, FrameBuffer]]) -> Filter:
+        key = id(weighted.filter), weighted.strength, track
+        if key in self._fitted:
+            fitted = self._fitted.pop(key)[1]
+        else:
+            scaled, (head, frame) = switch_glasses(weighted.filter.scaled(weighted.strength)), first_seen()
+            fitted = replace(scaled, layers=tuple(layer.fitted_to(head, frame) for layer in scaled.layers))
+        self._fitted[key] = weighted.filter, fitted  # the most recently used comes last
+        if len(self._fitted) > CACHED:
+            del self._fitted[next(iter(self._fitted))]
+        return fitted
+
+
+def portrait(image: np.ndarray, head: Head) -> np.ndarray:
+    """Crop a small square with the face and the hair from an image (H, W, 3)."""
+    low, high = head.points[:, :2].min(0), head.points[:, :2].max(0)
+    height = float((high - low).max())
+    side = max(1, min(round(PORTRAIT_SIDE * height), *image.shape[:2]))
+    corner = (low + high - side) / 2 - [0, PORTRAIT_RISE * height]
+    left, top = corner.clip(0, np.array(image.shape[1::-1]) - side).astype(int)
+    method = cv2.INTER_AREA if side > PORTRAIT_PX else cv2.INTER_CUBIC
+    return cv2.resize(image[top : top + side, left : left + side], (PORTRAIT_PX,) * 2, interpolation=method)
+
+
+def encode_jpeg(image: np.ndarray) -> bytes:
+    """Encode an RGB image (H, W, 3)."""
+    bgr = cv2.cvtColor(image, cv2.COLOR_RGB2BGR)
+    return cv2.imencode(".jpg", bgr, [cv2.IMWRITE_JPEG_QUALITY, JPEG_QUALITY])[1].tobytes()
+
+
+def decode_jpeg(data: bytes) -> np.ndarray:
+    """Decode a JPEG to RGB (H, W, 3); raise ValueError if it is none."""
+    bgr = cv2.imdecode(np.frombuffer(data, np.uint8), cv2.IMREAD_COLOR) if data else None
+    if bgr is None:
+        raise ValueError("the frame is not a JPEG")
+    return cv2.cvtColor(bgr, cv2.COLOR_BGR2RGB)

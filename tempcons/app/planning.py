@@ -1,0 +1,66 @@
+"""Turn the user's choices into the plan of an export: an optional run, then one filter for each person."""
+
+import re
+from collections.abc import Sequence
+
+from tempcons.app.export import FilterPass, Plan, span_arguments
+from tempcons.app.library import Choice
+from tempcons.app.painter import combine
+from tempcons.app.person import MAX_REFINED_FRAMES, box_argument, part_arguments
+from tempcons.app.pictures import Edits, span_for
+from tempcons.app.session import Session
+from tempcons.errors import InputError
+from tempcons.results import Span
+
+
+async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool) -> Plan:
+    """Plan "Best quality", where a run makes every edit that it can, or "Save now", which saves the preview's filters.
+
+    Replacements can't be filters, so "Save now" makes them by a draft.
+
+    Raises:
+        TempconsError: no edits, a span outside the part, or edits that can't be made or combined.
+    """
+    library, part = session.workspace.library, session.part
+    if not any(choices for _, choices in edits):
+        raise InputError("page", "First choose an edit")
+    if not span.weights(session.clip.timestamps_s[part]).any():
+        raise InputError("page", "The edit shows in no frame of the trimmed video", "move its handles")
+    by_run, replacements, passes = dict[str, list[Choice]](), list[Choice](), list[FilterPass]()
+    for person, choices in edits:
+        place = await person.place_in(part) if person.place else ""
+        resolved = await person.resolve_all(choices)
+        replacements += resolved.replacements
+        generated = [choice for choice in choices if library.has_run(choice)] if is_best else resolved.replacements
+        if generated:
+            by_run[place] = generated
+        if filters := person.resolve([choice for choice in choices if choice not in generated]).filters:
+            passes.append(FilterPass(combine(filters), box_argument(place) if place else "align.face=largest"))
+    run = None
+    if by_run:
+        people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
+        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", "align.face=largest"] if "" in by_run else []
+        run = run or [f"people=[{people}]"]
+        run += [] if is_best else ["draft=true"]
+        run += span_arguments(span_for(span, replacements, session))
+    labels = [library.label(choice.name) for _, choices in edits for choice in choices]
+    layers = [len(choices) for choices in by_run.values()]
+    return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels)
+
+
+def plan_run(session: Session, settings: Sequence[str]) -> Plan:
+    """Plan a run from settings as on the command line, such as ``edit.stack=[smile:1]``."""
+    values = dict(setting.partition("=")[::2] for setting in settings)
+    names = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
+    people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")
+    if not values.keys() & {"people", "align.face", "align.face_box"}:
+        place = next(iter(session.people))
+        settings = [box_argument(place) if place else "align.face=largest", *settings]
+    labels = [session.workspace.library.label(name) for name in names or [values.get("edit", "edited")]]
+    return Plan(session.part, _with_part(session, settings), [1] * max(people, 1), [], Span(), labels)
+
+
+def _with_part(session: Session, settings: Sequence[str]) -> list[str]:
+    # Without an excerpt, a run reuses the preview's inversion of all frames.
+    is_refined = len(session.part) <= MAX_REFINED_FRAMES and any(p.inversion for p in session.people.values())
+    return [*part_arguments(session.part), *settings, *(["excerpt_frames=null"] if is_refined else [])]

@@ -1,0 +1,148 @@
+"""Random access to a clip's frames at preview size, and to one person's heads in them.
+
+The tracker of ``tempcons apply`` follows the requested frames, and restarts wherever the user jumps to. Indices are
+frame ids, because the preview covers the whole file.
+"""
+
+import os
+from collections.abc import Iterator
+from functools import lru_cache
+from pathlib import Path
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.app.painter import decode_jpeg, encode_jpeg
+from tempcons.faces.following import Follower, PersonChoice
+from tempcons.faces.head import Head
+from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
+from tempcons.faces.head_tracking import trained_parser
+from tempcons.results import Clip
+from tempcons.video.buffer import RgbBuffer
+from tempcons.video.clip import ClipConfig, open_clip
+
+VIDEO_PX, PHOTO_PX = 960, 1600  # the longer side of a preview, at most
+MAX_TRACKERS = 16  # each holds a decoder
+MAX_GAP = 15  # frames that are tracked to reach a requested one; beyond that, restarting there is faster
+
+
+class PreviewFrames:
+    """A clip's frames at preview size. Decoded ones are kept as JPEG in ``folder``, because seeking is slow.
+
+    Attributes:
+        scale: preview pixels per source pixel, at most 1.
+    """
+
+    def __init__(self, clip: Clip, folder: Path) -> None:
+        self.clip, self.folder = clip, folder
+        self.scale = min(1.0, (VIDEO_PX if len(clip.frames) > 1 else PHOTO_PX) / max(clip.frames.size))
+
+    def __len__(self) -> int:
+        return len(self.clip.frames)
+
+    def take(self, index: int) -> np.ndarray:
+        """Return one frame (H, W, 3) uint8."""
+        if (path := self.folder / f"{index}.jpg").exists():
+            return decode_jpeg(path.read_bytes())
+        return self._store(index, self.clip.frames.take(index))
+
+    def stream(self, start: int) -> Iterator[np.ndarray]:
+        """Yield the frames from ``start`` on."""
+        for index, frame in enumerate(self.clip.frames.select(range(start, len(self))).stream(), start):
+            yield self._store(index, frame)
+
+    def downscale(self, frame: np.ndarray) -> np.ndarray:
+        """Resize a frame of the source to preview size."""
+        size = [max(1, round(self.scale * side)) for side in frame.shape[1::-1]]
+        return frame if self.scale == 1 else cv2.resize(frame, size, interpolation=cv2.INTER_AREA)
+
+    def _store(self, index: int, frame: np.ndarray) -> np.ndarray:
+        frame = self.downscale(frame)
+        if not (path := self.folder / f"{index}.jpg").exists():
+            partial = path.with_suffix(f".{os.getpid()}")  # the server and the tracker's process share the folder
+            partial.write_bytes(encode_jpeg(frame))
+            partial.replace(path)
+        return frame
+
+
+class Tracked(NamedTuple):
+    """A person's head in one frame."""
+
+    packed: HeadSequence  # of one frame; it takes a tenth of the memory of a :class:`Head`
+    start: int  # the first frame of its track
+    packed_first: HeadSequence  # the head there
+
+    def head(self) -> Head:
+        return self.packed.head(0)
+
+
+def face_box(head: Head) -> np.ndarray:
+    """Return the left, top, right and bottom of a head's mesh."""
+    return np.concatenate([head.points[:, :2].min(0), head.points[:, :2].max(0)])
+
+
+class PersonTracker:
+    """Tracks one person through the preview frames, on demand.
+
+    Args:
+        box: around the face in preview pixels, among several; None follows the largest face.
+    """
+
+    def __init__(self, frames: PreviewFrames, box: np.ndarray | None) -> None:
+        self._frames, self._box = frames, box
+        self._tracked: dict[int, Tracked | None] = {}
+        self._pass: Iterator[None] | None = None  # tracks one more frame with each step
+        self._next = 0  # that frame
+
+    def at(self, index: int) -> Tracked | None:
+        """Return the head in a frame, or None if the frame doesn't show it.
+
+        Raises:
+            TempconsError: the file can't be decoded at this frame.
+        """
+        if index not in self._tracked:
+            steps, self._pass = self._pass, None  # an error ends the pass
+            if steps is None or not self._next <= index <= self._next + MAX_GAP:
+                steps = self._track_from(index)
+            while index not in self._tracked:
+                next(steps)
+            self._pass = steps
+        return self._tracked[index]
+
+    def _track_from(self, start: int) -> Iterator[None]:
+        follower = Follower(self._choice_at(start), trained_parser, self._frames.clip.fps)
+        starts: dict[int, tuple[int, HeadSequence]] = {}
+        for index, (_, heads) in enumerate(follower(map(RgbBuffer, self._frames.stream(start))), start):
+            tracked = None
+            for head, track in heads:  # one at most
+                packed = HeadSequence(**unpack_heads(pack_heads([head])))
+                tracked = Tracked(packed, *starts.setdefault(track, (index, packed)))
+            self._tracked[index], self._next = tracked, index + 1
+            yield
+
+    def _choice_at(self, start: int) -> PersonChoice:
+        """Choose the face at the place where this person was seen nearest in time."""
+        if self._box is None:
+            return PersonChoice("largest")
+        seen = {abs(index - start): tracked for index, tracked in self._tracked.items() if tracked is not None}
+        return PersonChoice(box=(face_box(seen[min(seen)].head()) if seen else self._box).tolist())
+
+
+def prepare() -> None:
+    """Load the head parser, so that the first file needn't wait for it."""
+    trained_parser()
+
+
+def track_frames(
+    source: Path, folder: Path, box: tuple[float, ...] | None, indices: range
+) -> dict[int, Tracked | None]:
+    """Return a person's heads in some frames. Calls for the same person continue with the same tracker."""
+    return {index: _tracker(source, folder, box).at(index) for index in indices}
+
+
+@lru_cache(maxsize=MAX_TRACKERS)
+def _tracker(source: Path, folder: Path, box: tuple[float, ...] | None) -> PersonTracker:
+    return PersonTracker(
+        PreviewFrames(open_clip(ClipConfig(str(source))), folder), None if box is None else np.array(box)
+    )

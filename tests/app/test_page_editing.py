@@ -1,0 +1,252 @@
+"""Playing, choosing edits and saving with filters, in headless Chromium."""
+
+import json
+from collections.abc import Iterator
+
+import cv2
+import pytest
+from app_page import LOW_WINDOW, RECORD_FRAMES, AppPage, changed
+from videos import demo_clip, encode, moving_square, read_all
+
+from tempcons.filters.file import load_filter
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def opened(browser) -> AppPage:
+    browser.open_file(demo_clip())
+    return browser
+
+
+@pytest.fixture
+def app(opened) -> Iterator[AppPage]:
+    """The demo clip without edits."""
+    yield opened
+    opened.evaluate("document.querySelector('#result').close()")
+    if opened.page.locator("#play").get_attribute("aria-label") == "Pause":
+        opened.press("#play")
+    opened.evaluate("document.querySelector('#reset').click()")
+
+
+def test_tiles_show_the_users_face_with_each_filter(app):
+    app.wait_for("document.querySelectorAll('.tile.loaded').length >= 9")
+    assert app.evaluate("document.querySelector('.tile.loaded img').decode().then(() => true)")
+    for name in ("Round glasses", "Pink hair", "Berry lipstick", "Smooth skin", "Cartoon"):
+        assert app.page.get_by_role("button", name=name, exact=True).count() == 1
+    assert not app.page.locator("[data-edit=glasses_off]").is_visible(), "he wears none"
+
+
+def test_any_frame_shows_the_filter_at_once(app):
+    app.slide("#time", 70)
+    plain = app.picture(frame=70)
+    app.toggle("sunglasses")
+    assert changed(plain, app.picture("sunglasses:1", 70)) > 1000
+    assert app.page.locator("#progress").is_hidden()
+
+
+def test_space_plays_the_edit_in_a_loop_even_on_a_tile(app):
+    app.click("[data-edit=sunglasses]")
+    app.page.keyboard.press("Space")
+    frames = "window.drawn.filter(({url}) => url.includes('sunglasses')).map(({frame}) => frame)"
+    app.evaluate("window.drawn = []")
+    app.wait_for(f"((frames) => frames.length > 8 && frames.some((frame, i) => frame < frames[i - 1]))({frames})")
+    app.page.keyboard.press("Space")
+    assert app.page.get_by_role("button", name="Play").is_visible() and app.chosen == ["sunglasses"]
+
+
+def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
+    app.toggle("glasses", "goatee", "lipstick", "sunglasses", "moustache", "lipstick:berry")
+    assert app.chosen == ["lipstick:berry", "moustache", "sunglasses"]
+    assert app.page.locator(".slider span").all_inner_texts() == ["Moustache", "Berry lipstick"]
+    strong = app.picture("lipstick:berry:1")
+    app.slide("[aria-label='Moustache'][type=range]", 0.2)
+    assert changed(strong, app.picture("moustache:0.2")) > 100
+
+
+def test_undo_and_redo(app):
+    app.toggle("glasses", "goatee")
+    app.click("#reset")
+    assert app.chosen == []
+    app.click("#undo")
+    app.page.keyboard.press("Control+z")
+    assert app.chosen == ["glasses"]
+    app.click("#redo")
+    assert app.chosen == ["glasses", "goatee"]
+    app.page.keyboard.press("Control+Shift+z")
+    assert app.chosen == [] and app.page.locator("#redo").is_disabled()
+
+
+def test_typed_names_choose_their_tiles(app):
+    for text, chosen in (
+        ("glasses", ["glasses"]),
+        ("Shades", ["sunglasses"]),
+        ("green hair", ["hair:green", "sunglasses"]),
+    ):
+        app.type_edit(text)
+        app.page.locator(f'.tile[data-edit="{chosen[0]}"][aria-pressed=true]').wait_for()
+        assert app.chosen == chosen
+    app.picture("hair:green:1")
+    assert app.page.locator(".message:not(.busy)").count() == 0
+
+
+def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
+    """The server's answers are played here, because the real download has 0.4 GB."""
+    tiles = {tile["name"]: tile for tile in app.evaluate("fetch('/tiles').then(r => r.json())")["tiles"]}
+    downloads, state = [], {"is_here": False}
+
+    def answer(route) -> None:
+        if state["is_here"]:
+            route.fulfill(json={"tiles": [tiles["glasses"]], "shown": True})
+        elif route.request.url.endswith("&ask"):
+            route.fulfill(json={"download_mb": 441})
+        else:
+            downloads.append(route)
+
+    app.page.route("**/words?*", answer)
+    app.type_edit("a little beard")
+    app.message("a download of 0.4 GB").wait_for()
+    assert downloads == []
+    app.page.locator(".message .primary").click()
+    app.message("Downloading").wait_for()
+    with app.page.expect_response("**/words?*bookish*"):
+        app.type_edit("bookish")
+    app.page.fill("#text", "still typing")
+    state["is_here"] = True
+    downloads[0].fulfill(json={"tiles": [tiles["goatee"]], "shown": True})
+    app.page.locator("[data-edit=glasses][aria-pressed=true]").wait_for()
+    app.page.unroute("**/words?*")
+    assert app.chosen == ["glasses", "goatee"] and app.page.input_value("#text") == "still typing"
+
+
+def test_a_wrong_file_gives_a_message_that_can_be_closed_and_the_clip_stays(app, tmp_path):
+    (tmp_path / "notes.mp4").write_text("Dear diary", encoding="utf-8")
+    encode(tmp_path / "square.mp4", moving_square(2, 240, 320))
+    clip = app.clip_id
+    app.toggle("glasses", "goatee")
+    for name, text, button in (
+        ("notes.mp4", "notes.mp4 can't be opened", ".message.error button"),
+        ("square.mp4", "No face was found in square.mp4", "#undo"),
+        ("notes.mp4", "notes.mp4 can't be opened", "#reset"),
+    ):
+        app.drop(tmp_path / name)
+        app.message(text).wait_for()
+        app.page.locator(".message.busy").wait_for(state="detached")
+        assert app.is_in_window(".message")
+        app.page.locator(button).click()
+        assert app.page.locator(".message").count() == 0
+    assert app.clip_id == clip
+
+
+def test_the_picture_follows_the_handles_and_glasses_never_fade(app):
+    app.slide("#time", 33)
+    plain = app.picture(frame=33)
+    app.toggle("sunglasses")
+    app.click("#show-span")
+    app.slide("#from", 30)
+    app.picture("from=1", 30)
+    app.slide("#to", 65)
+    app.picture("to=2.1", 64)
+    app.slide("#time", 33)  # a fifth into the fade
+    assert changed(plain, app.picture("from=1", 33), 12) < 20
+    assert app.page.inner_text("#when") == "0:01.0 to 0:02.2"
+    app.click("#show-span")
+
+
+def test_save_now_writes_the_trimmed_video_which_can_be_deleted(app, tmp_path, output_root):
+    app.toggle("sunglasses", "lipstick")
+    assert app.page.locator("#best").is_disabled(), "a run has nothing to add"
+    app.click("#show-trim")
+    app.slide("#end", 42)
+    app.picture("sunglasses", 41)
+    app.slide("#begin", 30)
+    app.click("#show-span")
+    app.slide("#from", 36)
+    app.page.fill("#fade", "0")
+    app.click("#go")
+    video = app.result(tmp_path)
+    assert video.name == "demo-clip (sunglasses, red lipstick).mp4" and app.is_in_window("#save")
+    differences = [changed(*pair) for pair in zip(read_all(video), read_all(demo_clip())[30:42], strict=True)]
+    assert max(differences[:6]) < 50 and min(differences[6:]) > 1000
+    folder = output_root / "app" / app.page.get_attribute("#save", "href").split("/")[-2]
+    assert {path.name for path in folder.iterdir()} == {"full.mp4", "filter_1.safetensors", "result.json"}
+    assert json.loads((folder / "result.json").read_text(encoding="utf-8"))["command"].startswith("tempcons apply")
+    app.click("#beside")
+    app.wait_for("document.querySelector('#before').currentTime >= 1")
+    app.click("#delete")
+    assert folder.exists(), "the first click only asks"
+    with app.page.expect_response(lambda response: response.request.method == "DELETE"):
+        app.click("#delete")
+    assert not folder.exists()
+    app.click("#show-trim")
+    app.click("#show-span")
+
+
+def test_a_painted_frame_becomes_a_filter(app, tmp_path):
+    app.slide("#time", 60)
+    plain = app.picture(frame=60)
+    app.slide("#time", 10)
+    path = app.download("#get-canvas", tmp_path)
+    assert path.name == "demo-clip_frame_10.png"
+    left, top, right, bottom = app.evaluate(f"fetch('/clips/{app.clip_id}').then(r => r.json())")["faces"][0]["box"]
+    cheek = round(0.72 * left + 0.28 * right), round(0.42 * top + 0.58 * bottom)
+    cv2.imwrite(str(path), cv2.circle(cv2.imread(str(path)), cheek, 8, (220, 60, 20), cv2.FILLED))
+    app.drop(path)
+    app.page.get_by_role("button", name="Paint", exact=True, pressed=True).wait_for()
+    app.slide("#time", 60)
+    painted = app.picture("own:", 60)
+    assert ((painted - plain)[..., 2] > 40).sum() > 60
+
+
+def test_edits_are_saved_as_a_filter_and_loaded_again(app, tmp_path):
+    app.toggle("round_glasses", "goatee")
+    app.slide("[aria-label='Goatee'][type=range]", 0.5)
+    expected = app.picture("goatee:0.5")
+    path = app.download("#save-filter", tmp_path)
+    assert path.name == "round glasses, goatee.safetensors" and len(load_filter(path).layers) == 2
+    app.click("#reset")
+    app.upload("#filter-file", path)
+    assert changed(expected, app.picture("own:"), 25) < 20
+    app.toggle("sunglasses")
+    assert app.chosen == ["sunglasses"], "the file has glasses too"
+    path.write_bytes(path.read_bytes()[:100])
+    app.drop(path)
+    app.message("round glasses, goatee.safetensors is damaged").wait_for()
+
+
+def test_all_controls_have_names_and_the_original_shows_by_keyboard(app):
+    app.toggle("goatee")
+    app.picture("goatee")
+    app.page.focus("#compare")
+    app.page.keyboard.down("Enter")
+    app.picture()
+    assert app.page.inner_text("#badge") == "Original"
+    app.page.keyboard.up("Enter")
+    app.picture("goatee")
+    controls = "document.querySelectorAll('button, progress, input, video:not([aria-hidden])')"
+    unnamed = f"[...{controls}].filter(e => !e.ariaLabel && !e.labels?.length && !e.textContent.trim())"
+    assert app.evaluate(f"{unnamed}.map(e => e.outerHTML)") == []
+
+
+@pytest.mark.parametrize(("width", "height"), [(1280, 600), (390, 664)])
+def test_picture_timeline_and_save_fit_the_window(app, width, height):
+    app.toggle("goatee", "lipstick", "smooth")
+    app.page.set_viewport_size({"width": width, "height": height})
+    assert all(map(app.is_in_window, ("#frame", "#time", "#play", "#compare", "#undo", "#best", "#go")))
+    assert app.evaluate("document.querySelector('#time').offsetWidth") > 0.9 * min(width, 800)
+    assert app.evaluate("document.documentElement.scrollWidth") <= width
+    ours = "[...document.querySelectorAll('#tiles section:not(:last-child) .tile span')]"
+    assert app.evaluate(f"{ours}.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)") == []
+    app.page.set_viewport_size(LOW_WINDOW)
+
+
+def test_a_reloaded_page_continues_and_asks_nobody_else(app, address):
+    app.toggle("glasses")
+    app.click("#home")
+    assert app.page.locator("#drop").is_visible()
+    app.click("#back")
+    app.page.locator("#frame").wait_for()
+    app.page.reload()
+    app.page.locator("[data-edit=glasses][aria-pressed=true]").wait_for()
+    app.evaluate(f"() => {{ {RECORD_FRAMES} }}")
+    assert all(request.startswith((address, "blob:")) for request in app.requests)
