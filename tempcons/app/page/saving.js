@@ -11,6 +11,8 @@ import { sendTrim } from "./timeline.js";
 let isStarting = false;
 let known = {}; // what has been shown of the server's state: {clipId, resultId, error, whole}
 
+const chosenTiles = () => Object.values(store.edit.people).flat().map(({ name }) => store.tiles.get(name));
+
 function formatLeft(seconds) {
   if (seconds < 5) return "almost done";
   return seconds < 55 ? `about ${5 * Math.ceil(seconds / 5)} s left` : `about ${Math.round(seconds / 60)} min left`;
@@ -19,6 +21,9 @@ function formatLeft(seconds) {
 async function save(quality) {
   const { clipId, clip } = store, query = editQuery();
   query.set("quality", quality);
+  if (quality === "best" && chosenTiles().some((tile) => tile.isAdded && !tile.is_filter)) {
+    showMessage("A run checks that your words show on the face. The first time, it downloads 0.4 GB more for that.");
+  }
   isStarting = true;
   pause();
   showButtons();
@@ -33,7 +38,7 @@ async function save(quality) {
 
 function showButtons() {
   if (store.view !== "file") return;
-  const tiles = Object.values(store.edit.people).flat().map(({ name }) => store.tiles.get(name));
+  const tiles = chosenTiles();
   const canImprove = tiles.some((tile) => tile.has_run), minutes = Math.max(1, Math.round(store.clip.takes_s / 60));
   $("go").disabled = !tiles.length || isStarting || Boolean(store.clip.run?.progress);
   $("best").disabled = $("go").disabled || !canImprove;
