@@ -21,8 +21,8 @@ function formatLeft(seconds) {
 async function save(quality) {
   const { clipId, clip } = store, query = editQuery();
   query.set("quality", quality);
-  if (quality === "best" && chosenTiles().some((tile) => tile.isAdded && !tile.is_filter)) {
-    showMessage("A run checks that your words show on the face. The first time, it downloads 0.4 GB more for that.");
+  if (chosenTiles().some((tile) => tile.isAdded && !tile.is_filter)) {
+    showMessage("If your words need a run, it checks that they show. The first time, it downloads 0.4 GB more for that.");
   }
   isStarting = true;
   pause();
