@@ -7,7 +7,6 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.accessory import Glasses
 from tempcons.errors import ConfigError
 from tempcons.faces.head import Head
 from tempcons.filters.file import MAX_LAYERS
@@ -24,23 +23,6 @@ class Weighted(NamedTuple):
 
     filter: Filter
     strength: float
-
-
-class SwitchedGlasses(Glasses):
-    """Glasses that appear in the middle of a fade, because a half-transparent pair looks like a ghost."""
-
-    def fitted_to(self, head: Head, frame: FrameBuffer) -> Glasses:
-        return SwitchedGlasses(**vars(super().fitted_to(head, frame)))
-
-    def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
-        if amount >= 0.5:
-            super().paint(head, frame)
-
-
-def switch_glasses(filter_: Filter) -> Filter:
-    """Return the filter with glasses that are either on or off."""
-    layers = (SwitchedGlasses(**vars(layer)) if isinstance(layer, Glasses) else layer for layer in filter_.layers)
-    return replace(filter_, layers=tuple(layers))
 
 
 def combine(filters: Sequence[Weighted]) -> Filter:
@@ -87,7 +69,7 @@ class Painter:
         if key in self._fitted:
             fitted = self._fitted.pop(key)[1]
         else:
-            scaled, (head, frame) = switch_glasses(weighted.filter.scaled(weighted.strength)), first_seen()
+            scaled, (head, frame) = weighted.filter.scaled(weighted.strength), first_seen()
             fitted = replace(scaled, layers=tuple(layer.fitted_to(head, frame) for layer in scaled.layers))
         self._fitted[key] = weighted.filter, fitted  # the most recently used comes last
         if len(self._fitted) > CACHED:

@@ -40,13 +40,12 @@ def run(folder: str, *settings: str) -> None:
 
 def apply(filter_path: str, source: str, folder: str, *settings: str) -> None:
     """Apply a filter file to a video or a photo, and write the result into a folder."""
-    from tempcons.app.painter import switch_glasses
     from tempcons.filters.apply import apply_filter
     from tempcons.filters.file import load_filter
     from tempcons.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    filter_ = switch_glasses(load_filter(Path(filter_path)))
+    filter_ = load_filter(Path(filter_path))
     apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
 
 

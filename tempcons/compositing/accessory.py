@@ -105,7 +105,9 @@ class Glasses:
         return Glasses(model, nose, *colours, *scene_colours(crop, head.light), estimate_softness(frame, head.points))
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
-        """Render the glasses onto a head in its frame, with opacity ``amount``."""
+        """Render the glasses onto a head in its frame, if ``amount`` is at least a half."""
+        if amount < 0.5:  # a half-transparent pair would look like a ghost
+            return
         pose, velocity = glasses_pose(head, self.nose), head.velocity
         margin = 4 * SHADOW_BLUR * pose.scale + EXPOSURE_S * float(np.linalg.norm(velocity)) / 2
         view = Viewport.around(pose.to_image(self.model.frame.points), frame.size, margin)
@@ -127,7 +129,7 @@ class Glasses:
         refracted = cv2.transform(shifted, tint)
         image += cv2.merge([lens] * 3) * (refracted - image) + cv2.merge([reflection * c for c in white.tolist()])
         image = image * cv2.merge([1 - opacity] * 3) + cv2.cvtColor(rims, cv2.COLOR_RGBA2RGB)
-        frame.write(view.slices, before, cv2.addWeighted(image, amount, before, 1 - amount, 0, dtype=cv2.CV_8U))
+        frame.write(view.slices, before, cv2.convertScaleAbs(np.maximum(image, 0)))
 
     def _render_frame(self, pose: Pose, occlusion: OcclusionMaps, light: np.ndarray) -> np.ndarray:
         """Render rims, bridge and arms with Blinn-Phong shading; return premultiplied RGBA (H, W, 4)."""

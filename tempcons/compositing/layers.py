@@ -7,7 +7,6 @@ from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
 
-import cv2
 import numpy as np
 
 from tempcons.cache import make_key
@@ -21,6 +20,7 @@ from tempcons.compositing.glasses_fit import fit_glasses
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.keyframes import CropRenderer, Keyframes, rank_frames
 from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.morph import morph
 from tempcons.compositing.paste import Patch
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.stitch_tuning import tune_borders
@@ -192,7 +192,7 @@ def paint_mesh_layer(layer: MeshLayer, geometry: Geometry, index: int, frame: np
 
 
 def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:
-    return paste(frame) if amount == 1 else cv2.addWeighted(paste(frame), amount, frame, 1 - amount, 0)
+    return paste(frame) if amount == 1 else morph(frame, paste(frame), amount)
 
 
 def _store_in_memory(

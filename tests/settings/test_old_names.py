@@ -104,7 +104,7 @@ def test_a_table_is_written_in_all_formats(tmp_path, capsys):
 
 
 def test_kinds_of_edits_that_are_out_of_domain():
-    assert {kind for kind, domain in KINDS.items() if domain == "out"} == results.ADAPTED
+    assert {kind for kind, domain in KINDS.items() if domain == "out"} == results.OUT_OF_DOMAIN_KINDS
 
 
 def test_calls_of_an_old_notebook_that_edits(monkeypatch):
