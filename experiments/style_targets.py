@@ -25,7 +25,7 @@ from tempcons.video.buffer import RgbBuffer
 Colour = Sequence[float] | np.ndarray
 # Eyes, tip of the nose and corners of the mouth in an aligned crop, as fractions of its side.
 LANDMARKS = np.array([[0.377, 0.469], [0.623, 0.469], [0.5, 0.613], [0.393, 0.725], [0.611, 0.725]])
-BROW_OUTLINE = [70, 63, 105, 66, 107, 55, 65, 52, 53, 46]  # on the image's left
+BROW_OUTLINE = np.array([70, 63, 105, 66, 107, 55, 65, 52, 53, 46])  # on the image's left
 EYES = mesh.LEFT_EYE, mesh.RIGHT_EYE
 
 
@@ -63,13 +63,14 @@ class Face:
     @cached_property
     def eyes(self) -> np.ndarray:
         # The mesh leaves a slit between closed lids.
-        return sum(
+        left, right = (
             self.polygon(eye, 0.008) * float(ramp(mesh.opening(self.points, eye), (0.012, 0.028))) for eye in EYES
         )
+        return left + right
 
     @cached_property
     def brows(self) -> np.ndarray:
-        return sum(self.polygon(brow, 0.02) for brow in (BROW_OUTLINE, load_template().mirror[BROW_OUTLINE]))
+        return self.polygon(BROW_OUTLINE, 0.02) + self.polygon(load_template().mirror[BROW_OUTLINE], 0.02)
 
     @cached_property
     def lips(self) -> np.ndarray:

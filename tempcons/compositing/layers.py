@@ -101,7 +101,7 @@ def make_layer(
         if spec.finish:
             render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, DETAIL_PX)
             faces = styles.encode_faces(keyframes, edited.unedited.frames, after, render, spec, config)
-            return track(faces, "cutting out the edit", len(after))
+            return iter(track(faces, "cutting out the edit", len(after)))
         if replacement.keeps_detail(spec, config) and not quick:
             renderers, size = (
                 [render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)],

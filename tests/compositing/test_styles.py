@@ -83,6 +83,13 @@ def test_a_head_anywhere_leaves_the_far_side_of_the_frame(style, x, yaw):
     np.testing.assert_allclose(result[-1, -1], TEXTURED[-1, -1], atol=2)
 
 
+@pytest.mark.parametrize("crop_px", [100, 490, 900])
+def test_hatching_covers_a_wide_frame_evenly(crop_px):
+    drawing = FINISHES["sketch"].filter_frame(np.full((64, 2048, 3), 60, np.uint8), crop_px, 1.0)[..., 0]
+    contrast = np.abs(np.diff(drawing.astype(int), axis=1, prepend=drawing[:, :1])).reshape(64, -1, 32).mean((0, 2))
+    assert contrast.min() > 0.5 * contrast.mean() > 1
+
+
 def test_a_paired_warp_enlarges_both_eyes():
     head, frame = head_at(), GREY.copy()
     for eye in (EYE, load_template().mirror[EYE]):

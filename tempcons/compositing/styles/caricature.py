@@ -39,7 +39,7 @@ def reshape(frame: np.ndarray, points: np.ndarray, warps: Sequence[Warp], amount
         return result
     down = pose.rotation[:2, 1] / np.linalg.norm(pose.rotation[:2, 1])
     across = np.array([down[1], -down[0]]) * max(abs(pose.view[2]), LEAST_WIDTH)
-    grid = np.dstack(np.indices(view.grid, np.float32)[::-1]) * view.step + (view.step - 1) / 2
+    grid = np.indices(view.grid, np.float32)[::-1].transpose(1, 2, 0).copy() * view.step + (view.step - 1) / 2
     offsets = np.zeros_like(grid)
     for warp, centre, side in placed:
         axes = (pose.scale * np.array([side * across, down])).astype(np.float32)

@@ -71,11 +71,12 @@ FINISHES = {
     "pixar": Finish(
         frame_filters.animated_film,
         warps=(
-            Warp(EYE, (0.46, 0.42), zoom=(1.22, 1.5), paired=True),
+            Warp(EYE, (0.46, 0.44), zoom=(1.25, 1.55), paired=True),
             Warp(BROW, (0.5, 0.3), shift=(0, -0.07), paired=True),
             Warp(NOSE, (0.42, 0.35), zoom=(1.05, 1.0), shift=(0, -0.03)),
             Warp(CHIN, (1.0, 0.6), zoom=(0.88, 1), shift=(0, -0.16)),
-            Warp(FOREHEAD, (1.9, 1.5), zoom=(1.16, 1.1)),
+            Warp(FOREHEAD, (1.9, 1.5), zoom=(1.14, 1.08)),
+            Warp(NOSE, (2.6, 3.0), zoom=(1.1, 1.06)),
         ),
     ),
     "princess": Finish(

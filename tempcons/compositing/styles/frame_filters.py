@@ -112,8 +112,8 @@ def _on_paper(darkness: np.ndarray) -> np.ndarray:
 
 @lru_cache(maxsize=2 * len(HATCHING))  # the frame and the face crop
 def _strokes(angle: int, size: tuple[int, int], unit: float) -> np.ndarray:
-    matrix = np.array([[unit, 0, 0], [0, unit, 0]])
-    return cv2.warpAffine(_stroke_tile(angle), matrix, size[::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_WRAP)
+    tile = cv2.resize(_stroke_tile(angle), None, fx=unit, fy=unit, interpolation=cv2.INTER_CUBIC)
+    return np.tile(tile, [-(-side // len(tile)) for side in size])[: size[0], : size[1]]
 
 
 @cache

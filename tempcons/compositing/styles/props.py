@@ -4,6 +4,7 @@ Lengths are eye distances in head coordinates (:mod:`tempcons.faces.pose`). Text
 with premultiplied alpha.
 """
 
+import math
 from functools import cache
 
 import cv2
@@ -19,7 +20,7 @@ TEXELS = 240  # per eye distance
 SKULL_CENTRE, SKULL_RADII = np.array([0, 0.1, 0.85]), np.array([1.0, 1.7, 1.25])  # an ellipsoid that hides props
 EAR_ROOTS = 234, 454  # points of the mesh, left and right
 EAR_BOX = np.array([[-0.2, -1.4], [1.5, 0.7]])  # corners of the texture, relative to the root: outwards and down
-EAR_OFFSET = np.array([0, 0.03, 0.2])  # the mesh ends in front of the ear
+EAR_OFFSET = np.array([0, 0.06, 0.2])  # the mesh ends in front of the ear
 EAR_AXIS, EAR_HEIGHT = np.array([0.62, 0, 0.55]), 0.9  # an ear points outwards and back
 TIARA_BOX = np.array([[-1.25, -0.95], [1.25, 0.15]])  # along the band, and down from it
 TIARA_RADIUS, TIARA_FRONT = 1.05, np.array([0, -1.3, 0.05])
@@ -29,7 +30,7 @@ GOLD, RUBY, PEARL = (1.0, 0.76, 0.25), (0.95, 0.15, 0.5), (0.85, 0.93, 1.0)
 def paint_ears(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -> None:
     """Paint pointed ears of the colour ``skin`` (3,), 0 to 255, onto a frame (H, W, 3) uint8, in place."""
     texture = _ear_texture() * np.append(skin, 1).astype(np.float32)
-    outwards, down = np.meshgrid(*np.linspace(*EAR_BOX, 2).T)
+    outwards, down = np.meshgrid(EAR_BOX[:, 0], EAR_BOX[:, 1])
     for side, root in zip((-1, 1), head.pose.to_head(head.points[list(EAR_ROOTS)]), strict=True):
         sheet = root + EAR_OFFSET + outwards[..., None] * EAR_AXIS * [side, 1, 1] + down[..., None] * [0, EAR_HEIGHT, 0]
         _paint_sheet(frame, head, texture, sheet, amount)
@@ -37,7 +38,7 @@ def paint_ears(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -
 
 def paint_tiara(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -> None:
     """Paint a tiara onto a frame (H, W, 3) uint8, in place; it is dimmer where the ``skin`` (3,) is lit dimly."""
-    along, down = np.meshgrid(np.linspace(*TIARA_BOX[:, 0], 17), TIARA_BOX[:, 1])
+    along, down = np.meshgrid(np.linspace(TIARA_BOX[0, 0], TIARA_BOX[1, 0], 17), TIARA_BOX[:, 1])
     angle = along / TIARA_RADIUS
     depth = TIARA_RADIUS * (1 - np.cos(angle))
     sheet = TIARA_FRONT + np.dstack([TIARA_RADIUS * np.sin(angle), down + 0.3 * depth, depth])
@@ -55,15 +56,15 @@ def _paint_sheet(frame: np.ndarray, head: Head, texture: np.ndarray, sheet: np.n
     a, b, c, d = (part.ravel() for part in (index[:-1, :-1], index[:-1, 1:], index[1:, 1:], index[1:, :-1]))
     points, triangles = view.local(pose.to_image(corners)), np.concatenate([np.c_[a, b, c], np.c_[a, c, d]])
     triangles = np.where(signed_areas(points, triangles)[:, None] > 0, triangles, triangles[:, ::-1])
-    size = np.ceil(np.array(texture.shape[1::-1]) * min(1.0, pose.scale / TEXELS)).astype(int)
-    texels = np.dstack(np.meshgrid(*(np.linspace(0, n - 1, m) for n, m in zip(size, index.shape[::-1], strict=True))))
+    width, height = (math.ceil(side * min(1.0, pose.scale / TEXELS)) for side in texture.shape[1::-1])
+    texels = np.dstack(np.meshgrid(np.linspace(0, width - 1, sheet.shape[1]), np.linspace(0, height - 1, len(sheet))))
     # In the space in which the skull is a unit ball, a point is hidden if its ray to the camera passes through it.
     values = np.column_stack([texels.reshape(-1, 2), (corners - SKULL_CENTRE) / SKULL_RADII])
     maps = rasterise(points, triangles, view.size).interpolate(values, outside=-2)
     ray = -pose.view / SKULL_RADII / np.linalg.norm(pose.view / SKULL_RADII)
     nearest = maps[..., 2:] - (maps[..., 2:] @ ray).clip(max=0)[..., None] * ray
     visible = amount * ramp(np.linalg.norm(nearest, axis=2), (0.97, 1.03))
-    small = cv2.resize(texture, size, interpolation=cv2.INTER_AREA)
+    small = cv2.resize(texture, (width, height), interpolation=cv2.INTER_AREA)
     sprite = cv2.remap(small, np.ascontiguousarray(maps[..., :2]), None, cv2.INTER_LINEAR)  # type: ignore[call-overload]
     sprite = camera_blur(sprite * visible[..., None].astype(np.float32), 0.5, head.velocity)
     frame[view.slices] = np.rint(frame[view.slices] * (1 - sprite[..., 3:]) + sprite[..., :3]).clip(0, 255)
@@ -99,7 +100,7 @@ def _diffuse(height: np.ndarray) -> np.ndarray:
 def _ear_texture() -> np.ndarray:
     """Draw an ear from a height map of helix, antihelix and concha; its colours are factors of the skin's."""
     upper = _spline(EAR_BOX, [(-0.15, -0.2), (0.1, -0.52), (0.5, -0.78), (0.95, -1.0), (1.35, -1.3)])
-    lower = _spline(EAR_BOX, [(1.35, -1.3), (1.05, -0.65), (0.72, -0.08), (0.4, 0.3), (0.15, 0.55), (-0.15, 0.5)])
+    lower = _spline(EAR_BOX, [(1.35, -1.3), (1.05, -0.65), (0.72, -0.08), (0.4, 0.34), (0.1, 0.62), (-0.18, 0.58)])
     alpha = fill_polygon(np.concatenate([upper, lower]), _canvas(EAR_BOX).shape)
     depth = _depth_inside(alpha)
     hollow = ramp(depth, (0.07, 0.15)) * blur(_stroke(EAR_BOX, [(0.2, 0.0), (0.5, -0.4), (1.2, -1.1)], 0.62), 12)
@@ -109,7 +110,9 @@ def _ear_texture() -> np.ndarray:
     height = np.sqrt(0.07**2 - (0.07 - depth.clip(max=0.07)) ** 2 + 1e-8) - 0.055 * cavity
     # Light that passes through skin is red, so cavities lose less of that channel.
     colour = (0.5 + 0.68 * _diffuse(height))[..., None] * np.exp(-cavity[..., None] * np.array([0.3, 0.46, 0.48]))
-    alpha = alpha * ramp(np.linspace(*EAR_BOX[:, 0], alpha.shape[1]), (-0.1, 0.06))  # blends into the cheek
+    alpha = alpha * ramp(
+        np.linspace(EAR_BOX[0, 0], EAR_BOX[1, 0], alpha.shape[1]), (-0.18, -0.05)
+    )  # blends into the cheek
     return (np.dstack([colour * [1.03, 0.97, 0.96], np.ones_like(alpha)]) * alpha[..., None]).astype(np.float32)
 
 
