@@ -19,11 +19,13 @@ from tempcons.compositing.layers import LayerSource, make_layer
 from tempcons.compositing.settings import LayerSpec
 from tempcons.compositing.styles.caricature import Warp, reshape
 from tempcons.compositing.styles.finish import EYE, FINISHES
+from tempcons.compositing.styles.props import paint_ears
 from tempcons.editing.config import EditSource
 from tempcons.faces.head import Head
 from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.parsing import MASK_PX, Masks
 from tempcons.faces.pose import Pose
+from tempcons.faces.raster import silhouette
 from tempcons.faces.template import FIVE_POINTS, load_template
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Clip, Span
@@ -105,6 +107,14 @@ def test_ears_stand_beside_the_face_and_the_head_hides_the_far_one():
     assert frontal[:, : SIDE // 2].sum() == pytest.approx(frontal[:, SIDE // 2 :].sum(), rel=0.1)
     far, near = sorted([turned[:, : SIDE // 2 + SCALE // 2].sum(), turned[:, SIDE // 2 + SCALE // 2 :].sum()])
     assert far < 0.2 * near
+
+
+def test_the_far_ear_does_not_cover_the_cheek():
+    head, frame = head_at(yaw=25), GREY.copy()
+    paint_ears(frame, head, np.array([250, 0, 0]), 1.0)
+    face = cv2.erode(silhouette(head.points, (SIDE, SIDE)), np.ones((3, 3))) == 1
+    assert (frame != GREY).any()
+    np.testing.assert_allclose(frame[face][:, 1][np.nonzero(face)[1] < SIDE // 2], 128, atol=4)
 
 
 def test_ears_have_the_colour_of_the_skin():

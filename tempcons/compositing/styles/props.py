@@ -14,7 +14,7 @@ from scipy.interpolate import splev, splprep
 from tempcons.compositing.image_ops import blur, ramp
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces.head import Head
-from tempcons.faces.raster import fill_polygon, rasterise, signed_areas
+from tempcons.faces.raster import fill_polygon, rasterise, signed_areas, silhouette
 
 TEXELS = 240  # per eye distance
 SKULL_CENTRE, SKULL_RADII = np.array([0, 0.1, 0.85]), np.array([1.0, 1.7, 1.25])  # an ellipsoid that hides props
@@ -33,7 +33,9 @@ def paint_ears(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -
     outwards, down = np.meshgrid(EAR_BOX[:, 0], EAR_BOX[:, 1])
     for side, root in zip((-1, 1), head.pose.to_head(head.points[list(EAR_ROOTS)]), strict=True):
         sheet = root + EAR_OFFSET + outwards[..., None] * EAR_AXIS * [side, 1, 1] + down[..., None] * [0, EAR_HEIGHT, 0]
-        _paint_sheet(frame, head, texture, sheet, amount)
+        # A real cheek is wider than the ellipsoid, so the face itself hides the ear as that turns away.
+        turned_away = float(ramp(side * head.pose.view[0], (0.0, 0.2)))
+        _paint_sheet(frame, head, texture, sheet, amount, turned_away)
 
 
 def paint_tiara(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -> None:
@@ -46,8 +48,14 @@ def paint_tiara(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) 
     _paint_sheet(frame, head, _tiara_texture() * np.array([*[exposure] * 3, 1], np.float32), sheet, amount)
 
 
-def _paint_sheet(frame: np.ndarray, head: Head, texture: np.ndarray, sheet: np.ndarray, amount: float) -> None:
-    """Paint a texture that spans a grid of points (R, C, 3), from both sides, except where the skull hides it."""
+def _paint_sheet(
+    frame: np.ndarray, head: Head, texture: np.ndarray, sheet: np.ndarray, amount: float, behind: float = 0.0
+) -> None:
+    """Paint a texture that spans a grid of points (R, C, 3), from both sides, except where the skull hides it.
+
+    Args:
+        behind: in [0, 1], how much the face mesh hides it too.
+    """
     pose, corners = head.pose, sheet.reshape(-1, 3)
     view = Viewport.around(pose.to_image(corners), frame.shape)
     if min(view.size) < 2:
@@ -64,6 +72,7 @@ def _paint_sheet(frame: np.ndarray, head: Head, texture: np.ndarray, sheet: np.n
     ray = -pose.view / SKULL_RADII / np.linalg.norm(pose.view / SKULL_RADII)
     nearest = maps[..., 2:] - (maps[..., 2:] @ ray).clip(max=0)[..., None] * ray
     visible = amount * ramp(np.linalg.norm(nearest, axis=2), (0.97, 1.03))
+    visible *= 1 - behind * blur(silhouette(view.local(head.points), view.size), 0.015 * pose.scale)
     small = cv2.resize(texture, (width, height), interpolation=cv2.INTER_AREA)
     sprite = cv2.remap(small, np.ascontiguousarray(maps[..., :2]), None, cv2.INTER_LINEAR)  # type: ignore[call-overload]
     sprite = camera_blur(sprite * visible[..., None].astype(np.float32), 0.5, head.velocity)
