@@ -21,7 +21,7 @@ KNOWN = {
     "masculine": ("Masculine", 0.0, 1.25),
     "glasses_off": ("Glasses off", 0.0, 1.0),
     "beard_off": ("Beard off", 0.0, 1.0),
-    "nada_pixar": ("Cartoon", 0.0, 0.8),
+    "nada_pixar": ("Cartoon", 0.0, 1.0),
     "nada_sketch": ("Sketch", 0.0, 1.0),
 }
 OPPOSITES = {"older": "younger", "masculine": "feminine"}  # each pair shares a slider
