@@ -61,7 +61,9 @@ class OpenParser:
         forehead = append_rings(points)[mesh.POINTS + np.flatnonzero(template.shape[mesh.OUTLINE, 1] < -0.5)]
         outline = silhouette(np.concatenate([points, forehead]), (MASK_PX, MASK_PX))
         inside = (outline[::2, ::2] > 0.5).view(np.uint8)
-        band = cv2.dilate(inside, np.ones((11, 11), np.uint8)) > cv2.erode(inside, DISC)
+        # An object of one colour that already lies on the outline shows its motion only at its inner edge.
+        uncovered = inside & (self._masks[::2, ::2, 0] > 0.5) if self._masks.size else inside
+        band = cv2.dilate(inside, np.ones((11, 11), np.uint8)) > cv2.erode(uncovered, DISC)
 
         age = now.frame - self._last_search.frame
         is_due = age >= SEARCH_FRAMES or now.motion_since(self._last_search, band) > HAND_SEARCH_MOTION
@@ -74,7 +76,9 @@ class OpenParser:
         ):
             return self._masks
         rotation = np.linalg.norm(now.view - self._last_segmentation.view)
-        if now.frame - self._last_segmentation.frame >= PERSON_FRAMES or rotation > PERSON_ROTATION:
+        is_stale = now.frame - self._last_segmentation.frame >= PERSON_FRAMES or rotation > PERSON_ROTATION
+        # The person's mask has a hole where an object was, which must not outlast the object.
+        if is_stale or now.motion_since(self._last_segmentation, band) > HAND_SEARCH_MOTION:
             self._last_segmentation, self._person = now, _segment_person(detection.image, quad)
         nearby_hands = [transform(source_to_crop(quad, MASK_PX), hand) for hand in nearby_hands]
         visible = outline * self._person
