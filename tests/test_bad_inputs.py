@@ -135,7 +135,7 @@ SETTINGS = {
     "family.size=128": "family.size = 128; family=mobile renders 256, 512, 1024 px",
     "inversion=joint inversion.noise.steps=0": r"noise\.steps = 0; 1 or more",
     "inversion=joint inversion.noise.finest_size=99": "finest_size = 99; each at most once of",
-    "stitch.feather=9": "stitch.feather = 9.0; a share",
+    "stitch.feather=9": "stitch.feather = 9.0; use a fraction",
     "stitch=tuned stitch.detail=true": "both set; .*stitch.detail=false",
     "render.crf=99": "render.crf = 99; from 0 to 51",
     "metrics.slice_row=2": "metrics.slice_row = 2.0; a fraction",
@@ -172,7 +172,7 @@ EDITS = {
     "edit=[smile,berd]": "'berd'; did you mean beard",
     "edit.stack=[smile:much]": "NAME:STRENGTH",
     "edit.stack=[direction]": "direction lacks a setting",
-    "edit.stack=[nada_sketch,nada_pixar]": "generator of their own",
+    "edit.stack=[nada_sketch,nada_pixar]": "brings its own generator",
 }
 CASES = CLIPS | LANDMARKS | COMMAND_LINE | SETTINGS | EDITS
 

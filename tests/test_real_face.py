@@ -10,7 +10,6 @@ from composed import parsed
 
 from tempcons.api import compose
 from tempcons.app.editor import FrameEditor
-from tempcons.app.sliders import edit_of
 from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.errors import InputError
@@ -75,7 +74,9 @@ def test_the_metrics_detect_a_drop_out(person, context):
 
 def test_the_page_previews_the_glasses_that_a_run_delivers(person, context):
     source, exported = person.clip.frames.take(4).astype(int), edited_frames(person, context, "eyeglasses").take(4)
-    preview = FrameEditor(person, context, parsed().stitch).draw(int(person.clip.frame_ids[4]), edit_of(["eyeglasses"]))
+    preview = FrameEditor(person, context, parsed().stitch).draw(
+        int(person.clip.frame_ids[4]), parsed("edit=eyeglasses").edit
+    )
     assert np.corrcoef((preview - source).ravel(), (exported - source).ravel())[0, 1] > 0.8
 
 
