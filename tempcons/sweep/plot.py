@@ -42,7 +42,7 @@ def plot_settings(table: pd.DataFrame) -> Figure:
         axes.set_xticks(range(len(values)), map(_escape_math, values))
         axes.set(xlabel=first, title=title)
         axes.grid(alpha=0.3)
-    figure.axes[0].yaxis.set_major_formatter(PercentFormatter(1, decimals=0))
+    figure.axes[0].yaxis.set_major_formatter(PercentFormatter(1))
     if others:
         figure.axes[0].legend()
     return figure
