@@ -85,7 +85,7 @@ def main() -> None:
     checkpoint, first = args.work / f"{args.style}_{args.steps}.pt", 0
     changes = read_asset(args.start).tensors if args.start else {}
     if checkpoint.exists():
-        state = torch.load(checkpoint)
+        state = torch.load(checkpoint, weights_only=True)
         first, changes = state["step"], state["changes"]
         optimiser.load_state_dict(state["optimiser"])
     for name, parameter in weights.items():

@@ -23,7 +23,7 @@ from tempcons.commands.apply import split_settings
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.crop import crop_to_source
-from tempcons.faces.mesh_tracking import CROP_PX, head_crop
+from tempcons.faces.mesh_tracking import CROP_PX
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 from tempcons.family import load_family
@@ -35,7 +35,7 @@ from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.settings.retouch import retouch_for_prompt
 from tempcons.stages.people import composite_person
-from tempcons.stages.prompt_check import CROP_SCALE, check_prompts
+from tempcons.stages.prompt_check import check_prompts, crop_with_hair
 from tempcons.video.clip import read_clip
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch
@@ -57,7 +57,7 @@ def head_crops(clip: Clip, person: Person) -> np.ndarray:
     for index in (0, len(person.geometry) - 1):
         quad, frame_id = person.geometry.head(index).quad, person.aligned.frame_ids[index]
         frame = clip.frames.take(int(np.searchsorted(clip.frame_ids, frame_id)))
-        crops.append(head_crop(frame, quad.mean(0) + CROP_SCALE * (quad - quad.mean(0))))
+        crops.append(crop_with_hair(frame, quad))
     return np.stack(crops)
 
 

@@ -1,7 +1,7 @@
 """Render a frame of an open file with the edits that a request names."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 
 import numpy as np
@@ -62,20 +62,12 @@ async def render_portrait(session: Session, frame_id: int, person: Person, choic
     return Picture(await session.workspace.paint(paint), [], missing)
 
 
-def span_for(span: Span, replacements: Sequence[Choice], session: Session) -> Span:
-    """Return the span without a fade if that would blend two faces of different shape, and so double the lips."""
-    tiles = session.workspace.library.tiles
-    reshapes = any(choice.name not in tiles or tiles[choice.name].group != "style" for choice in replacements)
-    return replace(span, fade_s=0.0) if reshapes else span
-
-
 async def _draw_replacements(
     session: Session, frame_id: int, edits: Edits, span: Span
 ) -> tuple[np.ndarray | None, list[str]]:
     """Return the frame at full size with the generator's pixels (None without any), and the missing edits."""
     editors = [(person.editor_for(frame_id), choices) for person, choices in edits if choices]
     missing = [choice.name for editor, choices in editors if editor is None for choice in choices]
-    span = span_for(span, [choice for _, choices in edits for choice in choices], session)
     people = [(editor.arguments, list(map(str, choices))) for editor, choices in editors if editor is not None]
     return await session.workspace.generate(generator_process.draw, frame_id, people, span) if people else None, missing
 

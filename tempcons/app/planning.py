@@ -7,7 +7,7 @@ from tempcons.app.export import FilterPass, Plan, span_arguments
 from tempcons.app.library import Choice
 from tempcons.app.painter import combine
 from tempcons.app.person import MAX_REFINED_FRAMES, box_argument, part_arguments
-from tempcons.app.pictures import Edits, span_for
+from tempcons.app.pictures import Edits
 from tempcons.app.session import Session
 from tempcons.errors import InputError
 from tempcons.results import Span
@@ -26,11 +26,10 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         raise InputError("page", "First choose an edit")
     if not span.weights(session.clip.timestamps_s[part]).any():
         raise InputError("page", "The edit shows in no frame of the trimmed video", "move its handles")
-    by_run, replacements, passes = dict[str, list[Choice]](), list[Choice](), list[FilterPass]()
+    by_run, passes = dict[str, list[Choice]](), list[FilterPass]()
     for person, choices in edits:
         place = await person.place_in(part) if person.place else ""
         resolved = await person.resolve_all(choices)
-        replacements += resolved.replacements
         generated = [choice for choice in choices if library.has_run(choice)] if is_best else resolved.replacements
         if generated:
             by_run[place] = generated
@@ -42,7 +41,7 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", "align.face=largest"] if "" in by_run else []
         run = run or [f"people=[{people}]"]
         run += [] if is_best else ["draft=true"]
-        run += span_arguments(span_for(span, replacements, session))
+        run += span_arguments(span)
     labels = [library.label(choice.name) for _, choices in edits for choice in choices]
     layers = [len(choices) for choices in by_run.values()]
     return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels)

@@ -5,7 +5,7 @@ from typing import Literal
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import disc, ramp, smoothstep
+from tempcons.compositing.image_ops import disc, guided_filter, ramp, smoothstep
 from tempcons.compositing.surface import OCCLUSION_RAMP
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
@@ -22,6 +22,7 @@ BROWS_Y = -0.45  # the same for the top of the brows
 NOSE_BASE = 2  # index of the mesh point between the nostrils
 JAW_DILATION, LID_DILATION = 0.07, 0.012
 HAIR_SCALE = 1.2, 1.33  # width and height of the head with its hair, relative to the face
+SNAP_EPS = 65.0  # squared intensity; weaker edges don't move a border
 SNAP_RADIUS = 0.06  # how far a mask's border may move to meet an edge
 
 
@@ -92,14 +93,9 @@ def snap_to_edges(mask: np.ndarray, image: np.ndarray) -> np.ndarray:
 
     This is a guided filter (He et al. 2010): around each pixel the mask is fitted as a linear function of the colours.
     """
-    window = (2 * round(SNAP_RADIUS * len(mask)) + 1,) * 2
-    guide = np.dstack([image.astype(np.float32) / 255, np.ones(mask.shape, np.float32)])
-    products = np.einsum("yxi,yxj->yxij", guide, guide).reshape(*mask.shape, 16)
-    # The local means are smooth, so every second pixel is enough.
-    moments, cross = (cv2.blur(values, window)[::2, ::2] for values in (products, guide * mask[..., None]))
-    matrix = moments.reshape(*moments.shape[:2], 4, 4) + 1e-3 * np.eye(4, dtype=np.float32)
-    fitted = np.linalg.solve(matrix, cross[..., None])[..., 0].repeat(2, 0).repeat(2, 1)[: len(mask), : len(mask)]
-    return smoothstep(2 * np.einsum("yxi,yxi->yx", cv2.blur(fitted, window), guide) - 0.5)
+    guide = image.astype(np.float32)
+    slopes, offset = guided_filter(guide, mask.astype(np.float32), SNAP_RADIUS * len(mask), SNAP_EPS)
+    return smoothstep(2 * ((slopes * guide).sum(2) + offset) - 0.5)
 
 
 def dilated(region: np.ndarray, reach: float) -> np.ndarray:

@@ -12,6 +12,7 @@ import numpy as np
 
 from tempcons.compositing.blinks import blink_masks
 from tempcons.compositing.detail import detail_patches, preserves_eyes
+from tempcons.compositing.image_ops import high_pass
 from tempcons.compositing.keyframes import CropRenderer
 from tempcons.compositing.mask import edit_mask
 from tempcons.compositing.paste import Patch, paste, paste_feathered, paste_poisson
@@ -56,11 +57,19 @@ def keyframe_patches(
         zeros = np.zeros((*after.size, 3), np.float32)
         yield from (Patch(1 - mask(index, len(zeros)), zeros) for index in range(len(after)))
         return
+    if spec.spares == "skin_tone":  # a lighter or darker band would show
+        renderers = renderers[0], partial(_render_in_same_tone, renderers[0], renderers[1])
     keep_eyes = spec.removes_glasses or spec.spares_eyes or preserves_eyes(keyframes, before, after)
     blink_mask, gaps = blink_masks(keyframes), GAPS if is_every_frame else KEYFRAME_GAPS
     for index, patch in enumerate(detail_patches(keyframes, renderers, size, gaps, keep_eyes, spec.removes_glasses)):
         opacity = mask(index, size) * (not spec.makes_room or keyframes.wears(index, "glasses"))
         yield patch.faded(opacity if keep_eyes else opacity * (1 - cv2.resize(blink_mask(index), (size, size))))
+
+
+def _render_in_same_tone(before: CropRenderer, after: CropRenderer, index: int, size: int) -> np.ndarray:
+    """Render an edited crop with only the edit's structure, not its change of light and colour."""
+    unedited = before(index, size)
+    return unedited + high_pass(after(index, size) - unedited)
 
 
 def plan_pastes(

@@ -16,7 +16,7 @@ from tempcons.settings.cli import CONF
 from tempcons.settings.edit_names import Request, resolve
 from tempcons.settings.prompts import check_length
 from tempcons.settings.quoting import is_description
-from tempcons.settings.retouch import Retouch
+from tempcons.settings.retouch import Retouch, retouch_for_prompt
 from tempcons.settings.surface import SurfaceConfig
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
@@ -125,6 +125,11 @@ class EditConfig:
         """The domain: "out" if any part uses an adapted generator, otherwise "in"."""
         kinds = [source.kind for part in self.parts for source in (part.mobile, part.ffhq) if source]
         return "out" if any(KINDS[kind] == "out" for kind in kinds) else "in"
+
+    @property
+    def dye(self) -> Retouch | None:
+        """The retouch that replaces a prompt for a colour of hair or lips; None for any other edit."""
+        return retouch_for_prompt(self.target) if self.layer == "auto" and self.strength > 0 else None
 
     @property
     def parts(self) -> list[EditConfig]:

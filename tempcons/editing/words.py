@@ -20,7 +20,6 @@ from tempcons.family import Records
 from tempcons.networks.siglip import LENGTH, UNKNOWN, segment, text_features, tokenize
 from tempcons.settings.edit_names import has_negation
 from tempcons.settings.prompts import check_characters, check_length, unknown_to_tokenizer
-from tempcons.settings.retouch import retouch_for_prompt
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 from tempcons.weights.fetch import fetch_packaged
@@ -98,7 +97,7 @@ def log_prompts(edit: EditConfig, family: str) -> None:
 
 def is_renderable(part: EditConfig) -> bool:
     """Return whether the generator's faces can show a prompt. Named edits always can be shown."""
-    if not part.target or (part.layer == "auto" and part.strength > 0 and retouch_for_prompt(part.target)):
+    if not part.target or part.dye:
         return True
     text = text_change(part.source, part.target)
     is_in_face_space = (text @ LinearTextModel().axes).norm() >= MIN_FACE_FRACTION * text.norm()

@@ -16,7 +16,7 @@ from tempcons.family import Family
 from tempcons.planning.eyes import spares_eyes
 from tempcons.planning.prompts import BALD, EYES_ONLY, NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
 from tempcons.results import Part
-from tempcons.settings.retouch import Retouch, retouch_for_prompt
+from tempcons.settings.retouch import Retouch
 
 log = logging.getLogger(__name__)
 
@@ -57,7 +57,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         ]
     layers = []
     for part in (part for part in edit.parts if part.strength):
-        if part.layer == "auto" and part.strength > 0 and (dye := retouch_for_prompt(part.target)):
+        if dye := part.dye:
             layers.append(_plan_retouch(part, dye))
             continue
         layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
@@ -68,7 +68,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
             is_hair = part.layer == "auto" and is_about_hair_only(part.target)
             spec = replace(spec, spares="face" if is_hair else part.spares, spares_eyes=probe.spares_eyes(part))
             if part.layer == "auto" and EYES_ONLY.fullmatch(part.target):
-                spec = replace(spec, part="eyes")
+                spec = replace(spec, part="eyes", spares="skin_tone")
             if is_hair and part.strength > 0 and BALD.search(part.target):
                 layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))

@@ -24,7 +24,6 @@ from tempcons.person import Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer
 from tempcons.planning.prompts import BALD, NEEDS_REPLACEMENT, is_about_hair_only
 from tempcons.results import Span
-from tempcons.settings.retouch import retouch_for_prompt
 from tempcons.stages.keyframes import render_keyframes
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights import registry
@@ -46,7 +45,7 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
     A prompt about hair that is covered, or too long to remove, gets strength 0.
     """
     parts = config.edit.parts
-    if config.dry_run or config.edit.domain == "out" or not any(map(_is_checked, parts)):
+    if config.edit.domain == "out" or not any(map(_is_checked, parts)):
         return config
     best = person.select(np.array(rank_frames(person.geometry, 1)))
     checked = [_check(part, config, best, context) if _is_checked(part) else part for part in parts]
@@ -56,8 +55,7 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
 
 
 def _is_checked(part: EditConfig) -> bool:
-    is_dye = part.layer == "auto" and part.strength > 0 and retouch_for_prompt(part.target) is not None
-    return part.check_result and part.strength != 0 and not is_dye
+    return part.check_result and part.strength != 0 and part.dye is None
 
 
 def _check(part: EditConfig, config: Config, person: Person, context: Context) -> EditConfig:
@@ -65,6 +63,8 @@ def _check(part: EditConfig, config: Config, person: Person, context: Context) -
     if obstacle := _hair_obstacle(part, person):
         log.warning("edit: %r is left out, as %s; edit.check_result=false tries it anyway", part.target, obstacle)
         return replace(part, strength=0.0)
+    if config.dry_run and not registry.entry(WEIGHTS).path.is_file():  # a dry run downloads nothing
+        return part
     try:
         fetch_packaged([WEIGHTS])
     except WeightsError as error:
@@ -110,13 +110,17 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     always = replace(part, span=Span())
     edited = edit_person(person, always, config.stitch, render, background, context, quick=True, memory={})
     quad = person.geometry.head(0).quad
-    quad = quad.mean(0) + CROP_SCALE * (quad - quad.mean(0))
     size = (siglip_image.SIZE,) * 2
-    crops = [cv2.resize(head_crop(clip.frames.take(0), quad), size) for clip in (background, edited.clip)]
+    crops = [cv2.resize(crop_with_hair(clip.frames.take(0), quad), size) for clip in (background, edited.clip)]
     before, after = siglip_image.image_features(to_images(np.stack(crops)), registry.require([WEIGHTS])[WEIGHTS])
     text, faces = text_change(part.source, part.target) * (1 if part.strength > 0 else -1), LinearTextModel()
     gain = (after - before) @ text / ((text @ faces.axes) * faces.std).norm()
     return float(F.cosine_similarity(after - before, text, dim=0)), float(gain)
+
+
+def crop_with_hair(frame: np.ndarray, quad: np.ndarray) -> np.ndarray:
+    """Crop a frame (H, W, 3) uint8 a little beyond a head quad (4, 2), giving (CROP_PX, CROP_PX, 3)."""
+    return head_crop(frame, quad.mean(0) + CROP_SCALE * (quad - quad.mean(0)))
 
 
 def _source_frame(person: Person) -> np.ndarray:
