@@ -1,4 +1,4 @@
-"""Train the head parser on portraits that are labelled by the face mesh and MediaPipe's hair network.
+"""Train the head parser on portraits that teacher networks label (:mod:`.parser_labels`).
 
 python -m experiments.fit_parser --portraits DATA/ffhq128 --hair hair_segmentation.tflite --work runs/parser \\
     --out tempcons/assets/parser.safetensors
@@ -13,74 +13,57 @@ import cv2
 import numpy as np
 import torch
 import torch.nn.functional as F
-from scipy.special import expit
 from torch import Tensor
+from torch.utils.data import DataLoader, Dataset
 
 from experiments.fit_encoder import load_trunk
-from experiments.judge import read_faces
-from experiments.parser_samples import Portraits, make_sample
-from tempcons.faces import mesh
-from tempcons.faces.raster import silhouette
-from tempcons.faces.template import load_template
+from experiments.parser_labels import Portraits, label_portraits
+from experiments.parser_samples import make_sample
 from tempcons.networks.head_parser import CLASSES, HeadParser
-from tempcons.networks.head_parser_lite import SIZE
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.weights.assets import save_asset
+from tempcons.weights.assets import read_asset, save_asset
 
 BATCH = 12  # samples
 FROZEN_LAYERS = 6  # number of frozen layers at the start of the trunk
 DECODER_RATE = 6e-3
 # relative to each tensor's standard deviation, because folded batch norms scale them differently
 TRUNK_RATE = 3e-3
-CLASS_WEIGHTS = 1.0, 1.0, 2.0, 3.0
+CLASS_WEIGHTS = 1.0, 2.0, 2.0, 3.0, 0.7, 1.0, 0.5
 HELD_OUT, SAVE_EVERY = 200, 250
-TEACHER_PX = 512  # side of the hair network's input
-BORDER = 64  # padding around the portrait, in px
-HAIR_LOGIT = 0.7  # logit threshold; below it, the hair network also marks skin and clothes
-MAX_HAIR_FRACTION = 0.4  # fraction of a face; the hair network mistakes some dark faces for hair
-
-
-def label_portraits(folder: Path, teacher: Path) -> Portraits:
-    """Predict meshes and hair masks for the portraits that show one unoccluded face."""
-    from ai_edge_litert.interpreter import Interpreter
-
-    segmenter, network, template = Interpreter(str(teacher), num_threads=1), mesh.load_face_mesh(), load_template()
-    segmenter.allocate_tensors()
-    initial_mesh = template.shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
-    images, rows = read_faces(folder)
-    kept = []
-    for image, row in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, strict=True):
-        if (row["faces"], row["mouth_hidden"]) != ("1", "0"):
-            continue
-        points, presence = network(image, mesh.face_window(network(image, mesh.face_window(initial_mesh))[0]))
-        large = cv2.resize(image, (TEACHER_PX - 2 * BORDER,) * 2, interpolation=cv2.INTER_CUBIC) / np.float32(255)
-        large = np.pad(large, [(BORDER, BORDER), (BORDER, BORDER), (0, 0)], "edge")
-        segmenter.set_tensor(segmenter.get_input_details()[0]["index"], np.pad(large, [(0, 0), (0, 0), (0, 1)])[None])
-        segmenter.invoke()
-        logits = segmenter.get_tensor(segmenter.get_output_details()[0]["index"])[0, BORDER:-BORDER, BORDER:-BORDER]
-        logits = cv2.resize(logits, (SIZE, SIZE), interpolation=cv2.INTER_AREA)
-        hair = expit(2 * (logits[..., 1] - logits[..., 0] - HAIR_LOGIT))
-        face = silhouette(points, hair.shape)
-        if presence < 0.5 or (hair * face).sum() > MAX_HAIR_FRACTION * face.sum():
-            continue
-        if float(row["beard"]) > 0.2:  # a beard belongs to the face
-            hair = hair * (1 - silhouette(points[template.shape[:, 1] > 0.4], hair.shape))
-        kept.append(
-            (image, points.astype(np.float32), np.rint(255 * hair).astype(np.uint8), row["glasses"] != "NoGlasses")
-        )
-    return Portraits(*map(np.stack, zip(*kept, strict=True)))
+WITH_HEADWEAR = 1  # samples of each batch that are sure to show real headwear
 
 
 def make_batch(portraits: Portraits, indices: np.ndarray, random: np.random.Generator) -> list[Tensor]:
-    """Return images (B, 3, S, S) in [-1, 1], and masks and loss weights (B, 4, S, S)."""
+    """Return images (B, 3, S, S) in [-1, 1], and masks and loss weights (B, C, S, S)."""
     samples = zip(*(make_sample(portraits, index, random) for index in indices), strict=True)
     images, masks, weights = (torch.from_numpy(np.stack(part)).float().permute(0, 3, 1, 2) for part in samples)
     return [2 * images - 1, masks.contiguous(), weights.contiguous()]
 
 
-def train(portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
+class Batches(Dataset):
+    """The training batch of each step. Drawing it takes about as long as the step, so a worker does that."""
+
+    def __init__(self, portraits: Portraits) -> None:
+        self.portraits = portraits
+        self.with_headwear = HELD_OUT + np.flatnonzero(portraits.masks[HELD_OUT:, ..., 2].any((1, 2)))
+
+    def __getitem__(self, step: int) -> list[Tensor]:
+        random = np.random.default_rng(step)
+        indices = random.integers(HELD_OUT, len(self.portraits.images), BATCH)
+        indices[:WITH_HEADWEAR] = random.choice(self.with_headwear, WITH_HEADWEAR)
+        return make_batch(self.portraits, indices, random)
+
+
+def initial_parser(start: Path | None) -> HeadParser:
+    """Return a parser with ImageNet's trunk, or with the weights of an earlier one, which may lack the last classes."""
     parser = HeadParser()
     load_trunk(parser.trunk)
+    for name, value in (read_asset(start).tensors if start else {}).items():
+        parser.state_dict()[name][tuple(map(slice, value.shape))] = value
+    return parser
+
+
+def train(parser: HeadParser, portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
     parser = parser.to(memory_format=torch.channels_last)  # type: ignore[call-overload]
     parser.trunk[:FROZEN_LAYERS].requires_grad_(False)
     for name, value in parser.named_parameters():
@@ -96,14 +79,11 @@ def train(portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
         parser.load_state_dict(network)
         optimiser.load_state_dict(moments)
     class_weights = torch.tensor(CLASS_WEIGHTS)[:, None, None]
-    for step in range(first, steps):
+    batches = DataLoader(Batches(portraits), batch_size=None, sampler=range(first, steps), num_workers=1)
+    for step, (images, masks, weights) in enumerate(batches, first):
         for group, rate in zip(optimiser.param_groups, rates, strict=True):
             group["lr"] = rate * min((step + 1) / 30, 1, 2 * (1 - step / steps))
-        random = np.random.default_rng(step)
-        images, masks, weights = make_batch(portraits, random.integers(HELD_OUT, len(portraits.images), BATCH), random)
-        with torch.autocast("cpu", torch.bfloat16):
-            logits = parser(images)
-        loss = F.binary_cross_entropy_with_logits(logits, masks, weights * class_weights)
+        loss = F.binary_cross_entropy_with_logits(parser(images), masks, weights * class_weights)
         optimiser.zero_grad()
         loss.backward()
         torch.nn.utils.clip_grad_norm_(parser.parameters(), 1.0)
@@ -134,6 +114,7 @@ def main() -> None:
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     for name in ("portraits", "hair", "work", "out"):
         arguments.add_argument(f"--{name}", type=Path, required=True)
+    arguments.add_argument("--start", type=Path, help="weights of a parser to start from")
     arguments.add_argument("--steps", type=int, default=5000)
     args = arguments.parse_args()
     torch.manual_seed(0)
@@ -143,7 +124,7 @@ def main() -> None:
     if not (labels := args.work / "labels.npz").exists():
         np.savez(labels, **vars(label_portraits(args.portraits, args.hair)))
     portraits = Portraits(**np.load(labels))
-    parser = train(portraits, args.steps, args.work / "checkpoint.pt")
+    parser = train(initial_parser(args.start), portraits, args.steps, args.work / "checkpoint.pt")
     print(f"{len(portraits.images)} portraits; IoU: {held_out_iou(parser, portraits)}")
     save_parser(args.out, parser.state_dict())
 

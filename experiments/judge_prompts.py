@@ -20,35 +20,50 @@ import torch
 from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.commands.apply import split_settings
+from tempcons.compositing.image_ops import disc
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.mesh_tracking import CROP_PX
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
+from tempcons.faces.wide_crop import WideCrop
 from tempcons.family import load_family
 from tempcons.frames import to_images
 from tempcons.networks.clip import TextImageModel
 from tempcons.person import Person, invert_person
-from tempcons.planning.prompts import is_about_hair_only
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.settings.retouch import retouch_for_prompt
 from tempcons.stages.people import composite_person
 from tempcons.stages.prompt_check import check_prompts, crop_with_hair
+from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import read_clip
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch
 from tempcons.weights.load import load_clip
 
-PROMPTS = (
-    *("blond hair", "gray hair", "red hair", "blue hair", "red lipstick"),
-    *("a man with a mustache", "a goatee", "thick eyebrows", "heavy make-up", "a tanned person"),
-    *("a sad person", "an old person", "a chubby face", "freckles", "closed eyes"),
-    *("a bald person", "curly hair", "bangs", "a hat", "a parrot"),
-)
+# Each prompt, and the part of the head that it may change.
+REGIONS = {
+    **dict.fromkeys(("blond hair", "gray hair", "red hair", "blue hair"), "hair"),
+    "red lipstick": "lower face",
+    "a man with a mustache": "lower face",
+    "a goatee": "lower face",
+    "thick eyebrows": "upper face",
+    "heavy make-up": "face",
+    "a tanned person": "person",
+    "a sad person": "face",
+    "an old person": "person",
+    "a chubby face": "face",
+    "freckles": "face",
+    "closed eyes": "upper face",
+    **dict.fromkeys(("a bald person", "curly hair", "bangs", "a hat"), "hair"),
+    "a parrot": "face",
+}
+PROMPTS = tuple(REGIONS)
 JUDGE, TOP = "clip-vit-b-32", 2
-SHOWS, WARNED, SILENT = "shows", "warned", "fails silently"
+BORDER = 0.12  # eye distances
+# By whether the prompt shows, and whether the run warned.
+VERDICTS = {(True, False): "shows", (True, True): "shows, warned", (False, True): "warned", (False, False): "silent"}
 
 
 def head_crops(clip: Clip, person: Person) -> np.ndarray:
@@ -61,16 +76,27 @@ def head_crops(clip: Clip, person: Person) -> np.ndarray:
     return np.stack(crops)
 
 
-def change_outside(prompt: str, person: Person, edited: Clip) -> float:
-    """Return the largest mean change of a colour (0 to 255) on the face if the prompt is about hair, else off it."""
-    head, dye = person.geometry.head(0), retouch_for_prompt(prompt)
-    change = edited.frames.take(0).astype(np.float32) - person.clip.frames.take(0)
-    if is_about_hair_only(prompt) or (dye and dye.kind == "hair"):
-        hair = cv2.warpAffine(head.masks.hair, crop_to_source(head.quad, len(head.masks.hair)), change.shape[1::-1])
-        outside = silhouette(head.points[load_template().shape[:, 1] > -0.2], change.shape[:2]) * (hair < 0.1)
-    else:
-        outside = silhouette(head.quad, change.shape[:2]) * (1 - silhouette(head.points, change.shape[:2]))
-    return float(np.abs(change[outside > 0.5].mean(0)).max())
+def change_outside(region: str, person: Person, edited: Clip) -> float:
+    """Return the largest mean change of a colour (0 to 255) in the first frame, in any part outside a region.
+
+    The parts are the face's halves, the hair and the background, each without its border.
+    """
+    head, source = person.geometry.head(0), person.clip.frames.take(0)
+    crop, height = WideCrop.from_frame(head, RgbBuffer(source)), load_template().shape[:, 1]
+    size, to_source = source.shape[:2], crop_to_source(crop.quad, len(crop.pixels))
+    hair, background = (
+        cv2.warpAffine(mask, to_source, size[::-1]) for mask in (crop.masks.hair, crop.masks.background)
+    )
+    parts = {
+        "upper face": silhouette(head.points[(height > -0.2) & (height < 0.45)], size) * (hair < 0.1),
+        "lower face": silhouette(head.points[height > 0.6], size) * (hair < 0.1),
+        "hair": hair,
+        "background": background * (hair < 0.1),
+    }
+    change, border = edited.frames.take(0).astype(np.float32) - source, disc(round(BORDER * head.pose.scale) | 1)
+    outside = ["background"] if region == "person" else [name for name in parts if region not in name]
+    masks = [cv2.erode(parts[name], border) > 0.8 for name in outside]
+    return max(float(np.abs(change[mask].mean(0)).max()) for mask in masks if mask.any())
 
 
 def try_prompt(prompt: str, config: Config, person: Person, context: Context) -> tuple[Clip, bool]:
@@ -119,8 +145,8 @@ def main() -> None:
             clip, has_warned = try_prompt(prompt, config, person, context)
             after = head_crops(clip, person)
             rank = rank_of(prompt, before, after, judge, texts)
-            verdict = WARNED if has_warned else SHOWS if rank <= TOP else SILENT
-            rows.append((prompt, path.stem, verdict, rank, change_outside(prompt, person, clip)))
+            verdict = VERDICTS[rank <= TOP, has_warned]
+            rows.append((prompt, path.stem, verdict, rank, change_outside(REGIONS[prompt], person, clip)))
             print(*rows[-1], flush=True)
             tiles.append(cv2.putText(after[1].copy(), f"{prompt}: {verdict}", (4, CROP_PX - 6), 0, 0.45, (255, 255, 0)))
         if options.sheets:

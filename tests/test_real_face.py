@@ -115,17 +115,19 @@ def test_a_prompt_about_the_hairs_colour_changes_no_face(person, context):
 @pytest.mark.parametrize(
     ("prompt", "measured", "strength", "warning"),
     [
-        ("a goatee", (0.3, 0.9), 1.0, ""),
-        ("a goatee", (0.3, 0.4), 1.2, ""),
-        ("curly hair", (0.3, 0.2), 1.0, ""),
-        ("a parrot", (0.02, 0.4), 1.0, "may not show on this person"),
+        ("a goatee", [(0.3, 0.9)], 1.0, ""),
+        ("a goatee", [(0.12, 0.6), (0.2, 0.9)], 1.5, ""),
+        ("a goatee", [(0.3, 0.4), (0.1, 0.5)], 1.0, ""),
+        ("a goatee", [(0.12, 0.3), (0.13, 0.4)], 1.0, "may not show on this person"),
+        ("curly hair", [(0.3, 0.2)], 1.0, ""),
+        ("a parrot", [(0.02, 0.4)], 1.0, "may not show on this person"),
     ],
 )
 def test_a_weak_prompt_is_strengthened_and_one_that_does_not_show_is_named(
     person, context, monkeypatch, caplog, prompt, measured, strength, warning
 ):
     monkeypatch.setattr(prompt_check, "fetch_packaged", lambda names: None)
-    monkeypatch.setattr(prompt_check, "measure_change", lambda *_: measured)
+    monkeypatch.setattr(prompt_check, "measure_change", lambda part, *_: measured[part.strength > 1])
     checked = prompt_check.check_prompts(compose(f"edit={prompt}"), person, context)
     assert checked.edit.parts[0].strength == strength
     assert [warning in record.message for record in caplog.records if record.levelname == "WARNING"] == [True] * bool(

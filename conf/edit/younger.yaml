@@ -3,6 +3,6 @@ name: younger
 description: a younger face
 layer: surface
 surface: {displacement: 0.0, keep_tone: true}
-retouch: [{kind: smooth, strength: 2.5}]
+retouch: [{kind: cover_grey}, {kind: wrinkles}, {kind: lift}]
 mobile: {kind: direction, weights: younger}
 ffhq: {kind: direction, weights: interfacegan-age, strength: -3.0}

@@ -88,7 +88,7 @@ def tiles_for_text(text: str, tiles: Sequence[Tile]) -> list[Tile]:
     if (tile := by_words.get(ALIASES.get(plain, plain)) or _coloured_tile(plain)) is not None:
         return [tile]
     requests = resolve(text, by_name) or []
-    names = [ALIASES.get(request.edit, request.edit) for request in requests if request.sign > 0]
+    names = [ALIASES.get(request.edit, request.edit) for request in requests if request.sign * request.amount == 1]
     if requests and len(names) == len(requests) and all(name in by_name for name in names):
         return [by_name[name] for name in names]
     return [Tile(plain, text, text, OWN, is_filter=False, has_run=True, reshapes=True)]

@@ -38,6 +38,7 @@ OTHER_VIEW_WEIGHT = 0.6  # weight of the other keyframes' detail relative to the
 # Regions as ellipses in head coordinates, mirrored about the nose: centre x and y, half width and half height.
 REGION_ELLIPSES = {
     "beard": (0.0, 1.55, 1.7, 0.9),
+    "goatee": (0.0, 1.35, 0.55, 0.6),
     "moustache": (0.0, 0.92, 0.6, 0.2),
     "lips": (0.0, 1.08, 0.5, 0.24),
     "eyes": (0.53, -0.17, 0.45, 0.3),

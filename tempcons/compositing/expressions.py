@@ -1,4 +1,4 @@
-"""Expressions as action units on the mesh, which moves brows and lids further than the generator's codes do.
+"""Expressions and face shapes as action units on the mesh, which moves further than the generator's codes do.
 
 Places and lengths are in head coordinates (:mod:`tempcons.faces.pose`), on the image's right half of the face.
 Source of the action units: Ekman and Friesen, "Facial Action Coding System", 1978.
@@ -7,13 +7,11 @@ Source of the action units: Ekman and Friesen, "Facial Action Coding System", 19
 from functools import cache
 from typing import NamedTuple
 
-import cv2
 import numpy as np
 
 from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.surface import CHART, Surface, chart_points
-from tempcons.faces.raster import rasterise
-from tempcons.faces.template import append_rings, load_template
+from tempcons.compositing.surface import CHART, Surface, chart_coordinates
+from tempcons.faces.template import load_template
 
 Point = tuple[float, float]
 SCATTERING = np.array([0.85, 1.05, 1.1], np.float32)  # red light spreads under the skin, so shadows there are warm
@@ -63,6 +61,50 @@ EXPRESSIONS = {
         tuple(Furrow(((0.0, y), (0.35, y), (0.7, y + 0.07)), 0.024, 0.07) for y in (-0.63, -0.77)),
         0.3,  # AU 5, upper lid raiser
     ),
+    "sad": Expression(
+        (
+            ActionUnit((0.17, -0.36), (0.17, 0.17), (-0.035, -0.115)),  # AU 1 and 4, inner brow raiser and lowerer
+            ActionUnit((0.8, -0.25), (0.2, 0.2), (0.0, 0.06)),
+            ActionUnit((0.46, 1.1), (0.15, 0.22), (-0.01, 0.115)),  # AU 15
+            ActionUnit((0.0, 1.3), (0.2, 0.22), (0.0, -0.02)),  # AU 17, chin raiser
+        ),
+        (
+            Furrow(((0.0, -0.66), (0.14, -0.65), (0.3, -0.6)), 0.024, 0.08),
+            Furrow(((0.09, -0.52), (0.06, -0.4), (0.08, -0.27)), 0.028, 0.1),
+            Furrow(((0.45, 1.08), (0.53, 1.22), (0.55, 1.42)), 0.045, 0.13),
+        ),
+        -0.15,
+    ),
+    "chubby": Expression(
+        (
+            ActionUnit((0.92, 1.0), (0.36, 0.5), (0.15, 0.04)),
+            ActionUnit((0.4, 1.7), (0.35, 0.25), (0.05, 0.05)),
+            ActionUnit((0.5, 0.4), (0.25, 0.2), (0.02, -0.02)),
+            ActionUnit((0.27, 0.62), (0.12, 0.15), (0.02, 0.0)),
+        ),
+        (
+            Furrow(((0.33, 0.48), (0.5, 0.75), (0.58, 1.1)), 0.06, 0.08),
+            Furrow(((0.0, 1.72), (0.25, 1.68), (0.48, 1.5)), 0.04, 0.12),
+        ),
+        -0.1,
+    ),
+    "slim": Expression(
+        (ActionUnit((0.92, 1.05), (0.34, 0.45), (-0.1, -0.02)),),
+        (Furrow(((0.98, 0.45), (0.8, 0.8), (0.68, 1.15)), 0.11, 0.1),),
+        0.0,
+    ),
+    # The reverse of sagging: jowls, brows and the tip of the nose rise, and the lips fill.
+    "lift": Expression(
+        (
+            ActionUnit((0.72, 1.35), (0.25, 0.3), (-0.04, -0.045)),
+            ActionUnit((0.72, -0.3), (0.25, 0.17), (0.0, -0.04)),
+            ActionUnit((0.22, 0.62), (0.13, 0.15), (-0.02, -0.018)),
+            ActionUnit((0.12, 0.95), (0.16, 0.07), (0.0, -0.025)),
+            ActionUnit((0.12, 1.27), (0.16, 0.08), (0.0, 0.018)),
+        ),
+        (),
+        0.12,
+    ),
 }
 
 
@@ -82,9 +124,7 @@ def expression_surface(name: str) -> Surface:
 
 def _shade_furrows(furrows: tuple[Furrow, ...]) -> np.ndarray:
     """Return the relative change of brightness (CHART, CHART): each furrow is a dark line between lighter ridges."""
-    template = load_template()
-    chart = rasterise(chart_points(), template.triangles, (CHART, CHART))
-    x, y = cv2.split(chart.interpolate(append_rings(template.shape)[:, :2], outside=9.0))
+    x, y = chart_coordinates()
     shading = np.zeros((CHART, CHART), np.float32)
     for furrow in furrows:
         path = np.array(furrow.path)

@@ -11,13 +11,15 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, guided_filter, ramp
+from tempcons.compositing.image_ops import blur, gray, guided_filter, masked_blur, ramp
 from tempcons.compositing.lipstick import LUMA, estimate_light
+from tempcons.compositing.strands import comb, straightness
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import crop_to_source, transform
-from tempcons.faces.hair import CERTAIN, SIZE, HairCrop
+from tempcons.faces.hair import CERTAIN, HairCrop
 from tempcons.faces.head import Head
 from tempcons.faces.raster import silhouette
+from tempcons.faces.wide_crop import SIZE
 from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)
@@ -26,13 +28,17 @@ GRID_PX = 64  # points across an eye distance, at most, of the grid for the matt
 MATTE_RADIUS, MATTE_EPS = 0.06, 30.0  # of the guided filter; the second in squared intensity
 SURROUND = 0.08  # blur over which the colours of hair and background are estimated
 STRANDS = 0.06  # blur that separates strands from shading
-BLACK = 10.0  # intensity that is added before a logarithm, since black hair is noisy
+BLACK = 13.0  # intensity that is added before a logarithm, since black hair is noisy
 SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2  # standard deviations of log intensity that dyed hair is given
 MAX_GAINS = 1.1, 2.0  # of shading and strands; more would show the codec's noise
 MAX_HIGHLIGHT = 0.55  # log intensity; what is much brighter than the hair is mostly background between its strands
 NOISE = 1.5  # intensity; smaller differences between neighbouring pixels are the codec's
+# Hair is grey if it has more than this log brightness, relative to the face, and less than this log saturation.
+GREY_BRIGHTNESS_RAMP, GREY_SATURATION_RAMP = (-0.62, -0.3), (0.15, 0.3)
 AMBIENT_OCCLUSION = 1.0  # log intensity that hair loses where the head and neck hide all light
 WARMTH = 0.0, 0.25  # range of the log ratio of red to green, and of green to blue, in the light
+# The light is a guess, and blond that is too dim reads as brown; so it is pulled towards a normal exposure.
+EXPOSURE_TRUST, NORMAL_WHITE = 0.55, 215.0
 COVERAGE = 0.92  # of the dye at strength 1
 
 
@@ -43,6 +49,7 @@ class HairModel:
     colour_odds: np.ndarray  # see :meth:`HairCrop.colour_odds`
     brightness: float  # median log intensity of the hair, relative to the light on the face
     gains: list[float]  # of its shading and its strands
+    straightness: float  # see :func:`straightness`
     white: np.ndarray  # (3,) the colour of white, relative to the light on the face
     has_colour: bool  # false in monochrome video
 
@@ -53,6 +60,7 @@ class HairColour:
 
     colour: np.ndarray  # (3,) sRGB in [0, 1], in white light
     coats: float = 1.0
+    only_grey: bool = False  # dye the hair only as far as it is grey
     model: HairModel | None = None  # None until it is fitted, and for a person without visible hair
 
     def scaled(self, strength: float) -> HairColour:
@@ -63,7 +71,8 @@ class HairColour:
         """Measure a person's hair and light; warn if no hair is visible."""
         crop = HairCrop.from_frame(head, frame)
         if not crop.shows_hair:
-            log.warning("edit: no hair is visible on this person, so its colour doesn't change")
+            if not self.only_grey:
+                log.warning("edit: no hair is visible on this person, so its colour doesn't change")
             return replace(self, model=None)
         odds = crop.colour_odds()
         view, mask = _hair_window(crop, odds, head, frame)
@@ -71,11 +80,15 @@ class HairColour:
         alpha = _matte(source, mask, view, head.pose.scale)
         core = cv2.erode(alpha, np.ones((5, 5), np.uint8)) > CERTAIN
         core = core if core.any() else alpha >= alpha.max()
-        shading, strands = _bands(gray(source), alpha, head.pose.scale)
+        straight = straightness(view.downsample(gray(source)), view.downsample(alpha), head.pose.scale / view.step)
+        shading, strands = _bands(comb(gray(source), alpha, head, view, straight)[0], alpha, head.pose.scale)
         contrasts = np.array([shading[core].std(), strands[core].std()]) + 1e-3
         gains = np.minimum(np.array([SHADING_CONTRAST, STRAND_CONTRAST]) / contrasts, MAX_GAINS)
         brightness = float(np.median(shading[core]) - np.log(head.light.mean() + BLACK))
-        return replace(self, model=HairModel(odds, brightness, gains.tolist(), *estimate_light(head, frame)))
+        white, has_colour = estimate_light(head, frame)
+        coats = self.coats * (_greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1)
+        model = HairModel(odds, brightness, gains.tolist(), straight, white, has_colour)
+        return replace(self, coats=coats, model=model) if coats else replace(self, model=None)
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Dye the hair of a head in its frame; ``amount`` in [0, 1] fades the dye."""
@@ -88,9 +101,13 @@ class HairColour:
         source = before.astype(np.float32)
         alpha = _matte(source, mask, view, scale)
         hair = _foreground(source, alpha, view, scale)
-        shading, strands = _bands(gray(hair), alpha, scale)
+        combed, added = comb(gray(hair), alpha, head, view, model.straightness)
+        shading, strands = _bands(combed, alpha, scale)
         shading -= np.float32(model.brightness + np.log(head.light.mean() + BLACK))
-        shade = model.gains[0] * shading + model.gains[1] * strands - AMBIENT_OCCLUSION * _occlusion(head, view)
+        # Wispy hair at the edge is bright from the background behind it.
+        depth = ramp(blur(view.downsample(alpha), 2 * MATTE_RADIUS * scale / view.step), (0.5, 0.95))
+        shading = np.minimum(shading, view.upsample(depth) * shading)
+        shade = model.gains[0] * shading + model.gains[1] * strands + added - AMBIENT_OCCLUSION * _occlusion(head, view)
         colour = self.colour if model.has_colour else np.full(3, LUMA @ self.colour)
         dyed = _shade_pigment(colour, _black_body(model.white * head.light), shade)
         opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * alpha
@@ -98,6 +115,12 @@ class HairColour:
         # Where the matte is too wide, the background would get a halo.
         after = np.clip(after, np.minimum(source, dyed), np.maximum(source, dyed))
         frame.write(view.slices, before, cv2.convertScaleAbs(after))
+
+
+def _greyness(albedo: np.ndarray, brightness: float) -> float:
+    """Return how grey hair is, in [0, 1], from its colours (N, 3) in white light and its ``HairModel.brightness``."""
+    red, _, blue = np.log(np.median(albedo, axis=0) + 0.02)
+    return float(ramp(np.array(brightness), GREY_BRIGHTNESS_RAMP) * (1 - ramp(red - blue, GREY_SATURATION_RAMP)))
 
 
 def _hair_window(crop: HairCrop, odds: np.ndarray, head: Head, frame: FrameBuffer) -> tuple[Viewport, np.ndarray]:
@@ -122,20 +145,15 @@ def _foreground(image: np.ndarray, alpha: np.ndarray, view: Viewport, scale: flo
     Source: Forte and Pitié, "Approximate Fast Foreground Colour Estimation", 2021.
     """
     small, weight, sigma = view.downsample(image), view.downsample(alpha), SURROUND * scale / view.step
-    hair, background = (view.upsample(_masked_blur(small, one**2, sigma)) for one in (weight, 1 - weight))
+    hair, background = (view.upsample(masked_blur(small, one**2, sigma)) for one in (weight, 1 - weight))
     weights = cv2.merge([alpha] * 3)
     return (hair + weights * (image - background - weights * (hair - background))).clip(0, 255)
-
-
-def _masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarray:
-    weights = weight + np.float32(1e-4) if image.ndim == 2 else cv2.merge([weight + np.float32(1e-4)] * 3)
-    return blur(image * weights, sigma) / blur(weights, sigma)
 
 
 def _bands(intensity: np.ndarray, alpha: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray]:
     """Split an intensity (H, W) into the logarithms of the hair's shading and of its strands."""
     brightness = np.log(cv2.bilateralFilter(intensity, 7, NOISE, 2.5) + BLACK)
-    shading = _masked_blur(brightness, alpha**2, STRANDS * scale)
+    shading = masked_blur(brightness, alpha**2, STRANDS * scale)
     # What is brighter at the hair's edge is skin or background, not a highlight.
     strands, interior = brightness - shading, ramp(blur(alpha, MATTE_RADIUS * scale / 2), (0.7, 1.0))
     return shading, np.minimum(strands, interior * strands)
@@ -151,7 +169,11 @@ def _occlusion(head: Head, view: Viewport) -> np.ndarray:
 def _black_body(white: np.ndarray) -> np.ndarray:
     """Reduce a light (3,) to its brightness and warmth; any error towards green or blue would turn blond olive."""
     warmth = np.clip(np.log(white[0] / white[2]) / 2, *WARMTH)
-    return white.mean() * np.exp(warmth * np.array([1, 0, -1]))
+    return (
+        white.mean() ** EXPOSURE_TRUST
+        * NORMAL_WHITE ** (1 - EXPOSURE_TRUST)
+        * np.exp(warmth * np.array([0.8, 0.2, -1]))
+    )
 
 
 def _shade_pigment(colour: np.ndarray, white: np.ndarray, shade: np.ndarray) -> np.ndarray:

@@ -29,6 +29,11 @@ def resized(image: np.ndarray, size: int) -> np.ndarray:
     return cv2.resize(image, (size, size), interpolation=method).reshape(size, size, -1)
 
 
+def pixel_grid(size: tuple[int, ...]) -> np.ndarray:
+    """Return the coordinates x and y (H, W, 2) float32 of the pixels of an image of size (H, W, ...)."""
+    return np.dstack(np.meshgrid(np.arange(size[1], dtype=np.float32), np.arange(size[0], dtype=np.float32)))
+
+
 def gray(image: np.ndarray) -> np.ndarray:
     """Average the channels of (H, W, 3), giving (H, W). This is many times faster than ``mean``."""
     return image @ np.full(3, 1 / 3, np.float32)
@@ -47,6 +52,12 @@ def coarse_blur(image: np.ndarray, sigma: float) -> np.ndarray:
     for _ in range(2):  # averaging 2 x 2 pixels twice is much faster than 4 x 4 once
         small = cv2.resize(small, (-(-small.shape[1] // 2), -(-small.shape[0] // 2)))
     return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
+
+
+def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarray:
+    """Return the local mean of an image (H, W) or (H, W, 3) with weights (H, W); far from them, the plain mean."""
+    weights = weight + np.float32(1e-4) if image.ndim == 2 else cv2.merge([weight + np.float32(1e-4)] * 3)
+    return blur(image * weights, sigma) / blur(weights, sigma)
 
 
 def high_pass(image: np.ndarray) -> np.ndarray:

@@ -1,29 +1,41 @@
-"""Layers of a run that need no generator: hair colour, lipstick, smoother skin and expressions."""
+"""Layers of a run that need no generator: dyes, make-up, smoother skin, expressions and face shapes."""
 
-import logging
-from collections.abc import Iterator
-from dataclasses import asdict
+from collections.abc import Callable, Iterator
+from dataclasses import asdict, replace
 from functools import cache, partial
 
 import numpy as np
 
 from tempcons.cache import make_key
 from tempcons.cache.code_hash import hash_code
-from tempcons.compositing.expressions import expression_surface
+from tempcons.compositing.expressions import EXPRESSIONS, expression_surface
+from tempcons.compositing.eye_colour import EyeColour
+from tempcons.compositing.eyelids import ClosedEyes
 from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.keyframes import rank_frames
 from tempcons.compositing.layers import Layer, Painter, paint_mesh_layer
 from tempcons.compositing.lipstick import Lipstick
+from tempcons.compositing.makeup import MAKEUP
 from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.scalp import ScalpBackground
 from tempcons.compositing.smooth_skin import SmoothSkin
+from tempcons.compositing.tan import Tan
+from tempcons.compositing.wrinkles import WrinkleRemoval
 from tempcons.faces.geometry import Geometry
 from tempcons.results import Clip
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.retouch import Retouch
 from tempcons.video.buffer import RgbBuffer
 
-log = logging.getLogger(__name__)
+PLAIN_LAYERS: dict[str, Callable[[], MeshLayer]] = {
+    "scalp": ScalpBackground,
+    "cover_grey": partial(HairColour, parse_colour("brunette", "hair"), only_grey=True),
+    "tan": Tan,
+    "smooth": SmoothSkin,
+    "wrinkles": WrinkleRemoval,
+    "closed_eyes": ClosedEyes,
+    **MAKEUP,
+}
 
 
 def mesh_layer_for(retouch: Retouch) -> MeshLayer:
@@ -33,10 +45,12 @@ def mesh_layer_for(retouch: Retouch) -> MeshLayer:
         layer = HairColour(parse_colour(retouch.colour, "hair"))
     elif retouch.kind == "lipstick":
         layer = Lipstick(parse_colour(retouch.colour, "lipstick"))
-    elif retouch.kind == "scalp":
-        layer = ScalpBackground()
+    elif retouch.kind == "eyes":
+        layer = EyeColour(parse_colour(retouch.colour, "eyes"))
+    elif retouch.kind in EXPRESSIONS:
+        layer = expression_surface(retouch.kind)
     else:
-        layer = SmoothSkin() if retouch.kind == "smooth" else expression_surface(retouch.kind)
+        layer = PLAIN_LAYERS[retouch.kind]()
     return layer.scaled(retouch.strength)
 
 
@@ -47,9 +61,8 @@ def make_retouch_layer(retouch: Retouch, clip: Clip, geometry: Geometry) -> Laye
     @cache
     def fitted(scene: int) -> MeshLayer:
         index = scenes[scene][rank_frames(geometry.select(scenes[scene]), 1)[0]]
-        if retouch.kind == "hair" and geometry.wears(index, "hat"):  # the head parser can take a brim for hair
-            log.warning("edit: this person wears a hat or a headscarf, so the colour of the hair doesn't change")
-            return layer
+        if isinstance(layer, WrinkleRemoval):
+            return replace(layer, may_have_beard=geometry.wears(index, "beard"))
         frame = clip.frames.take(int(np.searchsorted(clip.frame_ids, geometry.aligned.frame_ids[index])))
         return layer.fitted_to(geometry.head(index), RgbBuffer(frame))
 

@@ -55,7 +55,7 @@ class SmoothSkin:
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Smooth the skin of a head in its frame, with opacity ``amount`` in [0, 1]."""
-        scale, hull = head.pose.scale, _points_with_forehead(head)
+        scale, hull = head.pose.scale, points_with_forehead(head)
         view = Viewport.around(hull, frame.size)
         grid = Viewport(view.left, view.top, view.size, int(np.ceil(scale / GRID_PX)))
         if min(grid.grid) < 4:
@@ -78,7 +78,7 @@ class SmoothSkin:
             for band, window in ((detail, CONTRAST_SIGMA), (pores, 2 * CONTRAST_SIGMA))
         )
         is_flat = 1 - ramp(edges / depth, CONTRAST_RAMP)
-        beard = blur(_beard_mask(head, grid), BLEMISH_SIGMA * unit)
+        beard = blur(beard_area(head, grid), BLEMISH_SIGMA * unit)
         bare = skin * is_flat * (1 - beard) + np.float32(1e-6)
         noise = max(float(np.average(strands, weights=bare)), MIN_NOISE)
         is_flat *= 1 - beard * ramp(strands / noise, STRAND_RAMP)
@@ -88,13 +88,13 @@ class SmoothSkin:
         frame.write(view.slices, before, cv2.subtract(source, change, dtype=cv2.CV_8U))
 
 
-def _points_with_forehead(head: Head) -> np.ndarray:
+def points_with_forehead(head: Head) -> np.ndarray:
     """Return the mesh points plus a copy of their upper outline, moved towards the hair, as (N, 3)."""
     upper = head.points[np.roll(mesh.OUTLINE, 3)[:7]]
     return np.concatenate([head.points, upper - FOREHEAD * head.pose.scale * head.pose.rotation[:, 1]])
 
 
-def _beard_mask(head: Head, grid: Viewport) -> np.ndarray:
+def beard_area(head: Head, grid: Viewport) -> np.ndarray:
     """Return a mask (h, w) in [0, 1] of where a beard can grow."""
     return fill_polygon(grid.local(head.points[[*BEARD, *mesh.OUTLINE[9:28]]]), grid.grid)
 

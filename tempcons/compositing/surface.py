@@ -8,7 +8,7 @@ Both terms scale with the frame's own light. The eyes and the inside of the mout
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 
 import cv2
 import numpy as np
@@ -36,6 +36,15 @@ OCCLUSION_RAMP = 0.25, 0.7  # parser probabilities over which hair or an object 
 def chart_points() -> np.ndarray:
     """Return the template's points (N, 2) on the UV chart, in texels."""
     return load_template().uv.astype(np.float64) * (CHART - 1)
+
+
+@cache
+def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
+    """Return the head coordinates x and y (CHART, CHART) of each texel; texels beyond the mesh lie far away."""
+    template = load_template()
+    chart = rasterise(chart_points(), template.triangles, (CHART, CHART))
+    x, y = cv2.split(chart.interpolate(append_rings(template.shape)[:, :2], outside=9.0))
+    return x, y
 
 
 def visible_skin(masks: Masks) -> np.ndarray:

@@ -16,7 +16,7 @@ from tempcons.settings.cli import CONF
 from tempcons.settings.edit_names import Request, resolve
 from tempcons.settings.prompts import check_length
 from tempcons.settings.quoting import is_description
-from tempcons.settings.retouch import Retouch, retouch_for_prompt
+from tempcons.settings.retouch import Retouch, retouches_for_prompt
 from tempcons.settings.surface import SurfaceConfig
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
@@ -127,9 +127,9 @@ class EditConfig:
         return "out" if any(KINDS[kind] == "out" for kind in kinds) else "in"
 
     @property
-    def dye(self) -> Retouch | None:
-        """The retouch that replaces a prompt for a colour of hair or lips; None for any other edit."""
-        return retouch_for_prompt(self.target) if self.layer == "auto" and self.strength > 0 else None
+    def prompt_retouches(self) -> tuple[Retouch, ...]:
+        """The retouches that take the generator's place for a prompt such as "blond hair"; none for other edits."""
+        return retouches_for_prompt(self.target) if self.layer == "auto" and self.strength > 0 else ()
 
     @property
     def parts(self) -> list[EditConfig]:
@@ -217,7 +217,7 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
     known = [path.stem for path in EDIT_CONF_DIR.glob("*.yaml") if path.stem != "stack"]
     parts = []
-    for edit, is_prompt, sign in resolve(name, known) or [Request(name, is_description(name, known))]:
+    for edit, is_prompt, sign, amount in resolve(name, known) or [Request(name, is_description(name, known))]:
         if edit not in known and not is_prompt:
             raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
         values = yaml.safe_load((EDIT_CONF_DIR / f"{'words' if is_prompt else edit}.yaml").read_text(encoding="utf-8"))
@@ -225,5 +225,5 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
-        parts.append({**values, "strength": sign * factor})
+        parts.append({**values, "strength": sign * amount * factor})
     return parts

@@ -97,7 +97,7 @@ def log_prompts(edit: EditConfig, family: str) -> None:
 
 def is_renderable(part: EditConfig) -> bool:
     """Return whether the generator's faces can show a prompt. Named edits always can be shown."""
-    if not part.target or part.dye:
+    if not part.target or part.prompt_retouches:
         return True
     text = text_change(part.source, part.target)
     is_in_face_space = (text @ LinearTextModel().axes).norm() >= MIN_FACE_FRACTION * text.norm()

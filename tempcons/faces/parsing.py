@@ -1,4 +1,4 @@
-"""Masks of face, hair, occluders and glasses in head crops, from the head parser."""
+"""Masks of the parts of a head and its surroundings, from the head parser."""
 
 from functools import cache
 from pathlib import Path
@@ -19,7 +19,7 @@ MEAN, STD = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # 
 
 
 class Masks(NamedTuple):
-    """Probabilities (MASK_PX, MASK_PX) float32 of the parser's classes."""
+    """Probabilities (MASK_PX, MASK_PX) float32 of the parser's first classes, which are tracked over time."""
 
     face: np.ndarray  # its visible part
     hair: np.ndarray
@@ -32,17 +32,31 @@ class Masks(NamedTuple):
         return bool(self.glasses.mean() > MIN_GLASSES_FRACTION)
 
 
-def load_parser(size: int = MASK_PX) -> LiteNetwork:
-    """Load the packaged parser for crops of ``size`` px, a multiple of 16; it is cached."""
-    return _load(asset_path(WEIGHTS), size)
+class WideMasks(NamedTuple):
+    """Probabilities (S, S) float32 of all of the parser's classes."""
+
+    face: np.ndarray
+    hair: np.ndarray
+    occluder: np.ndarray
+    glasses: np.ndarray
+    skin: np.ndarray  # outside the face mesh: the upper forehead, ears, neck and hands
+    headwear: np.ndarray
+    background: np.ndarray
+
+
+def load_parser(classes: int = len(Masks._fields)) -> LiteNetwork:
+    """Load the packaged parser with its first ``classes``; it is cached."""
+    return _load(asset_path(WEIGHTS), classes)
 
 
 @cache
-def _load(path: Path, size: int) -> LiteNetwork:
-    return LiteNetwork(to_tflite(load_arrays(path), size))
+def _load(path: Path, classes: int) -> LiteNetwork:
+    state = load_arrays(path)
+    output = {name: state[name][:classes] for name in ("output.weight", "output.bias")}
+    return LiteNetwork(to_tflite(state | output))
 
 
 def parse(parser: LiteNetwork, crop: np.ndarray) -> np.ndarray:
-    """Predict probabilities (S, S, 4), ordered as in :class:`Masks`, for a uint8 crop (S, S, 3)."""
+    """Predict probabilities (MASK_PX, MASK_PX, C), ordered as in :class:`WideMasks`, for a uint8 crop."""
     normalise = np.column_stack([np.diag(1 / (255 * STD)), -MEAN / STD])
     return parser(cv2.transform(crop.astype(np.float32), normalise))[0]

@@ -72,7 +72,7 @@ def find_filter(text: str) -> Filter:
         return load_filter(path)
     if (edit := _resolve_edit(text)) is None:
         raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, READY_MADE))
-    if edit.sign > 0 and (name := ALIASES.get(edit.edit, edit.edit)) in READY_MADE:
+    if edit.sign * edit.amount == 1 and (name := ALIASES.get(edit.edit, edit.edit)) in READY_MADE:
         return _load_ready_made(name, None)
     raise _needs_run_error(text, edit)
 

@@ -10,6 +10,8 @@ import numpy as np
 
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.displacement import Displacement
+from tempcons.compositing.eye_colour import EyeColour
+from tempcons.compositing.eyelids import ClosedEyes
 from tempcons.compositing.glasses_model import LensShape
 from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.lipstick import Lipstick
@@ -17,6 +19,8 @@ from tempcons.compositing.mesh_layer import MeshLayer
 from tempcons.compositing.paint import Paint
 from tempcons.compositing.smooth_skin import SmoothSkin
 from tempcons.compositing.surface import CHART, Surface
+from tempcons.compositing.tan import Tan
+from tempcons.compositing.wrinkles import WrinkleRemoval
 from tempcons.faces import mesh
 
 Arrays = Mapping[str, np.ndarray]
@@ -97,22 +101,29 @@ def _decode_glasses(arrays: Arrays) -> Glasses:
     )
 
 
-def _encode_dye(dye: Lipstick | HairColour) -> Arrays:
+def _encode_dye(dye: Lipstick | HairColour | EyeColour) -> Arrays:
     return {"colour": dye.colour, "coats": np.array([dye.coats])}
 
 
-def _decode_dye(cls: type[Lipstick] | type[HairColour], arrays: Arrays) -> MeshLayer:
-    return cls(
-        validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTH_RANGE).item()
-    )
+def _decode_dye(arrays: Arrays) -> tuple[np.ndarray, float]:
+    return validate_array(arrays, "colour", (3,), 0, 1), validate_array(arrays, "coats", (1,), *STRENGTH_RANGE).item()
 
 
-def _encode_smooth_skin(skin: SmoothSkin) -> Arrays:
-    return {"strength": np.array([skin.strength])}
+def _encode_hair_colour(dye: HairColour) -> Arrays:
+    return {**_encode_dye(dye), "only_grey": np.array([float(dye.only_grey)])}
 
 
-def _decode_smooth_skin(arrays: Arrays) -> SmoothSkin:
-    return SmoothSkin(validate_array(arrays, "strength", (1,), *STRENGTH_RANGE).item())
+def _decode_hair_colour(arrays: Arrays) -> HairColour:
+    only_grey = "only_grey" in arrays and validate_array(arrays, "only_grey", (1,), 0, 1).item() == 1
+    return HairColour(*_decode_dye(arrays), only_grey)
+
+
+def _encode_strength(layer: SmoothSkin | WrinkleRemoval | Tan | ClosedEyes) -> Arrays:
+    return {"strength": np.array([layer.strength])}
+
+
+def _decode_strength(cls: Callable[[float], MeshLayer], arrays: Arrays) -> MeshLayer:
+    return cls(validate_array(arrays, "strength", (1,), *STRENGTH_RANGE).item())
 
 
 class Codec(NamedTuple):
@@ -127,9 +138,13 @@ KINDS = {
     "paint": Codec(Paint, _encode_paint, _decode_paint),  # must precede its base class Surface
     "surface": Codec(Surface, _encode_surface, _decode_surface),
     "glasses": Codec(Glasses, _encode_glasses, _decode_glasses),
-    "lipstick": Codec(Lipstick, _encode_dye, partial(_decode_dye, Lipstick)),
-    "hair_colour": Codec(HairColour, _encode_dye, partial(_decode_dye, HairColour)),
-    "smooth_skin": Codec(SmoothSkin, _encode_smooth_skin, _decode_smooth_skin),
+    "lipstick": Codec(Lipstick, _encode_dye, lambda arrays: Lipstick(*_decode_dye(arrays))),
+    "eye_colour": Codec(EyeColour, _encode_dye, lambda arrays: EyeColour(*_decode_dye(arrays))),
+    "hair_colour": Codec(HairColour, _encode_hair_colour, _decode_hair_colour),
+    "smooth_skin": Codec(SmoothSkin, _encode_strength, partial(_decode_strength, SmoothSkin)),
+    "wrinkle_removal": Codec(WrinkleRemoval, _encode_strength, partial(_decode_strength, WrinkleRemoval)),
+    "tan": Codec(Tan, _encode_strength, partial(_decode_strength, Tan)),
+    "closed_eyes": Codec(ClosedEyes, _encode_strength, partial(_decode_strength, ClosedEyes)),
 }
 
 

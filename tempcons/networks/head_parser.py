@@ -9,8 +9,9 @@ from torch import Tensor, nn
 from tempcons.networks.face_encoder import STAGES, make_trunk, normalise
 from tempcons.networks.head_parser_lite import TAPS
 
-# Independent masks: the visible face; scalp hair; a foreign object over or next to the face; the frame of glasses.
-CLASSES = ("face", "hair", "occluder", "glasses")
+# Independent masks: the visible face; scalp hair; a foreign object over or next to the face; the frame of glasses;
+# skin outside the face mesh; hats, hoods and scarves; everything that isn't a person.
+CLASSES = ("face", "hair", "occluder", "glasses", "skin", "headwear", "background")
 
 
 class HeadParser(nn.Module):

@@ -84,8 +84,8 @@ class _Graph:
         return bytes(builder.Output())
 
 
-def to_tflite(state: Mapping[str, np.ndarray], size: int = SIZE) -> bytes:
-    """Convert a float32 state dict to a model from ImageNet-normalised (size, size, 3) to 4 probabilities each."""
+def to_tflite(state: Mapping[str, np.ndarray]) -> bytes:
+    """Convert a float32 state dict to a model from ImageNet-normalised (SIZE, SIZE, 3) to class probabilities."""
     graph = _Graph()
 
     def conv(x: int, name: str, activation: int = Activation.NONE, stride: int = 1) -> int:
@@ -100,7 +100,7 @@ def to_tflite(state: Mapping[str, np.ndarray], size: int = SIZE) -> bytes:
         weight = state[f"merge.{level}.0.weight"] * gain[:, None, None, None]
         return graph.conv(x, weight, bias - gain * mean, Activation.RELU)
 
-    image = graph.tensor([1, size, size, 3])
+    image = graph.tensor([1, SIZE, SIZE, 3])
     x, taps = conv(image, "trunk.0.0", Activation.RELU6, 2), list[int]()
     for number in range(1, TAPS[-1] + 1):
         block = f"trunk.{number}"

@@ -14,14 +14,24 @@ from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
 from tempcons.planning.eyes import spares_eyes
-from tempcons.planning.prompts import BALD, EYES_ONLY, NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
+from tempcons.planning.prompts import (
+    BALD,
+    EARS_ONLY,
+    EYES_ONLY,
+    MOUTH_ONLY,
+    NEEDS_REPLACEMENT,
+    is_about_hair_only,
+    surface_for_prompt,
+)
 from tempcons.results import Part
-from tempcons.settings.retouch import Retouch
+from tempcons.settings.retouch import Retouch, RetouchKind
 
 log = logging.getLogger(__name__)
 
-# From the bottom to the top. What moves the face comes after what colours it, so that the colours move along.
-LAYER_ORDER = "replacement", "scalp", "hair", "smooth", "lipstick", "surface", "angry", "surprised", "accessory"
+RETOUCHES = get_args(RetouchKind)
+ABOVE_SURFACES = RETOUCHES.index("freckles")
+# From the bottom to the top.
+LAYER_ORDER = "replacement", *RETOUCHES[:ABOVE_SURFACES], "surface", *RETOUCHES[ABOVE_SURFACES:], "accessory"
 MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
 
 
@@ -57,8 +67,8 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         ]
     layers = []
     for part in (part for part in edit.parts if part.strength):
-        if dye := part.dye:
-            layers.append(_plan_retouch(part, dye))
+        if retouches := part.prompt_retouches:
+            layers += [_plan_retouch(part, retouch) for retouch in retouches]
             continue
         layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
         kind = _layer_kind(part, family)
@@ -69,6 +79,10 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
             spec = replace(spec, spares="face" if is_hair else part.spares, spares_eyes=probe.spares_eyes(part))
             if part.layer == "auto" and EYES_ONLY.fullmatch(part.target):
                 spec = replace(spec, part="eyes", spares="skin_tone")
+            if part.layer == "auto" and MOUTH_ONLY.fullmatch(part.target):
+                spec = replace(spec, part="face", spares="upper_face")
+            if part.layer == "auto" and EARS_ONLY.fullmatch(part.target):
+                spec = replace(spec, spares="face")
             if is_hair and part.strength > 0 and BALD.search(part.target):
                 layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))

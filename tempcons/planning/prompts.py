@@ -21,6 +21,8 @@ HEADWEAR = r"hat|cap|beanie|hood|helmet|\w*scarf"
 OPENINGS = r"\w*glasses|ears?|earrings?|eyes?(?! (shadow|make|liner))|wink\w*|teeth|tongue|open mouth|surprised"
 NEEDS_REPLACEMENT = _words(f"{HAIR}|{HEADWEAR}|{OPENINGS}")  # what a surface can't show
 EYES_ONLY = re.compile(r"(\w+ ){0,2}(eyes?|wink|winking)( \w+)?", re.IGNORECASE)
+MOUTH_ONLY = re.compile(r"(\w+ ){0,2}(mouth|teeth|tongue)( open| out)?", re.IGNORECASE)
+EARS_ONLY = re.compile(r"(\w+ ){0,2}ear(ring)?s?", re.IGNORECASE)
 BALD = _words(r"bald|hairless|shaved head")
 # Words of a prompt about hair that say nothing about the face.
 HAIR_QUALIFIERS = _words(
@@ -29,7 +31,8 @@ HAIR_QUALIFIERS = _words(
 )
 REGIONS: dict[SurfaceRegion, re.Pattern[str]] = {
     "moustache": _words(r"mo?ustache\w*"),
-    "beard": _words(r"beard\w*|goatee|stubble|facial hair"),
+    "goatee": _words(r"goatee"),
+    "beard": _words(r"beard\w*|stubble|facial hair"),
     "lips": _words(r"lips?|lipstick"),
     "eyes": _words(r"(eye)?brows?|eye ?(shadow|liner|make-?up)|mascara|lashes"),
 }

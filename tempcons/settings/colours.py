@@ -1,4 +1,4 @@
-"""Colours of hair and lipstick, by name."""
+"""Colours of hair, lipstick and eyes, by name."""
 
 import difflib
 import re
@@ -9,7 +9,7 @@ from PIL import ImageColor
 
 from tempcons.errors import ConfigError
 
-Dye = Literal["hair", "lipstick"]
+Dye = Literal["hair", "lipstick", "eyes"]
 
 # These replace CSS colours of the same name: red hair isn't #ff0000. The first is the default.
 SHADES: dict[Dye, dict[str, str]] = {
@@ -34,6 +34,15 @@ SHADES: dict[Dye, dict[str, str]] = {
         "purple": "#6c349c",
     },
     "lipstick": {"red": "#b02038", "nude": "#ba7870", "rose": "#c85a70", "berry": "#8c2444", "wine": "#701c2c"},
+    "eyes": {
+        "blue": "#4c749c",
+        "green": "#54784c",
+        "grey": "#687078",
+        "gray": "#687078",
+        "hazel": "#74602c",
+        "amber": "#9c641c",
+        "brown": "#48280f",
+    },
 }
 
 

@@ -14,6 +14,7 @@ class Request(NamedTuple):
     edit: str  # the name of an edit, or a text prompt
     is_prompt: bool = False
     sign: int = 1  # the sign of the strength
+    amount: float = 1.0  # its magnitude
 
 
 class Synonyms(NamedTuple):
@@ -54,6 +55,10 @@ FILLER = re.compile(
     r"|a|an|the|some|pair|of|from|my|his|her|their|him|me|them|it)\b"
 )
 SUBJECT = re.compile(r"\b(person|man|woman|guy|face)('s)?\b")
+# "An old person" asks for nothing but the age; "an old man" may ask for more.
+NEUTRAL_SUBJECT = re.compile(r"(?<=\w) (person|face)$")
+YEARS = re.compile(r"(?P<years>[1-9]\d?) years? (?P<edit>older|younger)")
+YEARS_PER_STRENGTH = 30
 # After "remove the glasses and", these are removed too; "a beard" and "smile" are added.
 ALSO_REMOVED = re.compile(r"(the|my|his|her|their) .+|\w*glasses|beard|mo?ustache|hat")
 
@@ -99,8 +104,10 @@ def _split_clauses(text: str) -> Iterator[tuple[str, bool]]:
 
 
 def _parse_clause(clause: str, is_negated: bool) -> Request:
-    """Return the edit that a clause names, or else a prompt. An affirmed clause with a subject is a prompt."""
-    phrase = _remove_matches(clause.replace("-", " "), FILLER, *([SUBJECT] if is_negated else []))
+    """Return the edit that a clause names, or else a prompt, which "a man with a beard" is."""
+    phrase = _remove_matches(clause.replace("-", " "), SUBJECT if is_negated else NEUTRAL_SUBJECT, FILLER)
+    if not is_negated and (age := YEARS.fullmatch(phrase)):
+        return Request(age["edit"], amount=int(age["years"]) / YEARS_PER_STRENGTH)
     for pattern, affirmed, negated in SYNONYMS:
         if re.fullmatch(pattern, phrase) and (request := negated if is_negated else affirmed):
             return request

@@ -13,7 +13,7 @@ def check_length(setting: str, text: str, limit: int = MAX_LENGTH) -> None:
     """Raise ConfigError if a text has more than ``limit`` characters."""
     if len(text) > limit:
         finding = f"the text of {setting} has {len(text):,} characters, the limit is {limit:,}"
-        raise ConfigError("config", finding, "describe the change in a few words, such as curly hair")
+        raise ConfigError("config", finding, "describe the change in a few words, such as red lipstick")
 
 
 def check_characters(text: str) -> None:

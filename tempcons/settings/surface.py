@@ -5,7 +5,7 @@ from typing import Literal
 
 from tempcons.errors import check_number
 
-SurfaceRegion = Literal["face", "beard", "moustache", "lips", "eyes"]
+SurfaceRegion = Literal["face", "beard", "goatee", "moustache", "lips", "eyes"]
 
 
 @dataclass(frozen=True)

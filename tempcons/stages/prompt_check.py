@@ -32,9 +32,11 @@ from tempcons.weights.fetch import fetch_packaged
 log = logging.getLogger(__name__)
 
 WEIGHTS = "siglip-image"
-MIN_ALIGNMENT = 0.1  # cosine between the change of the picture and the prompt's; unrelated changes have about 0.03
+# Cosines between the change of the picture and the prompt's. On five people and 16 prompts, most changes above the
+# first could be recognised, and hardly any below it; unrelated changes have about 0.03.
+MIN_ALIGNMENT, WEAK_ALIGNMENT = 0.15, 0.07
 WANTED_GAIN = 0.5  # standard deviations among faces by which the picture should move towards the prompt
-MAX_BOOST = 1.5  # factor on the strength of a weak surface; more would distort the face
+BOOST = 1.5  # factor on the strength of a weak surface; more would distort the face
 MAX_HAIR_BELOW_EYES = 0.15  # square eye distances; longer hair hides what removing it would uncover
 CROP_SCALE = 1.15  # of the head crop, so that the hair is in the picture
 
@@ -55,7 +57,7 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
 
 
 def _is_checked(part: EditConfig) -> bool:
-    return part.check_result and part.strength != 0 and part.dye is None
+    return part.check_result and part.strength != 0 and not part.prompt_retouches
 
 
 def _check(part: EditConfig, config: Config, person: Person, context: Context) -> EditConfig:
@@ -71,15 +73,17 @@ def _check(part: EditConfig, config: Config, person: Person, context: Context) -
         log.warning("edit: it isn't checked whether %r shows: %s", part.target, error.what)
         return part
     alignment, gain = measure_change(part, config, person, context)
+    # A strength that the user chose stays, and so does a replacement, which would change more than it is asked to.
+    is_adjustable = abs(part.strength) == 1 and not NEEDS_REPLACEMENT.search(part.target)
+    if is_adjustable and alignment > WEAK_ALIGNMENT and (gain < WANTED_GAIN or alignment < MIN_ALIGNMENT):
+        stronger = replace(part, strength=BOOST * part.strength)
+        new_alignment, new_gain = measure_change(stronger, config, person, context)
+        if new_alignment >= MIN_ALIGNMENT and new_gain > gain:
+            log.info("edit: %r shows only weakly on this person, so its strength is %g", part.target, stronger.strength)
+            return stronger
     if alignment < MIN_ALIGNMENT:
         log.warning("edit: %r may not show on this person; look at it with draft=true, or try other words", part.target)
-        return part
-    # A strength that the user chose stays, and so does a replacement, which would change more than it is asked to.
-    if abs(part.strength) != 1 or NEEDS_REPLACEMENT.search(part.target) or gain >= WANTED_GAIN:
-        return part
-    strength = part.strength * round(min(WANTED_GAIN / gain, MAX_BOOST), 1)
-    log.info("edit: %r shows only weakly on this person, so its strength is %g", part.target, strength)
-    return replace(part, strength=strength)
+    return part
 
 
 def _hair_obstacle(part: EditConfig, person: Person) -> str | None:

@@ -1,4 +1,4 @@
-"""Hair colour, on the demo clip."""
+"""Hair colour and a tan, on the demo clip."""
 
 import logging
 from dataclasses import replace
@@ -9,6 +9,8 @@ import pytest
 
 from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.image_ops import guided_filter
+from tempcons.compositing.strands import straightness
+from tempcons.compositing.tan import Tan
 from tempcons.faces.following import Follower, PersonChoice
 from tempcons.faces.hair import HairCrop
 from tempcons.faces.head_tracking import trained_parser
@@ -66,6 +68,31 @@ def test_a_head_at_the_edge_of_the_frame_is_dyed_without_an_error(tracked):
     layer = BLUE.fitted_to(head, RgbBuffer(frame))
     assert change(layer, frame[:, : int(head.quad.mean(0)[0])], head).any()
     assert not change(layer, frame[:8, :8], head).any()
+
+
+def test_only_grey_hair_is_covered(tracked):
+    frame, head = tracked[0]
+    cover = HairColour(parse_colour("brunette", "hair"), only_grey=True)
+    assert not change(cover.fitted_to(head, RgbBuffer(frame)), frame, head).any()
+    greying = change(HairColour(parse_colour("grey", "hair")).fitted_to(head, RgbBuffer(frame)), frame, head)
+    grey, is_hair = (frame + greying).astype(np.uint8), greying.mean(2) > 50
+    covering = change(cover.fitted_to(head, RgbBuffer(grey)), grey, head)
+    assert covering[is_hair].mean() < -0.5 * greying[is_hair].mean()
+
+
+def test_only_a_mass_of_parallel_strands_is_combed():
+    noise, mass = np.random.default_rng(0).normal(0, 20, (120, 120)).astype(np.float32), np.ones((120, 120), np.float32)
+    straight, curly, thin = cv2.blur(noise, (1, 25)), cv2.blur(noise, (3, 3)), mass * (np.arange(120) % 20 < 8)
+    assert straightness(straight, mass, 40) == 1
+    assert straightness(curly, mass, 40) == straightness(straight, thin, 40) == 0
+
+
+def test_a_tan_darkens_face_and_neck_and_leaves_the_background(tracked):
+    frame, head = tracked[0]
+    relative = change(Tan().fitted_to(head, RgbBuffer(frame)), frame, head).sum(2) / (frame.sum(2) + 1)
+    cheek, neck, wall = head.pose.to_image(np.array([[0.5, 0.5, 0], [0, 2.05, 0.7], [2.3, 0, 0]])).round().astype(int)
+    assert relative[cheek[1], cheek[0]] < -0.2 and relative[neck[1], neck[0]] < -0.15
+    assert abs(relative[wall[1], wall[0]]) < 0.01
 
 
 def test_the_guided_filter_moves_a_mask_onto_an_edge():

@@ -17,10 +17,11 @@ from tiny_family import quad_from_landmarks
 from tempcons.compositing.composite import composite
 from tempcons.compositing.layers import LayerSource, make_layer
 from tempcons.compositing.settings import LayerSpec
-from tempcons.compositing.styles.caricature import Warp, reshape
+from tempcons.compositing.styles.caricature import Caricature, Warp, reshape
 from tempcons.compositing.styles.finish import EYE, FINISHES
 from tempcons.compositing.styles.props import paint_ears
 from tempcons.editing.config import EditSource
+from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.parsing import MASK_PX, Masks
@@ -101,6 +102,40 @@ def test_a_paired_warp_enlarges_both_eyes():
         assert (result[half] < 64).sum() / (frame[half] < 64).sum() == pytest.approx(1.4**2, rel=0.2)
 
 
+def test_the_warped_mesh_lies_where_the_warp_takes_its_pixels():
+    head, frame = head_at(), np.zeros((SIDE, SIDE), np.float32)
+    caricature = Caricature(head.points, frame.shape, FINISHES["pixar"].warps)
+    x, y = head.points[33, :2]
+    spot = caricature.warp_image(np.exp(-((np.arange(SIDE) - x) ** 2 + (np.arange(SIDE)[:, None] - y) ** 2) / 2))
+    centre = [np.average(axis, weights=spot.clip(0)) for axis in np.indices(frame.shape)[::-1]]
+    assert np.hypot(*(centre - head.points[33, :2])) > 3
+    np.testing.assert_allclose(caricature.warped_mesh()[33, :2], centre, atol=0.5)
+
+
+def eye_whites(head: Head, iris_offset: int = 0) -> np.ndarray:
+    """Return the mask of the whites of a Pixar character's eyes, on a face whose irises are offset by some px."""
+    frame = np.full_like(GREY, (150, 110, 90))
+    for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE):
+        centre = np.rint(head.points[eye, :2].mean(0) + np.array([iris_offset, 0])).astype(int).tolist()
+        cv2.circle(frame, centre, 3, (30, 20, 20), -1)
+    return FINISHES["pixar"].finish_head(frame, head, 1.0)[..., 2] > 150
+
+
+def test_a_character_looks_where_the_person_looks():
+    left, right = (np.nonzero(eye_whites(head_at(), offset))[1].mean() for offset in (-3, 3))
+    assert left > SIDE / 2 + 2 and right < SIDE / 2 - 2  # the whites show on the other side
+
+
+def test_a_character_blinks_with_the_person_and_an_occluder_hides_its_eyes():
+    head = head_at()
+    shut = head.points.copy()
+    for upper, lower in map(mesh.opposite_points, (mesh.LEFT_EYE, mesh.RIGHT_EYE)):
+        shut[upper] = shut[lower]
+    assert eye_whites(head).sum() > 100
+    assert not eye_whites(replace(head, points=shut)).any()
+    assert not eye_whites(replace(head, masks=head.masks._replace(occluder=head.masks.face))).any()
+
+
 def test_ears_stand_beside_the_face_and_the_head_hides_the_far_one():
     frontal, turned = painted("elf", head_at()), painted("elf", head_at(yaw=55))
     assert not frontal[:, SIDE // 2 - SCALE // 2 : SIDE // 2 + SCALE // 2].any()
@@ -147,8 +182,8 @@ def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
 
 
 def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
-    spec, nose = LayerSpec("replacement", "out", finish="pixar"), (SIDE // 2 + SCALE // 2, SIDE // 2)
-    frames, filtered = styled_clip(spec, Span()), FINISHES["pixar"].filter_frame(GREY, 256, 1.0)[0, 0]
+    spec, nose = LayerSpec("replacement", "out", finish="elf"), (SIDE // 2 + SCALE // 2, SIDE // 2)
+    frames, filtered = styled_clip(spec, Span()), FINISHES["elf"].filter_frame(GREY, 256, 1.0)[0, 0]
     first, faceless, last = (frame.astype(int) for frame in frames.stream())
     np.testing.assert_allclose(
         [first[nose], faceless[nose], last[nose]] - filtered.astype(int), [[-100] * 3, [0] * 3, [100] * 3], atol=15

@@ -29,7 +29,7 @@ def write_assets(folder: Path) -> Path:
     for name in ("flow.safetensors", "template.safetensors"):
         (folder / name).symlink_to(assets.ASSETS / name)
     all_face = {name: torch.zeros_like(value) for name, value in HeadParser().state_dict().items()}
-    save_asset(folder / "parser.safetensors", all_face | {"output.bias": torch.tensor([9.0, -9, -9, -9])}, "parser", {})
+    save_asset(folder / "parser.safetensors", all_face | {"output.bias": torch.tensor([9.0] + 6 * [-9])}, "parser", {})
     generator = tiny_mobile()
     settings = {"levels": (2, 2, 4), "style_dim": STYLE_DIM, "rank": 8}
     with torch.random.fork_rng(devices=[]):

@@ -5,9 +5,9 @@ import numpy as np
 import torch
 from videos import demo_clip
 
-from tempcons.faces.parsing import MASK_PX, load_parser, parse
+from tempcons.faces.parsing import MASK_PX, WideMasks, load_parser, parse
 from tempcons.frames import to_images
-from tempcons.networks.head_parser import HeadParser
+from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.video.read import probe, read_pyav
 from tempcons.weights.assets import load_asset
 
@@ -19,4 +19,6 @@ def test_both_give_the_same_masks():
     module.load_state_dict(load_asset("parser").tensors)
     expected = module(to_images(crop))[0].sigmoid().permute(1, 2, 0).numpy()
     assert expected[..., 0].max() > 0.9
-    np.testing.assert_allclose(parse(load_parser(), crop), expected, atol=1e-3)
+    np.testing.assert_allclose(parse(load_parser(classes=len(CLASSES)), crop), expected, atol=1e-3)
+    np.testing.assert_allclose(parse(load_parser(), crop), expected[..., :4], atol=1e-3)
+    assert WideMasks._fields == CLASSES

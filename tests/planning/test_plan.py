@@ -13,12 +13,16 @@ from tiny_family import FACE
 from tempcons.planning.plan import plan_layers
 
 
-def plan(*settings, worn=(False, False, False)):
+def planned(*settings, worn=(False, False, False)):
     family, config = small_family(), parsed(*settings)
     aligned = small_clip(family)[1]
     geometry = geometry_of(replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids))), worn=worn)
     probe = SimpleNamespace(geometry=geometry, family=family, spares_eyes=lambda _: True)
-    return [(layer.edit.name, layer.spec.kind) for layer in plan_layers(config.edit, config.stitch, probe)]
+    return plan_layers(config.edit, config.stitch, probe)
+
+
+def plan(*settings, **options):
+    return [(layer.edit.name, layer.spec.kind) for layer in planned(*settings, **options)]
 
 
 @pytest.mark.parametrize(
@@ -36,6 +40,17 @@ def plan(*settings, worn=(False, False, False)):
 )
 def test_a_stack_composes_the_layers_of_its_edits(stack, layers):
     assert plan("edit=stack", f"edit.stack=[{stack}]") == layers
+
+
+def test_skin_is_retouched_under_a_surface_and_what_moves_it_comes_last():
+    layers = planned("edit=stack", "edit.stack=[sad,freckles,younger]")
+    kinds = [layer.spec.retouch.kind if layer.spec.retouch else layer.spec.kind for layer in layers]
+    assert kinds == ["cover_grey", "wrinkles", "surface", "freckles", "lift", "sad"]
+
+
+@pytest.mark.parametrize(("text", "spares"), [("an open mouth", "upper_face"), ("earrings", "face"), ("bangs", "face")])
+def test_a_replacement_spares_what_its_prompt_does_not_name(text, spares):
+    assert [layer.spec.spares for layer in planned("edit=words", f"edit.target={text}")] == [spares]
 
 
 def test_worn_glasses_are_removed_before_new_ones_are_added():

@@ -4,7 +4,7 @@ import pytest
 
 from tempcons.errors import ConfigError
 from tempcons.planning.prompts import NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
-from tempcons.settings.retouch import Retouch, retouch_for_prompt
+from tempcons.settings.retouch import Retouch, retouches_for_prompt
 from tempcons.settings.surface import SurfaceConfig
 
 
@@ -23,7 +23,25 @@ from tempcons.settings.surface import SurfaceConfig
     ],
 )
 def test_a_colour_of_hair_or_lips_needs_no_generator(text, retouch):
-    assert retouch_for_prompt(text) == retouch
+    assert retouches_for_prompt(text) == ((retouch,) if retouch else ())
+
+
+@pytest.mark.parametrize(
+    ("text", "kinds"),
+    [
+        ("a woman with heavy make-up", ["eye_makeup", "blush", "lipstick"]),
+        ("add freckles", ["freckles"]),
+        ("make him look sad", ["sad"]),
+        ("a chubby face", ["chubby"]),
+        ("close her eyes", ["closed_eyes"]),
+        ("a tanned person", ["tan"]),
+        ("a sad clown", []),
+        ("thin lips", []),
+        ("freckles and curly hair", []),
+    ],
+)
+def test_a_retouch_takes_a_prompt_only_if_it_does_all_that_is_asked(text, kinds):
+    assert [retouch.kind for retouch in retouches_for_prompt(text)] == kinds
 
 
 def test_a_retouch_refuses_an_unknown_colour():
@@ -38,7 +56,7 @@ def test_a_retouch_refuses_an_unknown_colour():
         ("facial hair", "beard", True),
         ("eye shadow", "eyes", True),
         ("thick eyebrows and full lips", "face", True),
-        ("a tanned person", "face", False),
+        ("pale skin", "face", False),
     ],
 )
 def test_a_surface_stays_in_the_region_that_its_prompt_names(text, region, keep_tone):

@@ -23,8 +23,8 @@ NAMED = {
     "get rid of the facial hair; remove the moustache; no beard or mustache",
     "beard": "bearded; give him a beard",
     "smile": "Smile; smiling; make her smile",
-    "younger": "young; make me look younger; less old; de-age",
-    "surprised": "surprise",
+    "younger": "young; make me look younger; less old; de-age; a young person; 30 years younger",
+    "surprised": "surprise; a surprised face",
 }
 
 
@@ -55,8 +55,16 @@ def test_other_negations_become_a_stack(text, expected):
 
 
 @pytest.mark.parametrize(
+    ("text", "part"), [("15 years older", ("older", 0.5)), ("make her 45 years younger", ("younger", 1.5))]
+)
+def test_years_set_the_strength_of_age(text, part):
+    assert [(part.name, part.strength) for part in compose(f"edit={text}").edit.parts] == [part]
+
+
+@pytest.mark.parametrize(
     "text",
     [
+        "an old man",
         "a person with glasses",
         "dark glasses",
         "a big nose",

@@ -7,11 +7,17 @@ from functools import partial
 import cv2
 import numpy as np
 
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.styles import frame_filters
-from tempcons.compositing.styles.caricature import Warp, reshape
-from tempcons.compositing.styles.props import paint_ears, paint_tiara
+from tempcons.compositing.styles.caricature import Caricature, Warp
+from tempcons.compositing.styles.cartoon_eyes import EyeStyle, measure_eyes, paint_eyes
+from tempcons.compositing.styles.cartoon_skin import paint_skin
+from tempcons.compositing.styles.props import paint_ears, paint_jewellery
 from tempcons.compositing.styles.wounds import paint_wounds
+from tempcons.compositing.surface import OCCLUSION_RAMP, visible_skin
+from tempcons.faces.crop import crop_to_source
 from tempcons.faces.head import Head
+from tempcons.faces.parsing import MASK_PX
 
 Filter = Callable[[np.ndarray, float], np.ndarray]
 """See :mod:`.frame_filters`."""
@@ -22,8 +28,8 @@ LEAST_UNIT = 0.7  # px; finer lines and strokes would alias
 MOST_RESHAPE = 1.5  # strength beyond which the warps would fold over
 
 # Points of the mesh; those of pairs are on the image's left.
-EYE, BROW, BROW_END, NOSE, MOUTH, JAW, CHIN, FOREHEAD = (
-    [33, 133, 159, 145], [105], [70], [4, 98, 327], [13, 14, 61, 291], [172, 136], [152], [10],
+EYE, BROW, BROW_END, NOSE, NOSE_TIP, JAW, CHIN, FOREHEAD, TEMPLE = (
+    [33, 133, 159, 145], [105], [70], [4, 98, 327], [4], [172, 136], [152], [10], [234],
 )  # fmt: skip
 
 
@@ -35,6 +41,7 @@ class Finish:
     texture: Filter | None = None  # too fine for the generator, so it is applied to the face as well
     prop: Callable[[np.ndarray, Head, np.ndarray, float], None] | None = None
     warps: tuple[Warp, ...] = ()
+    eyes: EyeStyle | None = None  # rendered after the warps
     sharpening: float = 0.8  # of the face, whose lines the generator renders softer than its targets have them
 
     def filter_frame(self, frame: np.ndarray, crop_px: float, strength: float) -> np.ndarray:
@@ -51,11 +58,23 @@ class Finish:
 
     def finish_head(self, frame: np.ndarray, head: Head, strength: float) -> np.ndarray:
         """Return a frame with the style's prop and proportions on a head."""
-        if self.prop is not None and strength > 0:
+        if strength <= 0:
+            return frame
+        eyes = measure_eyes(frame, head) if self.eyes else None
+        if self.eyes:
+            frame = paint_skin(frame, head, min(strength, 1.0))
+        if self.prop is not None:
             frame, skin = frame.copy(), self.filter(np.full((8, 8, 3), head.light / 255, np.float32), 1.0)[0, 0]
             self.prop(frame, head, 255 * skin, min(strength, 1.0))
-        if self.warps and strength > 0:
-            frame = reshape(frame, head.points, self.warps, min(strength, MOST_RESHAPE))
+        if not self.warps:
+            return frame
+        caricature = Caricature(head.points, frame.shape, self.warps, min(strength, MOST_RESHAPE))
+        frame = caricature.warp_image(frame)
+        if self.eyes and eyes:
+            visible = visible_skin(head.masks) * (1 - ramp(head.masks.glasses, OCCLUSION_RAMP))
+            opacity = cv2.convertScaleAbs(visible, alpha=255 * min(strength, 1.0))
+            opacity = cv2.warpAffine(opacity, crop_to_source(head.quad, MASK_PX), frame.shape[1::-1])
+            paint_eyes(frame, head, caricature.warped_mesh(), eyes, self.eyes, caricature.warp_image(opacity))
         return frame
 
 
@@ -70,18 +89,24 @@ FINISHES = {
     "sketch": Finish(frame_filters.pencil, texture=frame_filters.hatch, sharpening=1.3),
     "pixar": Finish(
         frame_filters.animated_film,
+        texture=frame_filters.streamline,
+        eyes=EyeStyle(0.88, 0.63, 0.06, 0.04, (1.0, 0.95, 0.95), 1.35),
         warps=(
             Warp(EYE, (0.46, 0.44), zoom=(1.25, 1.55), paired=True),
             Warp(BROW, (0.5, 0.3), shift=(0, -0.07), paired=True),
-            Warp(NOSE, (0.42, 0.35), zoom=(1.05, 1.0), shift=(0, -0.03)),
-            Warp(CHIN, (1.0, 0.6), zoom=(0.88, 1), shift=(0, -0.16)),
-            Warp(FOREHEAD, (1.9, 1.5), zoom=(1.14, 1.08)),
+            Warp(NOSE, (0.5, 0.4), zoom=(0.8, 0.9), shift=(0, -0.03)),
+            Warp(NOSE_TIP, (0.2, 0.2), zoom=(1.3, 1.25), shift=(0, -0.01)),
+            Warp(TEMPLE, (0.4, 0.6), shift=(0.04, 0), paired=True),
+            Warp(CHIN, (1.7, 0.55), zoom=(0.88, 1), shift=(0, -0.1)),
+            Warp(FOREHEAD, (1.9, 1.5), zoom=(1.17, 1.18)),
             Warp(NOSE, (2.6, 3.0), zoom=(1.1, 1.06)),
         ),
     ),
     "princess": Finish(
         frame_filters.fairy_tale,
-        prop=paint_tiara,
+        prop=paint_jewellery,
+        texture=frame_filters.streamline,
+        eyes=EyeStyle(0.68, 0.42, 0.17, 0.3, (0.92, 0.7, 0.98), 0.75),
         warps=(
             Warp(EYE, (0.46, 0.4), zoom=(1.25, 1.45), slant=0.08, paired=True),
             Warp(BROW, (0.45, 0.28), shift=(0, -0.07), paired=True),

@@ -12,6 +12,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import blur, ramp
+from tempcons.compositing.strands import blur_along
 
 LUMA = np.array([0.299, 0.587, 0.114], np.float32)
 GRAPHITE, PAPER = np.array([0.10, 0.10, 0.11], np.float32), np.array([0.98, 0.97, 0.945], np.float32)
@@ -43,6 +44,19 @@ def sculpt(image: np.ndarray, unit: float) -> np.ndarray:
     brightness = luma(clean) + BLACK_LEVEL
     relief = np.tanh(3 * (brightness / blur(brightness, 12 * unit) - 1))
     return clean * cv2.merge([1 + 0.13 * relief] * 3)
+
+
+def streamline(image: np.ndarray, unit: float) -> np.ndarray:
+    """Smooth an image along its edges and sharpen it across them: hair forms locks, and outlines become clean curves.
+
+    Source: Kyprianidis and Kang, "Image and Video Abstraction by Coherence-Enhancing Filtering", 2011.
+    """
+    x, y = (cv2.Sobel(blur(luma(image), unit), cv2.CV_32F, *order) for order in ((1, 0), (0, 1)))
+    cos, sin, energy = cv2.split(blur(cv2.merge([x * x - y * y, 2 * x * y, x * x + y * y]), 4 * unit))
+    across, coherence = np.arctan2(sin, cos) / 2, np.sqrt(np.hypot(cos, sin) / (energy + 1e-5))  # 0 at corners
+    smooth = blur_along(image, cv2.merge([-np.sin(across) * coherence, np.cos(across) * coherence]), 14 * unit, 3)
+    smooth = blur(smooth, 0.8 * unit)
+    return smooth + 0.07 * np.tanh((smooth - blur(smooth, 2.5 * unit)) / 0.07)  # limited, so that edges get no halo
 
 
 def grade(image: np.ndarray, saturation: float, gamma: float, tint: tuple[float, float, float]) -> np.ndarray:

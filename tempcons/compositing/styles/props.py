@@ -1,4 +1,4 @@
-"""Pointed ears and a tiara: textured sheets that are fixed to the head in 3D.
+"""Pointed ears, a tiara and sparkles: textured sheets that are fixed to the head in 3D.
 
 Lengths are eye distances in head coordinates (:mod:`tempcons.faces.pose`). Textures are drawn here, as RGBA float32
 with premultiplied alpha.
@@ -24,6 +24,7 @@ EAR_OFFSET = np.array([0, 0.06, 0.2])  # the mesh ends in front of the ear
 EAR_AXIS, EAR_HEIGHT = np.array([0.62, 0, 0.55]), 0.9  # an ear points outwards and back
 TIARA_BOX = np.array([[-1.25, -0.95], [1.25, 0.15]])  # along the band, and down from it
 TIARA_RADIUS, TIARA_FRONT = 1.05, np.array([0, -1.3, 0.05])
+SPARKLE_BOX, SPARKLE_DEPTH, SPARKLES = np.array([[-2.4, -2.4], [2.4, 2.4]]), 0.7, 70
 GOLD, RUBY, PEARL = (1.0, 0.76, 0.25), (0.95, 0.15, 0.5), (0.85, 0.93, 1.0)
 
 
@@ -38,14 +39,16 @@ def paint_ears(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -
         _paint_sheet(frame, head, texture, sheet, amount, turned_away)
 
 
-def paint_tiara(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -> None:
-    """Paint a tiara onto a frame (H, W, 3) uint8, in place; it is dimmer where the ``skin`` (3,) is lit dimly."""
+def paint_jewellery(frame: np.ndarray, head: Head, skin: np.ndarray, amount: float) -> None:
+    """Paint a tiara and sparkles onto a frame (H, W, 3) uint8, in place; a dim ``skin`` (3,) dims them."""
     along, down = np.meshgrid(np.linspace(TIARA_BOX[0, 0], TIARA_BOX[1, 0], 17), TIARA_BOX[:, 1])
     angle = along / TIARA_RADIUS
     depth = TIARA_RADIUS * (1 - np.cos(angle))
     sheet = TIARA_FRONT + np.dstack([TIARA_RADIUS * np.sin(angle), down + 0.3 * depth, depth])
     exposure = min(255.0, 160 + 0.6 * skin.max())
-    _paint_sheet(frame, head, _tiara_texture() * np.array([*[exposure] * 3, 1], np.float32), sheet, amount)
+    light, halo = np.array([*[exposure] * 3, 1], np.float32), np.meshgrid(*SPARKLE_BOX.T, SPARKLE_DEPTH)
+    _paint_sheet(frame, head, _sparkle_texture() * light, np.concatenate(halo, axis=2), amount, 1.0)
+    _paint_sheet(frame, head, _tiara_texture() * light, sheet, amount)
 
 
 def _paint_sheet(
@@ -150,3 +153,20 @@ def _tiara_texture() -> np.ndarray:
         shaded = ((0.3 + 0.75 * light) * colour + 0.7 * light**30).clip(0, 1)
         texture += mask[..., None] * (np.dstack([shaded, np.ones_like(mask)]) - texture)
     return texture
+
+
+@cache
+def _sparkle_texture() -> np.ndarray:
+    """Draw four-pointed stars in a ring around the head."""
+    random, side = np.random.default_rng(0), 720
+    axis, alpha = (
+        np.linspace(SPARKLE_BOX[0, 0], SPARKLE_BOX[1, 0], side, dtype=np.float32),
+        np.zeros((side, side), np.float32),
+    )
+    for number in range(SPARKLES):
+        angle, radius = 2.4 * number, random.uniform(1.45, 2.1)  # the golden angle spreads them evenly
+        size = 0.025 + 0.14 * random.random() ** 3
+        x, y = np.abs(axis - radius * np.cos(angle)) / size, np.abs(axis[:, None] - radius * np.sin(angle)) / size
+        alpha += (1.5 - np.sqrt(x) - np.sqrt(y)).clip(0) ** 2 * 2.5 + 0.3 * np.exp(-(x**2)) * np.exp(-(y**2))
+    alpha = alpha.clip(0, 1)
+    return np.dstack([alpha, alpha * (0.82 + 0.18 * alpha), alpha * (0.55 + 0.4 * alpha), alpha])

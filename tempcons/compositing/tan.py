@@ -1,0 +1,55 @@
+"""A tan on the face, ears and neck alike. Lengths are eye distances."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, guided_filter, is_monochrome, ramp
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.raster import fill_polygon
+from tempcons.faces.wide_crop import WideCrop
+from tempcons.video.buffer import FrameBuffer
+
+ABSORPTION = np.array([0.17, 0.3, 0.44], np.float32)  # log intensity of red, green and blue that melanin takes
+MATTE_RADIUS, MATTE_EPS = 0.08, 60.0  # of the guided filter; the second in squared intensity
+BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
+
+
+@dataclass(frozen=True)
+class Tan:
+    """Darkens and warms all bare skin near a head."""
+
+    strength: float = 1.0
+    has_colour: bool = True  # false in monochrome video
+
+    def scaled(self, strength: float) -> Tan:
+        """Multiply the strength."""
+        return Tan(strength * self.strength, self.has_colour)
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Tan:
+        """Adapt the tan to a scene: in monochrome video it only darkens."""
+        return Tan(self.strength, not is_monochrome(WideCrop.from_frame(head, frame).pixels))
+
+    def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Tan the skin around a head in its frame; ``amount`` in [0, 1] fades the tan."""
+        crop, scale = WideCrop.from_frame(head, frame), head.pose.scale
+        view = Viewport.around(crop.quad, frame.size).coarse(scale)
+        if min(view.grid) < 4:
+            return
+        before, unit = frame.read(view.slices), scale / view.step
+        source = before.astype(np.float32)
+        to_edge = ramp(0.5 - np.abs(np.linspace(-0.5, 0.5, len(crop.pixels), dtype=np.float32)), (0, BORDER))
+        skin = view.from_crop(ramp(crop.masks.face + crop.masks.skin, (0.15, 0.6)), crop.quad)
+        slopes, offset = guided_filter(view.downsample(source), skin, MATTE_RADIUS * unit, MATTE_EPS)
+        alpha = ramp(cv2.transform(source * view.upsample(slopes), np.ones((1, 3))) + view.upsample(offset), (0.1, 0.8))
+        openings = np.max([fill_polygon(view.local(head.points[contour]), view.grid) for contour in mesh.OPENINGS], 0)
+        alpha *= view.upsample(
+            (1 - blur(openings, 0.015 * unit)) * view.from_crop(np.outer(to_edge, to_edge), crop.quad)
+        )
+        absorption = amount * self.strength * (ABSORPTION if self.has_colour else np.full(3, ABSORPTION.mean()))
+        frame.write(view.slices, before, cv2.convertScaleAbs(source * np.exp(-alpha[..., None] * absorption)))

@@ -1,0 +1,101 @@
+"""Wrinkle removal, closed eyes, make-up and face shapes, on a flat face whose parts are known."""
+
+from dataclasses import replace
+from typing import get_args
+
+import cv2
+import numpy as np
+import pytest
+from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
+
+from tempcons.compositing.eyelids import ClosedEyes
+from tempcons.compositing.retouch import mesh_layer_for
+from tempcons.compositing.wrinkles import WrinkleRemoval
+from tempcons.faces import mesh
+from tempcons.faces.raster import fill_polygon
+from tempcons.filters.stored_layers import decode_layer, encode_layer
+from tempcons.settings.retouch import Retouch, RetouchKind
+
+SKINS = pytest.mark.parametrize("skin", [LIGHT_SKIN, DARK_SKIN], ids=["light", "dark"])
+# The scalp's background goes with a replacement, which is never stored.
+STORED = [kind for kind in get_args(RetouchKind) if kind != "scalp"]
+FOREHEAD = 151  # a mesh point
+
+
+def with_eyes(head, image):
+    for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE):
+        image += fill_polygon(head.points[eye], SIZE)[..., None] * (245 - image)
+    return image
+
+
+@pytest.mark.parametrize("kind", STORED)
+def test_a_retouch_survives_a_filter_file(kind):
+    layer, (head, image) = mesh_layer_for(Retouch(kind, 0.8)), face()
+    decoded = decode_layer(*encode_layer(layer))
+    assert type(decoded) is type(layer) and getattr(decoded, "only_grey", False) == (kind == "cover_grey")
+    np.testing.assert_allclose(painted(decoded, head, noisy(image)), painted(layer, head, noisy(image)), atol=2)
+
+
+@pytest.mark.parametrize("kind", STORED)
+@pytest.mark.parametrize("shift", [(-150, -140), (-2000, 0)], ids=["corner", "outside"])
+def test_a_head_at_or_beyond_the_edge_leaves_the_far_corner(kind, shift):
+    head, image = face()
+    moved = replace(head, points=head.points + np.append(shift, 0), quad=head.quad + shift)
+    np.testing.assert_allclose(painted(mesh_layer_for(Retouch(kind)), moved, image)[-1, -1], image[-1, -1], atol=1)
+
+
+@SKINS
+def test_a_crease_goes_and_pores_tone_and_jewellery_stay(skin):
+    head, image = face(skin)
+    rows, columns = near(head, CHEEK, 14)
+    crease, stud = np.s_[rows, columns.start + 13 : columns.start + 17], near(head, FOREHEAD, 3)
+    image[crease] *= [0.65, 0.58, 0.56]
+    image[stud] = 250, 215, 60
+    image = noisy(image, 0.015 * skin.mean())
+    result, plain = painted(WrinkleRemoval(may_have_beard=False), head, image), near(head, 280, 6)
+    np.testing.assert_allclose(result[crease].mean((0, 1)), skin, rtol=0.08)
+    np.testing.assert_allclose(result[stud], image[stud], atol=6)
+    np.testing.assert_allclose(result[plain].mean((0, 1)), skin, atol=2)
+    assert result[plain][..., 1].std() > 0.6 * image[plain][..., 1].std()
+
+
+def test_wrinkle_removal_leaves_a_grey_beard():
+    head, image = face()
+    beard = near(head, CHIN, 16)
+    image[beard] = noisy(np.full_like(image, 150), 25)[beard]
+    result = painted(WrinkleRemoval(), head, image)
+    assert result[near(head, CHIN, 8)][..., 1].std() > 20
+
+
+@SKINS
+def test_closed_eyes_hide_the_whites_behind_lids_of_the_persons_own_tone(skin):
+    head, image = face(skin)
+    image = with_eyes(head, image)
+    whites = [(painted(ClosedEyes(), head, image, amount)[..., 2] > 220)[:200, 30:].sum() for amount in (0, 0.4, 1)]
+    assert whites[0] > 1.5 * whites[1] > 0 == whites[2]
+    result = painted(ClosedEyes(), head, image)
+    np.testing.assert_allclose(result[near(head, 159)].mean((0, 1)), skin, rtol=0.1)
+    np.testing.assert_allclose(result[220:], image[220:], atol=0.5)
+
+
+@SKINS
+@pytest.mark.parametrize(("kind", "point"), [("eye_makeup", 29), ("blush", CHEEK), ("freckles", 101), ("brows", 105)])
+def test_make_up_shows_in_its_place_and_leaves_chin_and_eyes(kind, point, skin):
+    head, image = face(skin)
+    image = with_eyes(head, image)
+    change = np.abs(painted(mesh_layer_for(Retouch(kind)), head, image) - image).max(2)
+    assert change[near(head, point, 5)].mean() > 0.05 * skin.mean()
+    assert change[near(head, CHIN, 10)].max() <= 1
+    inside = cv2.erode(fill_polygon(head.points[mesh.LEFT_EYE], SIZE), np.ones((7, 7))) == 1
+    assert change[inside].mean() < 10
+
+
+@SKINS
+def test_eye_colour_dyes_the_iris_where_it_is_and_leaves_pupil_and_sclera(skin):
+    head, image = face(skin)
+    image = with_eyes(head, image)
+    x, y = np.rint(head.points[mesh.LEFT_EYE, :2].mean(0)).astype(int) + np.array([4, 0])
+    cv2.circle(image, (int(x), int(y)), 9, (45, 30, 20), -1)
+    change = painted(mesh_layer_for(Retouch("eyes", colour="blue")), head, image) - image
+    assert change[y, x - 6, 2] > 40 and change[y, x + 6, 2] > 40
+    assert np.abs(change[y, x]).max() < 3 and np.abs(change[y, x - 13]).max() < 3
