@@ -87,6 +87,9 @@ def change_outside(region: str, person: Person, edited: Clip) -> float:
     hair, background = (
         cv2.warpAffine(mask, to_source, size[::-1]) for mask in (crop.masks.hair, crop.masks.background)
     )
+    if region == "hair":  # new hair or a hat covers some of the background
+        after = WideCrop.from_frame(head, RgbBuffer(edited.frames.take(0))).masks.background
+        background = np.minimum(background, cv2.warpAffine(after, to_source, size[::-1]))
     parts = {
         "upper face": silhouette(head.points[(height > -0.2) & (height < 0.45)], size) * (hair < 0.1),
         "lower face": silhouette(head.points[height > 0.6], size) * (hair < 0.1),

@@ -52,6 +52,7 @@ class HairModel:
     straightness: float  # see :func:`straightness`
     white: np.ndarray  # (3,) the colour of white, relative to the light on the face
     has_colour: bool  # false in monochrome video
+    uptake: float  # factor on the coats: how grey the hair is, if only grey hair is dyed
 
 
 @dataclass(frozen=True)
@@ -86,9 +87,9 @@ class HairColour:
         gains = np.minimum(np.array([SHADING_CONTRAST, STRAND_CONTRAST]) / contrasts, MAX_GAINS)
         brightness = float(np.median(shading[core]) - np.log(head.light.mean() + BLACK))
         white, has_colour = estimate_light(head, frame)
-        coats = self.coats * (_greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1)
-        model = HairModel(odds, brightness, gains.tolist(), straight, white, has_colour)
-        return replace(self, coats=coats, model=model) if coats else replace(self, model=None)
+        uptake = _greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1.0
+        model = HairModel(odds, brightness, gains.tolist(), straight, white, has_colour, uptake)
+        return replace(self, model=model if uptake else None)
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Dye the hair of a head in its frame; ``amount`` in [0, 1] fades the dye."""
@@ -110,7 +111,7 @@ class HairColour:
         shade = model.gains[0] * shading + model.gains[1] * strands + added - AMBIENT_OCCLUSION * _occlusion(head, view)
         colour = self.colour if model.has_colour else np.full(3, LUMA @ self.colour)
         dyed = _shade_pigment(colour, _black_body(model.white * head.light), shade)
-        opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * alpha
+        opacity = np.float32(amount * (1 - (1 - COVERAGE) ** (self.coats * model.uptake))) * alpha
         after = source + cv2.multiply(dyed - hair, cv2.merge([opacity] * 3))
         # Where the matte is too wide, the background would get a halo.
         after = np.clip(after, np.minimum(source, dyed), np.maximum(source, dyed))

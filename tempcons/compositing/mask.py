@@ -6,7 +6,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.detail import removed_stubble_mask
-from tempcons.compositing.image_ops import GRID, load_crop
+from tempcons.compositing.image_ops import GRID, blur, disc, load_crop, ramp
 from tempcons.compositing.regions import (
     Region,
     dilated,
@@ -20,12 +20,14 @@ from tempcons.compositing.regions import (
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.smoothing import channel_max
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.parsing import MASK_PX, background_mask
 from tempcons.frames import Frames, evenly_spaced
 
 OUTLINE_GRID = 128  # px; the face's outline is fitted at this size
 JAW_MARGIN = 0.03  # fraction of the crop's side
 MAX_JAW_CHANGE = 11.0  # mean change of intensity outside the jaw below which the surroundings count as unchanged
 MAX_JAW_CHANGE_SHAVED = 18.0  # the same when the edit removes a beard, which stuck out beyond the jaw
+PERSON_MARGIN = 5  # diameter in px of the parser's masks
 HAIR_TOLERANCE = 60.0  # largest difference in intensity from the hair's median colour
 SAMPLED_FRAMES = 5  # frames of a clip that the decisions about jaw and hair are based on
 LONG_HAIR_FRACTION = 0.4  # hair counts as long if this fraction of its colour change also appears next to the jaw
@@ -59,11 +61,23 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         opacity = blend_mask(geometry, outlines, "below hat" if keeps_hat else region, config, index, size)
         if spec.spares == "face":
             opacity = opacity * (1 - soften(region_mask(geometry, index, size, "features"), JAW_MARGIN))
+            opacity *= person_mask([geometry.aligned.frames, after], index, size)
         elif spec.spares == "upper_face":
             opacity = opacity * lower_face_mask(geometry, index, size)
         return opacity * (1 - occlusion_mask(geometry, index, size))
 
     return mask
+
+
+def person_mask(versions: Sequence[Frames], index: int, size: int) -> np.ndarray:
+    """Return a mask (S, S) of where any version of an aligned frame shows the person, with a soft margin.
+
+    Along with a hairstyle the generator changes the light on the background, which would show as a halo.
+    """
+    background = np.min(
+        [background_mask(load_crop(frames, index, MASK_PX).clip(0, 255).astype(np.uint8)) for frames in versions], 0
+    )
+    return cv2.resize(blur(cv2.dilate(1 - ramp(background, (0.5, 0.9)), disc(PERSON_MARGIN)), 1.0), (size, size))
 
 
 def blend_mask(

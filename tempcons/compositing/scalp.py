@@ -21,7 +21,7 @@ from tempcons.video.buffer import FrameBuffer
 SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])  # in head coordinates
 EARS_Y = -0.45, -0.05  # the filled area fades out towards the ears
 HAIR_MARGIN = 0.3  # around the source's hair, which the halo reaches
-EDGE = 0.012  # blur of the scalp's outline
+EDGE, RIM = 0.012, 0.2  # blur of the skull's outline, and how far inside it the scalp may end
 
 
 def _skull_points() -> np.ndarray:
@@ -64,8 +64,16 @@ class ScalpBackground:
         known = (hair < 0.01) & ~near_head & (above_ears > 0)
         if not known.any():
             return
-        background = fill_holes(view.downsample(before).astype(np.float32), known.astype(np.float32))
-        hole = blur(np.maximum(hair, near_head), 0.04 * unit) * above_ears * (1 - blur(skull, EDGE * unit + 0.3))
+        small = view.downsample(before).astype(np.float32)
+        background = fill_holes(small, known.astype(np.float32))
+        # The rendered scalp can be smaller than the skull. Around it lies what looks more like background than skin.
+        to_skin, to_background = (np.linalg.norm(small - colours, axis=2) for colours in (head.light, background))
+        is_background = ramp(to_skin / (to_skin + to_background + 1), (0.4, 0.6))
+        is_rim = view.from_crop(ramp(head.masks.hair, (0.1, 0.4)), head.quad) * (
+            1 - ramp(blur(skull, RIM * unit), (0.85, 1.0))
+        )
+        outside = np.maximum(1 - blur(skull, EDGE * unit + 0.3), is_background * is_rim)
+        hole = blur(np.maximum(hair, near_head), 0.04 * unit) * above_ears * outside
         opacity = view.upsample((amount * hole).astype(np.float32))[..., None]
         after = before + opacity * (view.upsample(background) - before)
         frame.write(view.slices, before, cv2.convertScaleAbs(after))

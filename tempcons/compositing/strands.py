@@ -98,9 +98,10 @@ def comb(
     energy = masked_blur(view.downsample(residual**2), weight**2, BLOCK_SIGMA * unit)
     is_signal = energy**2 / (energy**2 + BLOCK_CONTRAST**4)
     kept = is_signal * ramp(blur(hair, 0.03 * unit), (0.7, 1.0))  # the edge mixes with the background
-    noise = noise * (0.3 + 0.7 * directions[..., 1] ** 2)  # across the crown, the outline says little about the hair
-    added = amount * ADDED_STRANDS * (1 - 0.7 * is_signal) * camera_blur(noise, 0, head.velocity / view.step)
-    return intensity - amount * view.upsample(1 - kept) * residual, view.upsample(added)
+    # On the crown the outline runs across the strands, and combing along it would erase the parting.
+    combed = amount * ramp(np.abs(directions[..., 1]), (0.2, 0.8))
+    added = combed * ADDED_STRANDS * (1 - 0.7 * is_signal) * camera_blur(noise, 0, head.velocity / view.step)
+    return intensity - view.upsample(combed * (1 - kept)) * residual, view.upsample(added)
 
 
 @cache

@@ -8,15 +8,17 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import blur, guided_filter, is_monochrome, ramp
+from tempcons.compositing.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.faces.raster import fill_polygon
+from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.wide_crop import WideCrop
 from tempcons.video.buffer import FrameBuffer
 
 ABSORPTION = np.array([0.17, 0.3, 0.44], np.float32)  # log intensity of red, green and blue that melanin takes
 MATTE_RADIUS, MATTE_EPS = 0.08, 60.0  # of the guided filter; the second in squared intensity
+REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face
 BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
 
 
@@ -47,6 +49,13 @@ class Tan:
         skin = view.from_crop(ramp(crop.masks.face + crop.masks.skin, (0.15, 0.6)), crop.quad)
         slopes, offset = guided_filter(view.downsample(source), skin, MATTE_RADIUS * unit, MATTE_EPS)
         alpha = ramp(cv2.transform(source * view.upsample(slopes), np.ones((1, 3))) + view.upsample(offset), (0.1, 0.8))
+        if self.has_colour:  # the parser's skin is coarse, and a tan would show on a light wall next to it
+            redness = np.log((source[..., 0] + DARK) / (source[..., 1] + DARK))
+            is_red = ramp(
+                redness / max(np.log((head.light[0] + DARK) / (head.light[1] + DARK)), MIN_REDNESS), REDNESS_RAMP
+            )
+            face = view.upsample(blur(silhouette(view.local(head.points), view.grid), MATTE_RADIUS * unit))
+            alpha *= np.maximum(blur(is_red, 0.01 * scale), ramp(face, (0.6, 0.95)))
         openings = np.max([fill_polygon(view.local(head.points[contour]), view.grid) for contour in mesh.OPENINGS], 0)
         alpha *= view.upsample(
             (1 - blur(openings, 0.015 * unit)) * view.from_crop(np.outer(to_edge, to_edge), crop.quad)

@@ -13,6 +13,7 @@ import numpy as np
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.parsing import MASK_PX
+from tempcons.faces.raster import silhouette
 from tempcons.faces.wide_crop import HALF_SIDE, SIZE, WideCrop, area
 from tempcons.video.buffer import FrameBuffer
 
@@ -22,6 +23,7 @@ GAP = 17  # px between regions that still count as joined
 MIN_AREA = 0.25  # square eye distances of certain hair; with less the person is bald
 MIN_HEADWEAR_AREA = 1.3  # the parser is also unsure of a thin fringe of hair
 MIN_CONFIDENCE = 0.6  # mean probability of what is marked as hair
+BEARD = np.array([[x, y, z] for x in (-0.6, 0.6) for y in (1.2, 2.15) for z in (-0.1, 0.5)])  # in head coordinates
 BINS, RANGES = (16, 20, 20), ((-3.2, 1.6), (-0.8, 1.2), (-1.2, 0.8))  # of log brightness, red/green and blue/green
 BLACK = 10.0  # intensity that is added before a logarithm
 MAX_COLOUR_ODDS = 4.0  # limit of the colour's log odds
@@ -34,8 +36,9 @@ class HairCrop:
 
     quad: np.ndarray  # (4, 2) px of the frame
     probability: np.ndarray  # (SIZE, SIZE) float32; 0 outside the frame and where hair isn't connected to this head
-    other: np.ndarray  # (SIZE, SIZE) float32: the probability of face, skin or headwear
+    other: np.ndarray  # (SIZE, SIZE) float32: the probability of face, beard, skin or headwear
     headwear: np.ndarray  # (SIZE, SIZE) float32
+    background: np.ndarray  # (SIZE, SIZE) float32
     bins: np.ndarray  # (SIZE, SIZE) flat index of each pixel's colour in a histogram of ``BINS``
 
     @classmethod
@@ -51,10 +54,10 @@ class HairCrop:
         to_crop = source_to_crop(quad, SIZE)
         scalp, mouth = transform(to_crop, head.pose.to_image(np.array([[0, -0.7, 0.6], [0, 1.0, 0.6]]))[:, :2])
         headwear = masks.headwear * (np.arange(SIZE) < mouth[1])[:, None] * wide.in_frame  # not a collar
-        other = (masks.face + masks.skin + headwear**3).clip(0, 1)  # black hair looks a little like a cap
-        return cls(
-            quad, _connected_to(probability, masks.face, scalp), other, headwear, _colour_bins(wide.pixels, head.light)
-        )
+        beard = cv2.blur(silhouette(transform(to_crop, head.pose.to_image(BEARD)[:, :2]), (SIZE, SIZE)), (7, 7))
+        other = (masks.face + masks.skin + beard + headwear**3).clip(0, 1)  # black hair looks a little like a cap
+        probability = _connected_to(probability * (1 - beard), masks.face, scalp)
+        return cls(quad, probability, other, headwear, masks.background, _colour_bins(wide.pixels, head.light))
 
     @property
     def shows_hair(self) -> bool:
@@ -82,12 +85,14 @@ class HairCrop:
     def mask(self, colour_odds: np.ndarray) -> np.ndarray:
         """Return the probability of hair (SIZE, SIZE), given the parser and the person's :meth:`colour_odds`."""
         # The parser's hair ends early and has holes, so the colours decide in bands around it.
-        bands = [
+        narrow, wide = (
             prior * cv2.blur(cv2.dilate(self.probability, np.ones((width, width), np.uint8)), (width - 2, width - 2))
             for width, prior in BANDS
-        ]
+        )
         is_free = (1 - self.other) ** 2  # brows, shadows and hats often have the hair's colour
-        prior = np.maximum(self.probability, is_free * np.maximum(*bands)).clip(1e-4, 0.995)
+        prior = np.maximum(self.probability, is_free * np.maximum(narrow, wide * (1 - self.background))).clip(
+            1e-4, 0.995
+        )
         odds = prior / (1 - prior) * np.exp(colour_odds[self.bins])
         return odds / (1 + odds)
 

@@ -60,3 +60,8 @@ def parse(parser: LiteNetwork, crop: np.ndarray) -> np.ndarray:
     """Predict probabilities (MASK_PX, MASK_PX, C), ordered as in :class:`WideMasks`, for a uint8 crop."""
     normalise = np.column_stack([np.diag(1 / (255 * STD)), -MEAN / STD])
     return parser(cv2.transform(crop.astype(np.float32), normalise))[0]
+
+
+def background_mask(crop: np.ndarray) -> np.ndarray:
+    """Return the probability (MASK_PX, MASK_PX) of background in a uint8 head crop of that size."""
+    return WideMasks(*cv2.split(parse(load_parser(len(WideMasks._fields)), crop))).background
