@@ -17,10 +17,12 @@ from tempcons.compositing.regions import (
     snap_to_edges,
     soften,
 )
+from tempcons.compositing.scalp import above_ears
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.smoothing import channel_max
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.parsing import MASK_PX, background_mask
+from tempcons.faces.template import load_template
 from tempcons.frames import Frames, evenly_spaced
 
 OUTLINE_GRID = 128  # px; the face's outline is fitted at this size
@@ -48,7 +50,7 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         if (
             spec.domain == "in"
             and region == "head"
-            and spec.spares != "face"
+            and spec.spares not in ("face", "face_and_ears")
             and recolours_long_hair(geometry, before, after)
         ):
             region = "face"
@@ -59,10 +61,12 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         # The generator would turn a hat into hair.
         keeps_hat = spec.domain == "in" and (config.region, region) == ("face", "head") and geometry.wears(index, "hat")
         opacity = blend_mask(geometry, outlines, "below hat" if keeps_hat else region, config, index, size)
-        if spec.spares == "face":
+        if spec.spares in ("face", "face_and_ears"):
             opacity = opacity * (1 - soften(region_mask(geometry, index, size, "features"), JAW_MARGIN))
             opacity *= person_mask([geometry.aligned.frames, after], index, size)
-        elif spec.spares == "upper_face":
+        if spec.spares == "face_and_ears":
+            opacity *= above_ears(load_template().pose_of(geometry.in_crop(index, size)), (size, size))
+        if spec.spares == "upper_face":
             opacity = opacity * lower_face_mask(geometry, index, size)
         return opacity * (1 - occlusion_mask(geometry, index, size))
 

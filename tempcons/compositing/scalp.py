@@ -1,7 +1,7 @@
-"""The background around a head that an edit has made bald.
+"""The scalp and background of a head that an edit has made bald.
 
 The generator renders a good scalp, but leaves a halo and tufts where the hair stood beyond its crop or its inversion.
-This layer fills that area from the surrounding background. Lengths are eye distances.
+This layer fills them from the surrounding background and skin. Lengths are eye distances.
 """
 
 from __future__ import annotations
@@ -11,16 +11,20 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, fill_holes, ramp
+from tempcons.compositing.image_ops import blur, disc, fill_holes, pixel_grid, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
+from tempcons.faces.head_tracking import HeadImage
 from tempcons.faces.parsing import MASK_PX
+from tempcons.faces.pose import Pose
 from tempcons.faces.raster import silhouette
+from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
 SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])  # in head coordinates
 EARS_Y = -0.45, -0.05  # the filled area fades out towards the ears
 HAIR_MARGIN = 0.3  # around the source's hair, which the halo reaches
+STUBBLE_FEATHER = 0.05  # blur of the skin that covers remaining hair
 EDGE, RIM = 0.012, 0.2  # blur of the skull's outline, and how far inside it the scalp may end
 
 
@@ -34,46 +38,61 @@ def _skull_points() -> np.ndarray:
 SKULL = _skull_points()
 
 
+def above_ears(pose: Pose, size: tuple[int, int]) -> np.ndarray:
+    """Return a mask (H, W) that falls from 1 to 0 at the top of the ears, for a pose in its pixels."""
+    down = pose.rotation[:2, 1] / pose.scale
+    return 1 - ramp((pixel_grid(size) - pose.translation[:2]) @ down, EARS_Y).astype(np.float32)
+
+
 @dataclass(frozen=True)
 class ScalpBackground:
-    """Replaces what is left of the source's hair, above the ears and outside the skull, with background."""
+    """Replaces what is left of the source's hair above the ears: outside the skull by background, inside by skin."""
+
+    hair_colour: np.ndarray | None = None  # (3,) relative to the light on the face; None until it is fitted
 
     def scaled(self, strength: float) -> ScalpBackground:
         """Return the layer unchanged."""
         return self
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> ScalpBackground:
-        """Return the layer unchanged: everything is measured per frame."""
-        return self
+        """Measure the colour of the hair in a frame of the source."""
+        crop = HeadImage.around(frame, head.points).mask_crop(head.quad)
+        return ScalpBackground(np.average(crop, (0, 1), head.masks.hair**8 + 1e-12) / head.light)
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
-        """Clean the background around a head in its frame, with opacity ``amount`` in [0, 1]."""
+        """Clean the scalp and the background around a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale = head.pose.scale
         view = Viewport.around(head.quad, frame.size, 2 * HAIR_MARGIN * scale).coarse(scale)
         if min(view.grid) < 8:
             return
-        before, unit = frame.read(view.slices), scale / view.step
-        margin = disc(2 * round(HAIR_MARGIN * MASK_PX / 4) + 1)
-        hair = view.from_crop(cv2.dilate(ramp(head.masks.hair, (0.1, 0.4)), margin), head.quad)
-        outline = np.concatenate([head.pose.to_image(SKULL), head.points])
-        skull = silhouette(view.local(outline), view.grid)
-        rows, columns = np.indices(view.grid, np.float32)
-        origin, down = view.local(head.pose.translation[None])[0], head.pose.rotation[:2, 1] / unit
-        above_ears = 1 - ramp(((columns - origin[0]) * down[0] + (rows - origin[1]) * down[1]), EARS_Y)
-        near_head = blur(skull, HAIR_MARGIN * unit / 2) > 0.02
-        known = (hair < 0.01) & ~near_head & (above_ears > 0)
+        before, unit, points = frame.read(view.slices), scale / view.step, view.local(head.points)
+        small, had_hair = view.downsample(before).astype(np.float32), ramp(head.masks.hair, (0.1, 0.4))
+        hair = view.from_crop(cv2.dilate(had_hair, disc(2 * round(HAIR_MARGIN * MASK_PX / 4) + 1)), head.quad)
+        had_hair = view.from_crop(had_hair, head.quad)
+        skull = silhouette(np.concatenate([view.local(head.pose.to_image(SKULL)), points]), view.grid)
+        upper, near_head = (
+            above_ears(load_template().pose_of(points), view.grid),
+            blur(skull, HAIR_MARGIN * unit / 2) > 0.02,
+        )
+        known = (hair < 0.01) & ~near_head & (upper > 0)
         if not known.any():
             return
-        small = view.downsample(before).astype(np.float32)
         background = fill_holes(small, known.astype(np.float32))
         # The rendered scalp can be smaller than the skull. Around it lies what looks more like background than skin.
-        to_skin, to_background = (np.linalg.norm(small - colours, axis=2) for colours in (head.light, background))
-        is_background = ramp(to_skin / (to_skin + to_background + 1), (0.4, 0.6))
-        is_rim = view.from_crop(ramp(head.masks.hair, (0.1, 0.4)), head.quad) * (
-            1 - ramp(blur(skull, RIM * unit), (0.85, 1.0))
-        )
-        outside = np.maximum(1 - blur(skull, EDGE * unit + 0.3), is_background * is_rim)
-        hole = blur(np.maximum(hair, near_head), 0.04 * unit) * above_ears * outside
-        opacity = view.upsample((amount * hole).astype(np.float32))[..., None]
-        after = before + opacity * (view.upsample(background) - before)
-        frame.write(view.slices, before, cv2.convertScaleAbs(after))
+        is_rim = had_hair * (1 - ramp(blur(skull, RIM * unit), (0.85, 1.0)))
+        outside = np.maximum(1 - blur(skull, EDGE * unit + 0.3), is_rim * _is_nearer(small, background, head.light))
+        hole = blur(np.maximum(hair, near_head), 0.04 * unit) * upper * outside
+        after = before.astype(np.float32)
+        if self.hair_colour is not None:
+            stubble = had_hair * upper * _is_nearer(small, self.hair_colour * head.light, head.light)
+            stubble = (3 * blur(stubble * skull, STUBBLE_FEATHER * unit)).clip(0, 1)
+            scalp = fill_holes(small, (ramp(1 - outside, (0.9, 1.0)) * (1 - stubble) * upper).astype(np.float32))
+            after += view.upsample(stubble.astype(np.float32))[..., None] * (view.upsample(scalp) - after)
+        after += view.upsample(hole.astype(np.float32))[..., None] * (view.upsample(background) - after)
+        frame.write(view.slices, before, cv2.convertScaleAbs(before + amount * (after - before)))
+
+
+def _is_nearer(image: np.ndarray, colour: np.ndarray, other: np.ndarray) -> np.ndarray:
+    """Return a soft mask (h, w) of where an image (h, w, 3) is nearer to one colour than to another."""
+    to_colour, to_other = (np.linalg.norm(image - values, axis=2) for values in (colour, other))
+    return ramp(to_other / (to_colour + to_other + 1), (0.4, 0.6))

@@ -72,7 +72,8 @@ class LayerSpec:
     retouch: Retouch | None = None  # of a retouch, which doesn't use the generator's images
     # Only for a replacement:
     part: Literal["eyes", "face", "head"] = "face"  # the part of the head that it changes
-    spares: Literal["face", "upper_face", "skin_tone"] | None = None  # what stays the source's, within that part
+    # What stays the source's, within that part.
+    spares: Literal["face", "face_and_ears", "upper_face", "skin_tone"] | None = None
     spares_eyes: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
     makes_room: bool = False  # clears the way for new glasses, so it applies only in scenes where some are worn

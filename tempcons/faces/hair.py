@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.faces import mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.parsing import MASK_PX
@@ -98,8 +99,8 @@ class HairCrop:
 
 
 def hair_below_eyes(head: Head) -> float:
-    """Return the area of hair in the lower half of the head crop, in square eye distances."""
-    return area(head.masks.hair[MASK_PX // 2 :] > 0.5)
+    """Return the area of hair below the eyes in the head crop, in square eye distances."""
+    return area(head.masks.hair[int(head.in_masks[mesh.EYE_CORNERS, 1].mean().clip(0)) :] > 0.5)
 
 
 def _connected_to(probability: np.ndarray, face: np.ndarray, scalp: np.ndarray) -> np.ndarray:

@@ -84,6 +84,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
             if part.layer == "auto" and EARS_ONLY.fullmatch(part.target):
                 spec = replace(spec, spares="face")
             if is_hair and part.strength > 0 and BALD.search(part.target):
+                spec = replace(spec, spares="face_and_ears")
                 layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))
     if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
