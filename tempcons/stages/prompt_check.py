@@ -37,7 +37,7 @@ WEIGHTS = "siglip-image"
 MIN_ALIGNMENT, WEAK_ALIGNMENT = 0.15, 0.07
 WANTED_GAIN = 0.5  # standard deviations among faces by which the picture should move towards the prompt
 BOOST = 1.5  # factor on the strength of a weak surface; more would distort the face
-MAX_HAIR_BELOW_EYES = 0.15  # square eye distances; longer hair hides what removing it would uncover
+MAX_HAIR_BELOW_EYES = 0.08  # square eye distances; longer hair hides what removing it would uncover
 CROP_SCALE = 1.15  # of the head crop, so that the hair is in the picture
 
 

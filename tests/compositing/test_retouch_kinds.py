@@ -10,8 +10,11 @@ from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, nois
 
 from tempcons.compositing.eyelids import ClosedEyes
 from tempcons.compositing.retouch import mesh_layer_for
+from tempcons.compositing.scalp import ScalpBackground
 from tempcons.compositing.wrinkles import WrinkleRemoval
 from tempcons.faces import mesh
+from tempcons.faces.crop import source_to_crop
+from tempcons.faces.parsing import MASK_PX
 from tempcons.faces.raster import fill_polygon
 from tempcons.filters.stored_layers import decode_layer, encode_layer
 from tempcons.settings.retouch import Retouch, RetouchKind
@@ -99,3 +102,17 @@ def test_eye_colour_dyes_the_iris_where_it_is_and_leaves_pupil_and_sclera(skin):
     change = painted(mesh_layer_for(Retouch("eyes", colour="blue")), head, image) - image
     assert change[y, x - 6, 2] > 40 and change[y, x + 6, 2] > 40
     assert np.abs(change[y, x]).max() < 3 and np.abs(change[y, x - 13]).max() < 3
+
+
+def test_hair_left_on_a_bald_head_becomes_skin_inside_the_skull_and_wall_outside():
+    head, _ = face()
+    head = replace(head, points=head.points + np.array([100, 150, 0]), quad=head.quad + np.array([100, 150]))
+    image, hair = np.full((550, 520, 3), (200.0, 210, 240)), np.zeros((550, 520), np.float32)
+    cv2.ellipse(image, (260, 310), (100, 180), 0, 0, 360, LIGHT_SKIN.tolist(), -1)
+    cv2.ellipse(hair, (260, 190), (110, 80), 0, 180, 360, 1.0, -1)
+    image[hair > 0] = 25
+    in_crop = cv2.warpAffine(hair, source_to_crop(head.quad, MASK_PX), (MASK_PX, MASK_PX))
+    result = painted(ScalpBackground(), replace(head, masks=head.masks._replace(hair=in_crop)), image)
+    np.testing.assert_allclose(result[170, 260], LIGHT_SKIN, atol=8)
+    np.testing.assert_allclose(result[120, 260], (200, 210, 240), atol=8)
+    np.testing.assert_array_equal(result[340:], image[340:])
