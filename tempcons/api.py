@@ -1,4 +1,4 @@
-"""The Python API, with one function per command: ``tempcons.edit("talk.mp4", "red lipstick")``."""
+"""The Python API, with one function per command: ``tempcons.edit("talk.mp4", "heavy make-up")``."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
 
     Args:
         clip: a video, a photo, a folder of images, or "demo".
-        settings: the name of an edit or a text prompt such as "red lipstick", and command-line overrides such as
+        settings: the name of an edit or a text prompt such as "heavy make-up", and command-line overrides such as
             "edit.strength=1.3" or "phase=direct".
         edit: the edit as a keyword, or several: "[smile,beard]". Defaults to "smile" unless ``settings`` name one.
         folder: the output folder. Defaults to a new one in ``output.root``.

@@ -1,6 +1,6 @@
-# What a text says, at once and without training: python train.py "edit=red lipstick" (docs/words.md).
+# What a text says, at once and without training: python train.py "edit=heavy make-up" (docs/words.md).
 name: ${.target}
-description: what a text says, such as edit="red lipstick"
+description: what a text says, such as edit="heavy make-up"
 layer: auto
 check_result: true  # test on one frame whether it shows, and adapt the strength
 source: a person  # what edit.target is compared with

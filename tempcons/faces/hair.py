@@ -13,6 +13,7 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
 from tempcons.faces.head import Head
+from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.parsing import MASK_PX
 from tempcons.faces.raster import silhouette
 from tempcons.faces.wide_crop import HALF_SIDE, SIZE, WideCrop, area
@@ -56,6 +57,7 @@ class HairCrop:
         scalp, mouth = transform(to_crop, head.pose.to_image(np.array([[0, -0.7, 0.6], [0, 1.0, 0.6]]))[:, :2])
         headwear = masks.headwear * (np.arange(SIZE) < mouth[1])[:, None] * wide.in_frame  # not a collar
         beard = cv2.blur(silhouette(transform(to_crop, head.pose.to_image(BEARD)[:, :2]), (SIZE, SIZE)), (7, 7))
+        beard *= np.interp(abs(head.pose.view[0]), TURNED, (1, 0))  # in profile, long hair shows below the chin
         other = (masks.face + masks.skin + beard + headwear**3).clip(0, 1)  # black hair looks a little like a cap
         probability = _connected_to(probability * (1 - beard), masks.face, scalp)
         return cls(quad, probability, other, headwear, masks.background, _colour_bins(wide.pixels, head.light))
