@@ -201,8 +201,8 @@ class OcclusionMaps:
         in_crop = transform(source_to_crop(head.quad, len(hair)), lobes).tolist()
         covered = ramp(np.array([cv2.getRectSubPix(hair, (7, 7), lobe).mean() for lobe in in_crop]), (0.2, 0.6))
         skin = view.from_crop(masks.face, head.quad)
-        # The mesh misses some of a turned face.
-        fallback_depth = np.where(skin > 0.5, np.median(head.points[:, 2]), 1e6)
+        # The mesh misses some of a turned face. The mask's soft edge lies beyond it, and would cut the far rim.
+        fallback_depth = np.where(skin > 0.9, np.median(head.points[:, 2]), 1e6)
         depth = np.where(raster.index >= 0, raster.interpolate(head.points[:, 2:])[..., 0], fallback_depth)
         return cls(view, depth, skin, view.from_crop(cv2.merge(occluders), head.quad), covered, pose.scale)
 
