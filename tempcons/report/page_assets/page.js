@@ -143,8 +143,14 @@
 
   for (const video of videos) {
     video.controls = false;
-    video.addEventListener("loadeddata", () => all(".wipe").forEach(drawWipe));
-    video.addEventListener("seeked", () => all(".wipe").forEach(drawWipe));
+    const redraw = () => all(".wipe").forEach(drawWipe);
+    ["loadeddata", "seeked", "canplay"].forEach((event) => video.addEventListener(event, redraw));
+    // These events can come before the picture is there to be drawn, and a paused video sends no later one.
+    const onPicture = () => {
+      if (!playing) redraw();
+      video.requestVideoFrameCallback?.(onPicture);
+    };
+    video.requestVideoFrameCallback?.(onPicture);
     video.addEventListener("error", () => fail(video.error.message || "unknown error"));
   }
   play.addEventListener("click", toggle);
