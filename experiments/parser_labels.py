@@ -123,15 +123,15 @@ def label_portrait(
 
 
 @torch.no_grad()
-def label_portraits(folder: Path, teacher: Path, limit: int | None = None) -> Portraits:
-    """Label the portraits that show one unoccluded face, among the first ``limit``."""
+def label_portraits(folder: Path, teacher: Path) -> Portraits:
+    """Label the portraits that show one unoccluded face."""
     hair_network, mesh_network = LiteNetwork(teacher.read_bytes()), mesh.load_face_mesh()
     initial_mesh = load_template().shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
     (images, rows), encoder = read_faces(folder), load_own_encoder()[0]
     classifier = load_asset("attributes", "classifiers").tensors["hat"]
-    hat_scores = in_batches(lambda batch: attribute_features("hat", encoder, batch) @ classifier, images[:limit])
+    hat_scores = in_batches(lambda batch: attribute_features("hat", encoder, batch) @ classifier, images)
     kept = []
-    for image, row, score in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, hat_scores, strict=False):
+    for image, row, score in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, hat_scores, strict=True):
         if (row["faces"], row["mouth_hidden"]) != ("1", "0"):
             continue
         points, presence = mesh_network(image, mesh.face_window(mesh_network(image, mesh.face_window(initial_mesh))[0]))

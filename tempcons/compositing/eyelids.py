@@ -8,7 +8,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
-from tempcons.compositing.surface import DARK, OCCLUSION_RAMP, visible_skin
+from tempcons.compositing.surface import DARK, visible_eyes
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -71,7 +71,7 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     dome = inside * ramp(drop, (0.0, 0.08)) * np.sin(np.pi * ((y - top) / (edge - top)).clip(0, 1)) ** 1.5
     lid += (FLATTENING * dome)[..., None].astype(np.float32) * (tone - lid)
     lid *= 1 - (LASH_DARKNESS * amount * inside * np.exp(-(((y - edge + LASH_LINE) / LASH_LINE) ** 2) / 2))[..., None]
-    visible = view.from_crop(visible_skin(head.masks) * (1 - ramp(head.masks.glasses, OCCLUSION_RAMP)), head.quad)
+    visible = view.from_crop(visible_eyes(head.masks), head.quad)
     opacity = visible * ramp(edge - y, (-1 / scale, 0.5 / scale))
     frame.write(view.slices, before, cv2.convertScaleAbs(source + opacity[..., None] * (lid - source)))
 

@@ -107,10 +107,14 @@ def _remaining_hair(
     """
     template, size = load_template(), near.shape
     pose, sparse = template.pose_of(points), colour + SPARSE * (background - colour)
-    found = (
-        near * (1 - silhouette(points, size)) * np.maximum(*(_is_nearer(image, one, skin) for one in (colour, sparse)))
+    is_hair = (
+        near
+        * (1 - silhouette(points, size))
+        * np.maximum(*(_is_nearer(image, shade, skin) for shade in (colour, sparse)))
     )
-    feathered = (2.5 * np.maximum(*(blur(found, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))).clip(0, 1)
+    feathered = (2.5 * np.maximum(*(blur(is_hair, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))).clip(
+        0, 1
+    )
     features = blur(silhouette(points[template.shape[:, 1] > BROWS_Y], size), EDGE * pose.scale + 0.3)
     return feathered * above_ears(pose, size, SIDEBURNS_Y) * (1 - features)
 

@@ -17,9 +17,7 @@ from tempcons.faces.mesh_tracking import CROP_HALF_SIDE
 ORIENTATION_SIGMA = 0.16  # eye distances over which the direction is averaged
 OUTLINE_SIGMA = 0.25  # blur of the hair's mask, whose contours the strands follow where the image shows none
 OUTLINE_CONTRAST = 30.0  # intensity that the mask counts as
-# Ratio of the gradients along and across the strands: 0.25 to 0.52 on eight people's straight hair, 0.66 to 0.79 on
-# three people's curly or spiky hair.
-CURL_RAMP = 0.52, 0.68
+CURL_RAMP = 0.52, 0.68  # ratio of the gradients along and across the strands, from straight hair to curls
 MASS_WIDTH, MASS_RAMP = 0.35, (0.05, 0.2)  # eye distances; fraction of the hair that lies inside so wide a mass
 COMB_LENGTH = 0.7  # eye distances over which hair is averaged along its direction
 BLOCK_CONTRAST, BLOCK_SIGMA = 5.0, 0.18  # intensity up to which structure can be the codec's; its window

@@ -53,6 +53,11 @@ def visible_skin(masks: Masks) -> np.ndarray:
     return near_face * (1 - ramp(masks.hair + masks.occluder, OCCLUSION_RAMP))
 
 
+def visible_eyes(masks: Masks) -> np.ndarray:
+    """Return :func:`visible_skin` (MASK_PX, MASK_PX) without the rims of glasses, which lie in front of the eyes."""
+    return visible_skin(masks) * (1 - ramp(masks.glasses, OCCLUSION_RAMP))
+
+
 def texels_per_eye_distance() -> float:
     """Return the chart's resolution in the middle of the face."""
     on_chart, on_face = (np.subtract(*points[mesh.EYE_CORNERS]) for points in (chart_points(), load_template().shape))

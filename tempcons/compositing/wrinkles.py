@@ -109,5 +109,5 @@ def _ornaments(detail: np.ndarray, unit: float) -> np.ndarray:
     tint = detail - brightness[..., None]
     is_crease = (brightness < 0) * (tint[..., 0] > tint[..., 2])  # darker and redder
     hue = np.linalg.norm(tint, axis=2) + np.where(is_crease, 0.8, 0.15) * brightness.clip(max=0)
-    found = np.maximum(ramp(brightness, BRIGHT_RAMP), ramp(hue, HUE_RAMP))
-    return (5 * blur(found, FEATHER * unit)).clip(0, 1)
+    is_ornament = np.maximum(ramp(brightness, BRIGHT_RAMP), ramp(hue, HUE_RAMP))
+    return (5 * blur(is_ornament, FEATHER * unit)).clip(0, 1)

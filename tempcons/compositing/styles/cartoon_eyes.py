@@ -50,7 +50,7 @@ class EyeAppearance(NamedTuple):
 
 def measure_eyes(frame: np.ndarray, head: Head) -> list[EyeAppearance] | None:
     """Measure the left and the right eye in a frame (H, W, 3) uint8; None if they are outside it."""
-    scale, found = head.pose.scale, []
+    scale, eyes = head.pose.scale, []
     view = Viewport.around(
         head.points[[*BROWS[0], *BROWS[1], *mesh.LEFT_EYE, *mesh.RIGHT_EYE]], frame.shape, 0.3 * scale
     )
@@ -72,11 +72,11 @@ def measure_eyes(frame: np.ndarray, head: Head) -> list[EyeAppearance] | None:
         around = blur(inside, 0.13 * scale) * (1 - ramp(blur(inside + hairs, 0.04 * scale), (0.02, 0.2)))
         iris, skin = mean(image, inside * ring / brightness**2), mean(image, around * brightness**2)
         openness = float(ramp(mesh.opening(head.points, eye), OPENING_RAMP))
-        found.append(EyeAppearance(gaze, iris, skin, mean(image, hairs / brightness**3), openness))
+        eyes.append(EyeAppearance(gaze, iris, skin, mean(image, hairs / brightness**3), openness))
     # Both eyes share what is noisy in one.
-    left, right = found
+    left, right = eyes
     gaze, iris = (left.gaze + right.gaze) / 2, (left.iris + right.iris) / 2
-    return [eye._replace(gaze=gaze, iris=iris, openness=(left.openness + right.openness) / 2) for eye in found]
+    return [eye._replace(gaze=gaze, iris=iris, openness=(left.openness + right.openness) / 2) for eye in eyes]
 
 
 def paint_eyes(

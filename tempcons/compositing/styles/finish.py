@@ -7,14 +7,13 @@ from functools import partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.styles import frame_filters
 from tempcons.compositing.styles.caricature import Caricature, Warp
 from tempcons.compositing.styles.cartoon_eyes import EyeStyle, measure_eyes, paint_eyes
 from tempcons.compositing.styles.cartoon_skin import paint_skin
 from tempcons.compositing.styles.props import paint_ears, paint_jewellery
 from tempcons.compositing.styles.wounds import paint_wounds
-from tempcons.compositing.surface import OCCLUSION_RAMP, visible_skin
+from tempcons.compositing.surface import visible_eyes
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.head import Head
 from tempcons.faces.parsing import MASK_PX
@@ -71,7 +70,7 @@ class Finish:
         caricature = Caricature(head.points, frame.shape, self.warps, min(strength, MOST_RESHAPE))
         frame = caricature.warp_image(frame)
         if self.eyes and eyes:
-            visible = visible_skin(head.masks) * (1 - ramp(head.masks.glasses, OCCLUSION_RAMP))
+            visible = visible_eyes(head.masks)
             opacity = cv2.convertScaleAbs(visible, alpha=255 * min(strength, 1.0))
             opacity = cv2.warpAffine(opacity, crop_to_source(head.quad, MASK_PX), frame.shape[1::-1])
             paint_eyes(frame, head, caricature.warped_mesh(), eyes, self.eyes, caricature.warp_image(opacity))
