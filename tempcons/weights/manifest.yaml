@@ -3,7 +3,7 @@
 # recognised by what they hold.
 
 # Every file that contains NVIDIA's generator comes under its licence, whoever trained the rest.
-.nvidia: &nvidia NVIDIA Source Code License, non-commercial
+.nvidia: &nvidia NVIDIA Source Code License, non-commercial research and evaluation only
 
 stylegan2-ada-ffhq:
   what: StyleGAN2 for faces, 1024 px, from which PTI starts; 0.4 GB

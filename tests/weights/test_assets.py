@@ -1,5 +1,8 @@
 """The weights that come with the package: light, each with licence and card."""
 
+import re
+from fnmatch import fnmatch
+
 import pytest
 import torch
 
@@ -26,6 +29,14 @@ def test_each_has_licence_and_card(name):
     record = load_asset(name).record
     assert record["licence"].startswith(("Apache-2.0", "CC BY-NC-SA 4.0", "NVIDIA Source Code License"))
     assert len((ASSETS / record["card"]).read_text(encoding="utf-8")) > 100
+
+
+@pytest.mark.parametrize("name", list_assets())
+def test_the_notice_lists_each_under_its_licence(name):
+    notice = (ASSETS.parents[1] / "NOTICE").read_text(encoding="utf-8")
+    sections = dict(zip(("Apache", "NVIDIA", "CC BY-"), re.split(r"\n(?=NVIDIA|CC BY)", notice), strict=True))
+    patterns = re.findall(r"[\w*]+", sections[load_asset(name).record["licence"][:6]])
+    assert any(fnmatch(name, pattern) for pattern in patterns)
 
 
 @pytest.mark.parametrize("name", list_assets())
