@@ -1,14 +1,14 @@
-"""The page's web application. It answers only requests from its own pages on this machine."""
+"""The page's web application. :mod:`.access` decides whom it answers."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
-from urllib.parse import urlsplit
 
 from aiohttp import web
 
 from tempcons.app import generator_process, tracking
+from tempcons.app.access import Access, Handler
 from tempcons.app.camera import CameraRoutes
 from tempcons.app.clip_routes import ClipRoutes
 from tempcons.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
@@ -25,9 +25,6 @@ from tempcons.weights.fetch import fetch_packaged
 
 PAGE = Path(__file__).parent / "page"
 REPORT = Path(__file__).parents[1] / "report" / "page_assets"  # has the script that keeps videos in step
-LOCAL = ("127.0.0.1", "localhost")
-
-Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
 class Server:
@@ -42,7 +39,7 @@ class Server:
     """
 
     def __init__(self, settings: Sequence[str], temporary: Path) -> None:
-        self.options = Options.parse(settings, temporary)
+        self.options, self.access = Options.parse(settings, temporary), Access()
         self.workspace, self.results = Workspace(self.options), Results(self.options.results, temporary / "runs")
         self.clips, self.camera = ClipRoutes(self.workspace, self.results), CameraRoutes(self.workspace, self.results)
         self.results.runs.mkdir(parents=True, exist_ok=True)
@@ -54,7 +51,7 @@ class Server:
 
     def application(self) -> web.Application:
         """Create the application with all routes."""
-        application = web.Application(middlewares=[reject_other_sites, explain_errors])
+        application = web.Application(middlewares=[explain_errors, self.access.guard])
         application.add_routes(
             [
                 web.get("/", self.page),
@@ -74,7 +71,7 @@ class Server:
             ]
         )
         application.on_shutdown.append(self.camera.close)
-        application.on_response_prepare.append(revalidate)
+        application.on_response_prepare.extend([revalidate, self.access.add_headers])
         return application
 
     async def load_networks(self) -> None:
@@ -142,15 +139,6 @@ class Server:
 async def revalidate(request: web.Request, response: web.StreamResponse) -> None:
     """Keep the browser from mixing cached scripts of another version with this one's."""
     response.headers.setdefault("Cache-Control", "no-cache")
-
-
-@web.middleware
-async def reject_other_sites(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Refuse requests from pages of other sites, which any browser on this machine could send."""
-    origin = request.headers.get("Origin", f"http://{request.host}")
-    if urlsplit(f"//{request.host}").hostname not in LOCAL or origin != f"http://{request.host}":
-        raise web.HTTPForbidden(text="This page is for this machine alone.")
-    return await handler(request)
 
 
 @web.middleware

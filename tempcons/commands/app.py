@@ -2,6 +2,7 @@
 
 import argparse
 import asyncio
+import signal
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
@@ -11,6 +12,7 @@ try:
 except ImportError as error:
     raise SystemExit('error: the page needs aiohttp; run: pip install "tempcons[app]"') from error
 
+from tempcons.app.peers import lists_all_owners
 from tempcons.app.server import Server
 from tempcons.errors import TempconsError
 from tempcons.runtime.allocator import keep_freed_memory
@@ -29,8 +31,10 @@ async def serve(settings: list[str], port: int) -> None:
             await web.TCPSite(runner, HOST, port).start()
         except OSError as error:
             raise SystemExit(f"error: port {port} is in use; set --port=0 for a free one") from error
-        print(f"open http://{HOST}:{runner.addresses[0][1]}", flush=True)
         try:
+            _stop_on_hangup()
+            query = "" if lists_all_owners() else f"/?token={server.access.token}"
+            print(f"open http://{HOST}:{runner.addresses[0][1]}{query}", flush=True)
             with opencv_in_one_thread():  # a face is too small for its thread pool
                 await server.load_networks()
                 await asyncio.Event().wait()
@@ -38,6 +42,18 @@ async def serve(settings: list[str], port: int) -> None:
             server.stop()
             await runner.cleanup()
             await asyncio.get_running_loop().shutdown_default_executor()  # its threads may still write there
+
+
+def _stop_on_hangup() -> None:
+    """Stop as on Ctrl-C when the terminal is closed, unless ``nohup`` has said to ignore that."""
+    if not hasattr(signal, "SIGHUP") or signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
+        return
+
+    def stop(*_: object) -> None:
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)  # the shell and the terminal each send one
+        signal.raise_signal(signal.SIGTERM)
+
+    signal.signal(signal.SIGHUP, stop)
 
 
 def main(arguments: Sequence[str]) -> None:

@@ -6,7 +6,7 @@ import { $, showBitmap } from "./dom.js";
 const RECONNECT_MS = 1000;
 
 function connect() {
-  const socket = openSocket("/camera/watch");
+  const socket = openSocket(`/camera/watch${location.search}`); // a token outlasts a restart of the server
   let shown = Promise.resolve(); // keeps the frames in order
   socket.onmessage = ({ data }) => {
     shown = shown.then(async () => {
