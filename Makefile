@@ -11,10 +11,12 @@ PYTEST_ARGS ?=
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 
-# The oldest Python that works, as in pyproject.toml.
+# The oldest and the newest Python that work, as in pyproject.toml.
 OLDEST := 3.11
-CHECK_VERSION := import sys; sys.exit(sys.version_info < tuple(map(int, "$(OLDEST)".split("."))))
-# Empty unless the environment is missing, broken (its Python is gone, or it has no pip) or too old.
+NEWEST := 3.14
+CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in ("$(OLDEST)", "$(NEWEST)")); \
+	sys.exit(not low <= sys.version_info[:2] <= high)
+# Empty unless the environment is missing, broken (its Python is gone, or it has no pip) or of another version.
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
@@ -26,13 +28,13 @@ setup: $(INSTALLED)
 venv-rebuild:
 	@$(PYTHON) -c '$(CHECK_VERSION)' 2>/dev/null || { \
 		echo "error: setup: $(PYTHON) is $$($(PYTHON) --version 2>/dev/null || echo missing);" \
-			"install Python $(OLDEST) or newer, then: make PYTHON=python$(OLDEST)" >&2; exit 1; }
+			"install Python $(OLDEST) to $(NEWEST), then: make PYTHON=python$(OLDEST)" >&2; exit 1; }
 	@$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { \
 		echo "error: setup: $(PYTHON) can't create virtual environments;" \
 			"install its venv module (Debian, Ubuntu: apt install python3-venv)" >&2; exit 1; }
 	@test -f $(VENV)/pyvenv.cfg || test -z "$$(ls -A $(VENV) 2>/dev/null)" || { \
 		echo "error: setup: $(VENV) is no virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
-	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or older than Python $(OLDEST); replacing it"
+	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
 	$(PYTHON) -m venv --clear $(VENV)
 
 $(INSTALLED): pyproject.toml requirements.txt $(REBUILD)

@@ -43,6 +43,20 @@ TILE_PX = 384  # side of a face on a contact sheet
 EVENLY_SPACED_FRAMES = 2  # evenly spaced frames on it, besides the worst ones
 
 
+def read_pairs(path: Path) -> dict[str, list[str]]:
+    """Read a list of pairs; raise InputError if it is missing or has another form."""
+    form = "each line must be NAME: [CLIP, SETTING, ...], such as speaker-beard: [speaker, edit=beard]"
+    try:
+        pairs = yaml.safe_load(path.read_bytes())
+    except OSError as error:
+        raise InputError("quality", f"can't read {path} ({error.strerror})", "check --pairs") from error
+    except yaml.YAMLError as error:
+        raise InputError("quality", f"{path} is not valid YAML", form) from error
+    if not (pairs and isinstance(pairs, dict) and all(pair and isinstance(pair, list) for pair in pairs.values())):
+        raise InputError("quality", f"{path} is not a list of pairs", form)
+    return {str(name): list(map(str, pair)) for name, pair in pairs.items()}
+
+
 def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
     """Return the settings of a pair's run; raise InputError if its clip is missing."""
     name, *settings = pair
@@ -116,7 +130,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--frames", type=int, default=60, help="frames of each clip; default 60")
     parser.add_argument("--cache", type=Path, default=Path(".cache/tempcons"), help="default .cache/tempcons")
     options = parser.parse_args(arguments)
-    listed, out = yaml.safe_load(options.pairs.read_text(encoding="utf-8")), options.out.absolute()
+    listed, out = read_pairs(options.pairs), options.out.absolute()
     if unknown := set(options.only or []) - set(listed):
         raise InputError("quality", f"no pair {', '.join(sorted(unknown))}", f"known: {', '.join(listed)}")
     pairs = {name: settings_of(listed[name], options.clips, options.frames) for name in options.only or listed}

@@ -5,12 +5,14 @@ import sys
 
 from tempcons import commands
 from tempcons.runtime.exit_codes import exit_on_error
+from tempcons.runtime.pipes import tolerate_closed_pipes
 
 
 def main() -> None:
     """Run a subcommand; without one, ``train``. Only that one loads Hydra, so filters start sooner."""
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # the terminal may not be able to encode a clip's name
+    tolerate_closed_pipes()
     arguments = sys.argv[1:]
     with exit_on_error():
         if arguments and arguments[0] in commands.names():

@@ -43,7 +43,7 @@ class NoVideoTrackError(InputError):
 
 
 class TooFewFramesError(InputError):
-    """A video, or the selected part of it, with a single frame."""
+    """A folder of frames, or the selected part of a video, with fewer than two frames."""
 
 
 class DiskFullError(InputError):

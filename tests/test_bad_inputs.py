@@ -33,7 +33,7 @@ CLIPS = {
     "clip.path=points.npy": "clip: .* is not a video",
     "clip.path=sound.m4a": "clip: .* no video track",
     "clip.path=text.png": "clip: .* is damaged or not an image",
-    "clip.path=photo.mp4": "clip: .* has 1 frame,.*leave 1",
+    "clip.path=photo.mp4 clip.start=1": "clip: .* has 1 frame,.*leave 0",
     "clip.path=pixel.mkv clip.num_frames=6": "align: .* don't describe a face inside the image",
     "clip.path=cut.mkv": r"clip: .* cut short: \d+ of about 20 frames.*clip.num_frames",
     "clip.path=cut_with_sound.mkv": "clip: .* cut short",

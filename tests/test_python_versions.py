@@ -55,8 +55,9 @@ def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
 @pytest.mark.parametrize(
     ("prelude", "message"),
     [
-        (TOO_OLD, "is Python 3.9.2; install Python {oldest} or newer"),
-        (None, "is missing; install Python {oldest} or newer"),
+        (TOO_OLD, "is Python 3.9.2; install Python {oldest} to {newest}"),
+        ("sys.version_info = (3, 15, 0)", "install Python {oldest} to {newest}"),
+        (None, "is missing; install Python {oldest} to {newest}"),
         ("sys.modules['ensurepip'] = None", "apt install python3-venv"),
     ],
 )
@@ -64,7 +65,8 @@ def test_make_says_what_to_install(tmp_path, prelude, message):
     python = tmp_path / "python" if prelude is None else fake_python(tmp_path / "python", prelude)
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     process = make_setup(python, tmp_path / "venv")
-    assert process.returncode and message.format(oldest=project["requires-python"].removeprefix(">=")) in process.stderr
+    oldest, excluded = project["requires-python"].removeprefix(">=").split(",<3.")
+    assert process.returncode and message.format(oldest=oldest, newest=f"3.{int(excluded) - 1}") in process.stderr
     assert "ran" not in process.stdout.split()
 
 

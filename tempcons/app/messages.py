@@ -8,7 +8,7 @@ from tempcons import errors
 MESSAGES: dict[type[errors.TempconsError], str] = {
     errors.UnreadableFileError: "{name} can't be opened: it is damaged, incomplete, or not a video or a photo.",
     errors.NoVideoTrackError: "{name} has sound, but no picture.",
-    errors.TooFewFramesError: "{name} has a single frame. Save it as a photo, and drop that.",
+    errors.TooFewFramesError: "This part of {name} is too short. Keep two frames or more.",
     errors.DiskFullError: "The disk is too full for {name}. Free some space, or trim the video.",
     errors.NoFaceError: "No face was found in {name}. It must be seen from the front, and not too small.",
     errors.FaceChoiceError: "This face gets lost in {name}. Trim the video to a part in which it stays in sight.",

@@ -3,13 +3,15 @@
 import argparse
 import logging
 import os
+import re
+import shlex
 import sys
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from tempcons.errors import ConfigError
 from tempcons.filters.batch import Applied, apply_to_all
-from tempcons.filters.catalogue import READY_MADE, find_filter, is_filter_name
+from tempcons.filters.catalogue import ALIASES, READY_MADE, find_filter, is_filter_name
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
 from tempcons.runtime.allocator import keep_freed_memory
@@ -42,13 +44,28 @@ def main(arguments: Sequence[str]) -> None:
     )
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
     positional, settings = split_settings(parser.parse_args(arguments).arguments)
+    _check_no_filter_among(settings)
+    parsed = parse_settings(settings)
     filters = [text for index, text in enumerate(positional) if index == 0 or is_filter_name(text)]
     clips = [clip_path(text) for text in positional[1:] if not is_filter_name(text)]
     if not clips:
         raise ConfigError("apply", "a filter and a clip are needed", "such as: tempcons apply beard talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     keep_freed_memory()
-    print_outcomes(apply_to_all(stack(list(map(find_filter, filters))), clips, parse_settings(settings)))
+    print_outcomes(apply_to_all(stack(list(map(find_filter, filters))), clips, parsed))
+
+
+def _check_no_filter_among(settings: Sequence[str]) -> None:
+    """Raise ConfigError for a filter that is written like a setting: ``hair=blue``, or ``edit=beard`` as in a run."""
+    for setting in settings:
+        name, _, value = setting.partition("=")
+        if name in ("edit", "filter"):
+            meant = [value]
+        elif ALIASES.get(name, name) in READY_MADE:
+            meant = [name, f"strength={value}"] if re.fullmatch(r"\d?\.?\d+", value) else [f"{name}:{value}"]
+        else:
+            continue
+        raise ConfigError("apply", f"{setting} is not a setting", f"write: tempcons apply {shlex.join(meant)} CLIP")
 
 
 def clip_path(text: str) -> Path:

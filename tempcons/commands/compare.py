@@ -16,6 +16,7 @@ from pathlib import Path
 
 from tempcons import api
 from tempcons.errors import ConfigError
+from tempcons.video.source_checks import check_limits
 
 SETTING = re.compile(r"((clip|align|output|trainer)\.\w+|metrics\.identity|trainer)=")
 
@@ -44,6 +45,8 @@ def main(arguments: Sequence[str]) -> None:
     if len(names) != len(edits) or len({"source", *names}) <= len(edits):
         finding = f"the names of {len(edits)} edits are {', '.join(names)}"
         raise ConfigError("compare", finding, "give each a unique name with --names, other than 'source'")
+    for path in paths:
+        check_limits(path)
     defaults = (
         [] if any(value.startswith("align.on_missing=") for value in settings) else ["align.on_missing=keep_original"]
     )

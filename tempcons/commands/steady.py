@@ -5,6 +5,7 @@ import logging
 from collections.abc import Sequence
 
 from tempcons import api
+from tempcons.video.source_checks import check_limits
 
 STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
 
@@ -22,6 +23,8 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=formatter)
     parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edit, or only the edit")
     args = parser.parse_args(arguments)
+    for path in args.videos:
+        check_limits(path)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     result = api.steady(*args.videos)
     print(f"video: {result.video}\nreport: {result.report}")

@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 
 from tempcons.cache import Cache, write_json
+from tempcons.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.comparison.matching import describe_match, match_frames
 from tempcons.config import Config
 from tempcons.context import Context
@@ -120,6 +121,13 @@ def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> 
     source = replace(full_source.select(ids), fps=full_source.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
     videos = {SOURCE: source} | {name: edits[name].select([matches[name][i] for i in ids]) for name in edits}
     sizes = {name: clip.frames.size for name, clip in videos.items()}
+    for name in edits:
+        if (margins := find_margins(videos[name], source)) is not None:
+            notes.append(f"{name}: {describe_margins(margins)}; corrected")
+            videos[name], sizes[name] = (
+                uncrop(videos[name], source, margins),
+                uncropped_size(videos[name], source, margins),
+            )
     smallest = min(sizes.values())
     if len(set(sizes.values())) > 1:
         listed = ", ".join(f"{name} {width}x{height}" for name, (height, width) in sizes.items())

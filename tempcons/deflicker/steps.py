@@ -66,6 +66,9 @@ def remove_flicker(edited: str, original: str | None, cache: Cache) -> Deflicker
     """
     edit = read_clip(ClipConfig(edited), cache)
     source = None if original is None else read_clip(ClipConfig(original), cache)
+    for clip in (edit, source):
+        if clip is not None and len(clip.frames) == 1:
+            raise InputError("steady", f"{clip.source.name} is a single picture", "give a video, or a folder of frames")
     if edit.has_alpha:
         log.warning("steady: %s is transparent; the result is not, and has grey there", edit.source.name)
     area = common_area(edit.frames, *([] if source is None else [source.frames]))

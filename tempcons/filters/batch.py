@@ -17,9 +17,10 @@ from tempcons.compositing.surface import Surface
 from tempcons.errors import InputError, TempconsError, WeightsError
 from tempcons.filters.apply import apply_filter
 from tempcons.filters.filter import Filter
+from tempcons.filters.folders import list_sources
 from tempcons.filters.settings import ApplySettings
 from tempcons.filters.stored_layers import encode_layer
-from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, image_paths, natural_key
+from tempcons.video.images import image_paths
 from tempcons.video.output import Targets
 from tempcons.video.read import check_source
 
@@ -68,14 +69,7 @@ def _list_clips(argument: Path, folder: Path, settings: ApplySettings) -> list[t
     check_source(argument)
     if not argument.is_dir() or settings.clip.fps is not None:
         return [(argument, folder)]
-    files, results = [], folder.resolve()
-    for parent, children, names in os.walk(argument):
-        children[:] = [name for name in children if name[0] != "." and Path(parent, name).resolve() != results]
-        files += [Path(parent, name) for name in names if name[0] != "."]
-    files = [path for path in files if path.suffix.lower() in IMAGE_SUFFIXES | VIDEO_SUFFIXES]
-    if not files:
-        raise InputError("apply", f"no videos or photos in {argument}", "check the folder")
-    files.sort(key=lambda path: natural_key(str(path)))
+    files = list_sources(argument, folder)
     return [(path, folder / argument.resolve().name / path.parent.relative_to(argument)) for path in files]
 
 

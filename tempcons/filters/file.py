@@ -13,6 +13,7 @@ from safetensors.numpy import save
 from tempcons.errors import InputError
 from tempcons.filters.filter import Filter
 from tempcons.filters.stored_layers import decode_layer, encode_layer
+from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
 from tempcons.video.write import atomic_file
 
 SUFFIX = ".safetensors"
@@ -59,6 +60,12 @@ def load_filter(path: Path) -> Filter:
     """
     if not path.is_file():
         raise InputError("filter", f"no such file: {path}", f"looked from {Path.cwd()}")
+    if is_photo(path) or path.suffix.lower() in IMAGE_SUFFIXES:
+        remedy = "for a painted frame, run tempcons paint; tempcons apply --help lists the ready-made filters"
+        raise InputError("filter", f"{path} is a picture, not a filter", remedy)
+    if path.suffix.lower() in VIDEO_SUFFIXES:
+        remedy = "name the filter first, as in: tempcons apply beard talk.mp4"
+        raise InputError("filter", f"{path} is a video, not a filter", remedy)
     if (size := path.stat().st_size) > MAX_BYTES:
         finding = f"{path} has {size / 1e6:.0f} MB; a filter has at most {MAX_BYTES / 1e6:.0f} MB"
         raise InputError("filter", finding, f"give the filter{SUFFIX} of a run")

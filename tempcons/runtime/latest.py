@@ -1,7 +1,8 @@
-"""Maintain the symbolic link ``latest`` in the output root."""
+"""Maintain the link ``latest`` in the output root: a symbolic link, or a junction on Windows."""
 
 import logging
 import os
+import sys
 from pathlib import Path
 
 log = logging.getLogger(__name__)
@@ -15,16 +16,26 @@ def point_latest(folder: Path, root: Path) -> None:
         return
     try:
         root.mkdir(parents=True, exist_ok=True)
-        temporary.symlink_to(os.path.relpath(folder, root))
+        if sys.platform == "win32":  # symbolic links need a privilege there
+            import _winapi
+
+            _winapi.CreateJunction(os.path.abspath(folder), str(temporary))
+            latest.unlink(missing_ok=True)  # a rename can't replace a junction
+        else:
+            temporary.symlink_to(os.path.relpath(folder, root))
         temporary.replace(latest)
-    except OSError as error:  # the file system has no symbolic links
+    except OSError as error:  # the file system has no links
         temporary.unlink(missing_ok=True)
-        log.warning("%s doesn't lead to this run (%s)", latest, error.strerror)
+        log.warning("%s doesn't lead to this run (%s); use %s in its place", latest, error.strerror, folder)
 
 
 def leads_to_run(link: Path) -> bool:
     """Return whether a path is a link made by :func:`point_latest`; the run may have been deleted since."""
+    try:
+        link.readlink()  # unlike ``is_symlink``, this knows junctions
+    except (OSError, ValueError):
+        return False
     target = Path(os.path.realpath(link))
     is_deleted = not target.exists() and target.is_relative_to(os.path.realpath(link.parent))
     is_run = (target / "manifest.json").is_file() and any([*target.glob("full.*"), *target.glob("report.html")])
-    return link.is_symlink() and (is_deleted or is_run)
+    return is_deleted or is_run

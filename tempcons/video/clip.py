@@ -33,6 +33,7 @@ from tempcons.video.images import check_format, check_sequence, is_photo, list_i
 from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
 from tempcons.video.shown import VideoInfo, frame_converter
 from tempcons.video.sound import check_sound
+from tempcons.video.source_checks import warn_about_conversions
 from tempcons.video.tracks import check_video_tracks
 from tempcons.video.transparency import composite_on_grey, is_transparent
 from tempcons.weights.registry import require
@@ -118,7 +119,7 @@ def open_clip(config: ClipConfig) -> Clip:
     if isinstance(media, VideoInfo):
         size, fps, may_be_transparent = media.size, float(media.fps), media.has_alpha
         reader = "images" if media.is_animation else "pyav"
-        _warn_about_sdr_conversion(media)
+        warn_about_conversions(media)
     else:
         size, fps, may_be_transparent, reader = image_size(media[0]), config.fps or FOLDER_FPS, True, "images"
 
@@ -144,12 +145,6 @@ def _checked_source(config: ClipConfig) -> tuple[Path, list[Path]]:
             check_video_tracks(video, source)
             check_subtitles(video, source)
     return source, images
-
-
-def _warn_about_sdr_conversion(video: VideoInfo) -> None:
-    if not video.colour.is_standard:
-        kind = "HDR" if video.colour.is_hdr else "wide-gamut"
-        log.warning("clip: %s is %s; it is edited and written as SDR (BT.709)", video.path.name, kind)
 
 
 def find_source(config: ClipConfig) -> Path:
@@ -197,7 +192,8 @@ def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tupl
             last = _last_needed_id(source, config)
         media = probe(source, last)
     ids = list(config.frame_ids(_times_s(media, config)))
-    if len(ids) < FEWEST:
+    is_still = isinstance(media, VideoInfo) and len(media) == len(ids) == 1  # it is edited as a photo
+    if len(ids) < FEWEST and not is_still:
         end = "" if config.end is None else f", clip.end={config.end}"
         raise TooFewFramesError(
             "clip",
@@ -241,7 +237,7 @@ def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConf
         can_seek = media.pts is not None and not media.has_alpha
         is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= MAX_COPIED_BYTES
         reader = _choose_reader(media, config.reader) if is_copied else "pyav"
-        _warn_about_sdr_conversion(media)
+        warn_about_conversions(media)
         reader = "images" if media.is_animation else reader
         frames = read_decord(media, ids) if reader == "decord" else read_pyav(media, ids)
     else:

@@ -19,6 +19,7 @@ TICKS_PER_SECOND = 90_000  # time base for variable frame rates
 H264 = {"preset": "faster"}  # two thirds of the default's time, the same size, 0.4 dB less
 DRAFT = {"preset": "ultrafast"}
 HEVC = {"preset": "faster", "x265-params": "log-level=error"}
+MAX_HEVC_THREADS = 16  # FFmpeg passes its thread count on as frame threads, of which x265 refuses more
 VP9 = {"auto-alt-ref": "0", "cpu-used": "4", "row-mt": "1"}  # the first for transparency, the others for speed
 # FFmpeg's pixel format for an array, by its number of channels and bytes per channel.
 RGB_FORMATS = {(3, 1): "rgb24", (4, 1): "rgba", (3, 2): "rgb48le", (4, 2): "rgba64le"}
@@ -64,6 +65,7 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
     is_constant_rate = settings.timestamps_s is None and not settings.delay_s
     context.time_base = 1 / rate if is_constant_rate else Fraction(1, TICKS_PER_SECOND)
     if codec == "libx265":
+        context.thread_count = min(context.thread_count, MAX_HEVC_THREADS)
         context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
     if pixel_format.startswith("yuv"):
         colour = settings.colour or (HD if min(shape[:2]) >= HD_HEIGHT else SD)

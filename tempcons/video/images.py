@@ -21,6 +21,7 @@ IMAGE_SUFFIXES = {".png", ".jpg", ".jpeg", ".jpe", ".jfif", ".bmp", ".webp", ".t
 IMAGE_SUFFIXES |= {".heic", ".heif", ".hif", ".avif"}
 VIDEO_SUFFIXES = {".mp4", ".m4v", ".mov", ".mkv", ".webm", ".avi", ".mts", ".m2ts", ".ts", ".mpg", ".mpeg", ".vob"}
 VIDEO_SUFFIXES |= {".wmv", ".flv", ".3gp", ".mxf", ".ogv", ".gif", ".mjpg", ".mjpeg"}
+VIDEO_SUFFIXES |= {".f4v", ".3g2", ".asf", ".dv", ".y4m"}
 RAW_SUFFIXES = {".dng", ".cr2", ".cr3", ".nef", ".arw", ".raf", ".orf", ".rw2"}
 UNSUPPORTED_SUFFIXES = RAW_SUFFIXES | {".jxl", ".psd", ".exr", ".svg"}
 # Detected by content unless the suffix is a video's. Not TIFF: camera raw files pass for it, and yield their preview.

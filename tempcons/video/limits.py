@@ -23,7 +23,7 @@ def check_frame_size(path: Path, height: int, width: int) -> None:
 def _check_size(path: Path, height: int, width: int, max_pixels: int, kind: str) -> None:
     if height * width > max_pixels or max(height, width) > MAX_SIDE:
         finding = (
-            f"{path} is too large: {width}x{height} pixels ({height * width / 1e6:.0f} megapixels); "
-            f"the limit for {kind} is {max_pixels / 1e6:.0f} megapixels and {MAX_SIDE} pixels a side"
+            f"{path} is too large: {width}x{height} is {height * width:,} pixels; "
+            f"the limit for {kind} is {max_pixels:,} pixels, and {MAX_SIDE:,} a side"
         )
         raise InputError("clip", finding, "scale it down or crop it")

@@ -19,9 +19,10 @@ from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
 from tempcons.video.depth import add_change, restore_depth, source_depth, with_channels
 from tempcons.video.encode import COMMENT, VideoSettings
 from tempcons.video.image_file import read_image
+from tempcons.video.images import is_photo
 from tempcons.video.labels import with_label
 from tempcons.video.photo import read_metadata, write_photo
-from tempcons.video.read import decode_frames, probe
+from tempcons.video.read import decode_frames, probe, read_pyav
 from tempcons.video.transparency import change_layers, composite_on_grey
 from tempcons.video.write import settings_like, write_video
 
@@ -157,16 +158,21 @@ def save_photo(targets: Targets, photo: Clip, config: RenderConfig) -> dict[str,
     pixels = edited = next(with_label(frames) if config.label else frames)
     metadata, deep = read_metadata(photo.source, config.keep_location), is_deep(photo.source, config.keep_depth)
     if deep or photo.has_alpha or config.layer:
-        source = read_image(photo.source)
+        source = _read_still(photo.source)
         before = composite_on_grey(source)
     if deep or photo.has_alpha:
-        source = read_image(photo.source, deep) if deep else source
+        source = _read_still(photo.source, deep) if deep else source
         pixels = add_change(with_channels(source, photo.has_alpha), before, edited)
     files = {"full": write_photo(targets.folder / targets.full, pixels, metadata, config.lossless)}
     if config.layer:
         files["layer"] = write_photo(targets.folder / targets.layer, next(change_layers([before], [edited])), metadata)
         log.info("render: the change alone is in %s", files["layer"])
     return files
+
+
+def _read_still(source: Path, deep: bool = False) -> np.ndarray:
+    """Read a photo, or the only frame of a video, with its alpha."""
+    return read_image(source, deep) if is_photo(source) else next(read_pyav(probe(source), [0], deep))
 
 
 def is_deep(source: Path, keep_depth: bool) -> bool:

@@ -12,6 +12,7 @@ from PIL import ExifTags, Image, PngImagePlugin
 
 from tempcons.video.encode import COMMENT
 from tempcons.video.image_file import open_image
+from tempcons.video.images import is_photo
 from tempcons.video.profiles import rgb_profile
 from tempcons.video.write import atomic_file
 
@@ -39,6 +40,8 @@ class PhotoMetadata:
 
 def read_metadata(source: Path, keep_location: bool) -> PhotoMetadata:
     """Read the colour profile and EXIF of a photo. The GPS position is dropped unless ``keep_location``."""
+    if not is_photo(source):  # a video of one frame
+        return PhotoMetadata()
     with open_image(source) as image:
         try:
             exif = _filtered_exif(image.getexif(), source, keep_location)

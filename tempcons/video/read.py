@@ -21,7 +21,7 @@ from tempcons.video.animation import is_animation, probe_animation, read_animati
 from tempcons.video.colour import detect_colour
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
 from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, ticks_to_seconds
-from tempcons.video.shown import VideoInfo, display_orientation, frame_converter
+from tempcons.video.shown import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
 from tempcons.video.timecode import start_timecode
 from tempcons.video.tracks import clean_aperture, decode_track, needs_alpha_decoder, video_track
 
@@ -158,6 +158,8 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             depth=max(8, *(component.bits for component in frame.format.components)),
             codec=stream.codec.canonical_name,
             timecode=start_timecode(container),
+            stereo_mode=stereo_mode(frame),
+            is_spherical=is_spherical(frame),
         )
 
 

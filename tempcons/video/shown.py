@@ -20,6 +20,15 @@ from tempcons.video.tracks import Crop
 # Colours outside BT.709 are compressed, not clipped.
 GAMUT_MAPPED = "intent=perceptual:out_transfer=bt709:out_primaries=bt709:out_color_matrix=bt709"
 TO_PLANAR_16_BIT = ("format", "gbrap16le")
+# For each of FFmpeg's packings of 3D video: its name with the left view first, and with the right one first.
+STEREO_MODES = {
+    1: ("left_right", "right_left"),
+    2: ("top_bottom", "bottom_top"),
+    3: ("block_lr", "block_rl"),
+    4: ("checkerboard_lr", "checkerboard_rl"),
+    6: ("row_interleaved_lr", "row_interleaved_rl"),
+    7: ("col_interleaved_lr", "col_interleaved_rl"),
+}
 
 
 @dataclass(frozen=True)
@@ -57,6 +66,20 @@ def display_orientation(frame: av.VideoFrame) -> Orientation:
     return Orientation(flips_x=a < 0, flips_y=d < 0)
 
 
+def stereo_mode(frame: av.VideoFrame) -> str | None:
+    """Return how a frame holds two views, by Matroska's name; None if it isn't 3D. See FFmpeg's stereo3d.h."""
+    data = cast(SideDataContainer, frame.side_data)
+    if Type.STEREO3D not in data:
+        return None
+    packing, flags = np.frombuffer(bytes(data[Type.STEREO3D]), np.int32, 2).tolist()
+    return STEREO_MODES[packing][flags & 1] if packing in STEREO_MODES else None
+
+
+def is_spherical(frame: av.VideoFrame) -> bool:
+    """Return whether players project a frame onto a sphere."""
+    return Type.SPHERICAL in cast(SideDataContainer, frame.side_data)
+
+
 @dataclass(frozen=True)
 class VideoInfo:
     """The properties of a video as a player displays it."""
@@ -77,6 +100,8 @@ class VideoInfo:
     codec: str = ""  # FFmpeg's name
     timecode: str | None = None  # of the first frame, such as "10:00:00;00"
     is_animation: bool = False  # a WebP, PNG or AVIF, which Pillow reads
+    stereo_mode: str | None = None  # see :func:`stereo_mode`
+    is_spherical: bool = False
 
     def __len__(self) -> int:
         return len(self.timestamps_s)

@@ -44,8 +44,11 @@ face-mesh:
   licence: Apache-2.0
   page: https://github.com/google-ai-edge/mediapipe
   sha256: 1055cb9d4a9ca8b8c688902a3a5194311138ba256bcc94e336d8373a5f30c814
-  # The last version whose wheel carries the models.
-  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_landmark/face_landmark.tflite"]
+  # The last version whose wheel carries the models, then the address that MediaPipe's third_party/external_files.bzl
+  # gives for the same hash. Without its generation, an address may lead to another version.
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/face_landmark/face_landmark.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/face_landmark.tflite?generation=1676316347980492
 
 face-detector:
   what: MediaPipe's full-range face detector, for filters; 0.7 MB out of a wheel of 36 MB
@@ -54,7 +57,9 @@ face-detector:
   licence: Apache-2.0
   page: https://github.com/google-ai-edge/mediapipe
   sha256: 2c3728e6da56f21e21a320433396fb06d40d9088f2247c05e5635a688d45dfe1
-  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/face_detection/face_detection_full_range_sparse.tflite"]
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/face_detection/face_detection_full_range_sparse.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/face_detection_full_range_sparse.tflite?generation=1674261618323821
 
 palm-detector:
   what: MediaPipe's palm detector, for painted filters; 2.0 MB out of a wheel of 36 MB
@@ -63,7 +68,9 @@ palm-detector:
   licence: Apache-2.0
   page: https://github.com/google-ai-edge/mediapipe
   sha256: e9a4aaddf90dda56a87235303cf00e4c2d3fb28725f68fd88772997dac905c18
-  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/palm_detection/palm_detection_lite.tflite"]
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/palm_detection/palm_detection_lite.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/palm_detection_lite.tflite?generation=1661875885885770
 
 hand-landmarks:
   what: MediaPipe's 21 points of a hand, for painted filters; 2.1 MB out of a wheel of 36 MB
@@ -72,7 +79,9 @@ hand-landmarks:
   licence: Apache-2.0
   page: https://github.com/google-ai-edge/mediapipe
   sha256: 048edd3645c9bf7397d19a9f6e3a42957d6e414c9bea6598030a2e9b624156e6
-  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/hand_landmark/hand_landmark_lite.tflite"]
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/hand_landmark/hand_landmark_lite.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/hand_landmark_lite.tflite?generation=1661875766398729
 
 person-segmenter:
   what: MediaPipe's mask of a person, for painted filters; 0.3 MB out of a wheel of 36 MB
@@ -81,7 +90,9 @@ person-segmenter:
   licence: Apache-2.0
   page: https://github.com/google-ai-edge/mediapipe
   sha256: a77d03f4659b9f6b6c1f5106947bf40e99d7655094b6527f214ea7d451106edd
-  sources: ["pip:mediapipe==0.10.21#mediapipe/modules/selfie_segmentation/selfie_segmentation_landscape.tflite"]
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/selfie_segmentation/selfie_segmentation_landscape.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/selfie_segmentation_landscape.tflite?generation=1683332561312022
 
 e4e-ffhq:
   what: e4e encoder for faces; 1.2 GB

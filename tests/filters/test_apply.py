@@ -152,3 +152,62 @@ def test_demo_is_the_demo_clip_unless_a_file_has_that_name(tmp_path, capsys, mon
     monkeypatch.chdir(tmp_path)
     (tmp_path / "demo").mkdir()
     assert clip_path("demo").resolve() == tmp_path / "demo"
+
+
+def test_each_file_of_a_folder_is_edited_or_named_and_results_are_left_out(tmp_path, frames, half, caplog):
+    (folder := tmp_path / "in").mkdir()
+    for name in ("a.jpg", "b.jp2"):
+        Image.fromarray(frames[0]).save(folder / name)
+    encode(folder / "c.mp4", frames[:2]).rename(folder / "c.f4v")
+    (folder / "d.dng").write_bytes(b"raw")
+    first = tempcons.apply(half, folder, f"output.root={tmp_path / 'first'}")
+    assert len(tempcons.apply(half, first[0].result.parent, f"output.root={tmp_path}")) == 3  # nothing else is there
+    moved = [outcome.result.rename(folder / f"moved{outcome.result.suffix}") for outcome in first]
+    second = tempcons.apply(half, folder, f"output.root={tmp_path / 'second'}")
+    assert [outcome.result.name for outcome in second] == ["a_half.jpg", "b_half.png", "c_half.mp4"]
+    assert all(f"skipped {path}" in caplog.text for path in [*moved, folder / "d.dng"])
+
+
+def test_a_folder_above_the_limit_is_refused_before_any_work(tmp_path, frames, half, monkeypatch):
+    monkeypatch.setattr("tempcons.filters.folders.MAX_FOLDER_FILES", 1)
+    for name in ("a.jpg", "b.jpg"):
+        Image.fromarray(frames[0]).save(tmp_path / name)
+    [outcome] = tempcons.apply(half, tmp_path, f"output.root={tmp_path / 'out'}")
+    assert "the limit for a folder is 1" in str(outcome.error) and not (tmp_path / "out").exists()
+
+
+@pytest.mark.parametrize("pixel_format", ["yuv420p", "yuv420p10le"])
+def test_a_video_of_one_frame_is_edited_as_a_photo(tmp_path, frames, half, pixel_format):
+    outcome = applied(half, encode(tmp_path / "a.mp4", frames[:1], pixel_format=pixel_format), "render.layer=true")
+    assert brightness(np.asarray(Image.open(outcome.result)), frames[0]) == pytest.approx(0.5, abs=0.06)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("hat.png a.mp4", "hat.png is a picture, not a filter; for a painted frame, run tempcons paint"),
+        ("a.mp4 a.mp4", "a.mp4 is a video, not a filter"),
+        ("hair=blue a.mp4", "tempcons apply hair:blue CLIP"),
+        ("beard=0.5 a.mp4", "tempcons apply beard strength=0.5 CLIP"),
+        ("edit=beard a.mp4 a.mp4", "tempcons apply beard CLIP"),
+    ],
+)
+def test_what_is_no_filter_is_called_what_it_is(tmp_path, frames, capsys, arguments, message):
+    Image.fromarray(frames[0]).save(tmp_path / "hat.png")
+    encode(tmp_path / "a.mp4", frames[:2])
+    ended = train(["apply", *arguments.split()], capsys, tmp_path)
+    assert ended.code == 1 and message in ended.errors[0]
+
+
+def test_a_closed_pipe_stops_no_work(tmp_path, frames, half):
+    for name in ("a.jpg", "b.jpg"):
+        Image.fromarray(frames[0]).save(tmp_path / name)
+    reader, writer = os.pipe()
+    os.close(reader)
+    command, environment = (
+        [sys.executable, "-m", "tempcons", "apply", half, "a.jpg", "b.jpg"],
+        os.environ | {"PYTHONPATH": str(ROOT)},
+    )
+    done = subprocess.run(command, cwd=tmp_path, env=environment, stdout=writer, stderr=subprocess.PIPE)
+    os.close(writer)
+    assert (done.returncode, done.stderr, len(list(tmp_path.rglob("*_half.jpg")))) == (0, b"", 2)

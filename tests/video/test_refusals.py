@@ -40,9 +40,9 @@ def folder(tmp_path) -> Path:
 @pytest.mark.filterwarnings("error")
 def test_the_limit_for_photos_is_above_a_phones_200_megapixels(tmp_path) -> None:
     assert image_size(png_header(tmp_path / "phone.png", 16320, 12240)) == (12240, 16320)
-    with pytest.raises(InputError, match=r"too large: 30000x30000 pixels \(900 megapixels\); .* photo is 250 megap"):
+    with pytest.raises(InputError, match=r"too large: 30000x30000 is 900,000,000 pixels; .* photo is 250,000,000"):
         read(png_header(tmp_path / "a.png", 30000, 30000))
-    with pytest.raises(InputError, match=r"too large: 40000x10 .* 32000 pixels a side"):
+    with pytest.raises(InputError, match=r"too large: 40000x10 .* 32,000 a side"):
         read(png_header(tmp_path / "a.png", 40000, 10))
 
 
@@ -52,7 +52,7 @@ def test_the_limit_for_frames_is_above_8k(tmp_path, folder) -> None:
     for index in range(2):
         png_header(folder / f"{index}.png", 16000, 15000)
     for source in (tmp_path / "a.y4m", folder):
-        with pytest.raises(InputError, match=r"too large: 16000x1[56]000 .* video frame is 67 megapixels"):
+        with pytest.raises(InputError, match=r"too large: 16000x1[56]000 .* video frame is 67,108,864 pixels"):
             read(source)
 
 

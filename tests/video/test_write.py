@@ -161,3 +161,10 @@ def test_frames_written_in_batches_are_one_array(tmp_path) -> None:
 def test_frames_on_a_full_disk() -> None:
     with pytest.raises(InputError, match="No space left on device"):
         write_frames(Path("/dev/full"), (20, 48, 64), iter([FRAMES]))
+
+
+def test_hevc_is_written_on_a_machine_with_many_cpus(tmp_path, monkeypatch) -> None:
+    monkeypatch.setattr("tempcons.video.encode.available_cpus", lambda: 64)
+    frames = moving_square(3, 64, 64).astype(np.uint16) * 257
+    video = probe(write_video(tmp_path / "deep.mp4", frames, VideoSettings(25, deep_as_hevc=True)))
+    assert (video.codec, video.depth, len(video)) == ("hevc", 10, 3)

@@ -1,0 +1,48 @@
+"""Check a source by its headers alone, and warn about the properties that its result won't have."""
+
+import logging
+import os
+from pathlib import Path
+
+from tempcons.video.animation import is_animation
+from tempcons.video.image_file import image_size
+from tempcons.video.images import check_format, image_paths, is_photo
+from tempcons.video.limits import check_frame_size
+from tempcons.video.read import open_video
+from tempcons.video.shown import VideoInfo
+
+log = logging.getLogger(__name__)
+
+
+def check_limits(path: str) -> None:
+    """Raise InputError if a source is too large or can't be opened. Commands call this before their slow imports.
+
+    A path that names no file or folder passes, and is left to the reader: it may be the demo clip.
+    """
+    source = Path(os.path.expanduser(path))
+    if os.path.isdir(source) and os.access(source, os.R_OK):
+        for first in image_paths(source)[:1]:
+            check_frame_size(first, *image_size(first))
+    elif os.path.isfile(source):
+        check_format(source)
+        if is_photo(source):
+            image_size(source)
+        elif not is_animation(source):
+            open_video(source).close()
+
+
+def warn_about_conversions(video: VideoInfo) -> None:
+    """Warn if a video's result will be displayed differently: as SDR, or as a flat picture."""
+    name = video.path.name
+    if not video.colour.is_standard:
+        kind = "HDR" if video.colour.is_hdr else "wide-gamut"
+        log.warning("clip: %s is %s; it is edited and written as SDR (BT.709)", name, kind)
+    if video.stereo_mode is not None:
+        log.warning(
+            "clip: %s is 3D video, and align.face=all edits both views. The result has no 3D flag; to set it: "
+            "ffmpeg -i RESULT -c copy -metadata:s:v stereo_mode=%s new.mkv",
+            name,
+            video.stereo_mode,
+        )
+    if video.is_spherical:
+        log.warning("clip: %s is 360-degree video; the result lacks that flag, so players show it flat", name)
