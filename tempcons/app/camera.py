@@ -21,9 +21,10 @@ from tempcons.app.transfers import download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.faces import detection, mesh
-from tempcons.faces.following import Follower, PersonChoice
+from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
 from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.selection import PersonChoice
 from tempcons.painting.canvas import frontal_cost
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip

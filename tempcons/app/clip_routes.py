@@ -23,7 +23,8 @@ from tempcons.app.session import Session
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.faces.following import LAG, PersonChoice
+from tempcons.faces.following import LAG
+from tempcons.faces.selection import PersonChoice
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import ApplySettings
 from tempcons.painting.canvas import frame_id_in

@@ -9,8 +9,10 @@ import numpy as np
 from tempcons.app.tracking import PreviewFrames, face_box
 from tempcons.errors import ConfigError, NoFaceError
 from tempcons.faces import detection, mesh
-from tempcons.faces.following import MIN_RIVAL_SIZE, Follower, PersonChoice
+from tempcons.faces.following import Follower
 from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.selection import MIN_RIVAL_SIZE, PersonChoice
+from tempcons.faces.stillness import deformations, without_portraits
 from tempcons.faces.track import Detection, choose
 from tempcons.filters.settings import ApplySettings
 from tempcons.frames import evenly_spaced
@@ -53,8 +55,11 @@ def open_file(source: Path, settings: ApplySettings, folder: Path) -> Opened:
     selected = settings.clip.frame_ids(frames.clip.timestamps_s)
     part = clamp_part(selected.start, selected.stop, len(frames))
     for position in evenly_spaced(len(part), SEARCHED):
-        if faces := _find_faces(frames, part[position]):
-            return Opened(frames, part, part[position], [face.box for face in faces], _choose(faces, settings.person))
+        faces, alive = _find_faces(frames, part[position])
+        if faces:
+            chosen = _choose(faces if settings.person.is_named else alive, settings.person)
+            index = next((index for index, face in enumerate(faces) if face is chosen), None)
+            return Opened(frames, part, part[position], [face.box for face in faces], index)
     raise NoFaceError("page", f"no face in {source}", "it must be seen from the front")
 
 
@@ -64,21 +69,27 @@ def clamp_part(start: int, stop: int, total: int) -> range:
     return range(start, min(total, max(stop, start + FEWEST)))
 
 
-def _find_faces(frames: PreviewFrames, index: int) -> list[Detection]:
-    """Find the faces in one frame, in source pixels and from left to right, without passers-by."""
+def _find_faces(frames: PreviewFrames, index: int) -> tuple[list[Detection], list[Detection]]:
+    """Find the faces in one frame, in source pixels and from left to right, without passers-by.
+
+    Returns:
+        All of them, and those that aren't portraits on the wall.
+    """
     [(_, heads)] = Follower(PersonChoice("all"), trained_parser, frames.clip.fps)([RgbBuffer(frames.take(index))])
     faces = [Detection(face_box(head) / frames.scale, 1.0, head.points[:, :2] / frames.scale) for head, _ in heads]
-    largest = max((face.side for face in faces), default=0.0)
-    return sorted((face for face in faces if face.side > MIN_RIVAL_SIZE * largest), key=lambda face: float(face.box[0]))
+    alive = faces = sorted(faces, key=lambda face: float(face.box[0]))
+    if len(faces) > 1:
+        coming = frames.clip.frames.select(range(index, len(frames))).stream()
+        alive = [faces[number] for number in without_portraits(deformations(faces, map(RgbBuffer, coming)))]
+    least_side = MIN_RIVAL_SIZE * max((face.side for face in alive), default=0.0)
+    return [face for face in faces if face.side > least_side], [face for face in alive if face.side > least_side]
 
 
-def _choose(faces: Sequence[Detection], choice: PersonChoice) -> int | None:
-    """Return the index of the face that the command line chooses, or None if that is ambiguous."""
+def _choose(faces: Sequence[Detection], choice: PersonChoice) -> Detection | None:
+    """Return the face that the command line chooses, or None if that is ambiguous."""
     if len(faces) == 1:
-        return 0
-    tracks = [{0: face} for face in faces]
+        return faces[0]
     try:
-        chosen = choose(tracks, choice.face, choice.box)
+        return choose([{0: face} for face in faces], choice.face, choice.box).get(0)
     except ConfigError:
         return None
-    return next((index for index, track in enumerate(tracks) if track is chosen), None)

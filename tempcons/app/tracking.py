@@ -14,10 +14,11 @@ import cv2
 import numpy as np
 
 from tempcons.app.painter import decode_jpeg, encode_jpeg
-from tempcons.faces.following import Follower, PersonChoice
+from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.selection import PersonChoice
 from tempcons.results import Clip
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip

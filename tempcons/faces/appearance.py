@@ -18,6 +18,7 @@ from tempcons.faces.template import load_template
 # Threshold on the cosine similarity. In 19 clips, pairs of frames from one clip scored above 0.91, and 99 % of the
 # pairs from different clips below 0.8.
 SAME_PERSON = 0.87
+SAME_SHADING = 0.9  # the same for the shading alone; different people in 28 clips scored up to 0.88
 CHART_PX = 64
 BLUR_PX = 1.2
 LOG_OFFSET = 20.0  # intensity that is added before taking the logarithm
@@ -30,6 +31,15 @@ def appearance_descriptor(detection: MeshDetection) -> np.ndarray:
     """Return a unit vector; for one person in the same lighting, dot products exceed ``SAME_PERSON``."""
     halves = _shading_features(detection), _colour_histograms(detection)
     return np.concatenate([half / (np.linalg.norm(half) + 1e-9) for half in halves]) / np.sqrt(2)
+
+
+def similarity_in_any_light(first: np.ndarray, second: np.ndarray) -> float:
+    """Return the dot product of two descriptors or, if it is higher, that of their shading on the same scale.
+
+    The shading survives a change of exposure or background, which the colour histograms don't.
+    """
+    shading = slice(-BANDS * int(np.prod(BINS)))
+    return float(max(first @ second, 2 * first[shading] @ second[shading] + SAME_PERSON - SAME_SHADING))
 
 
 def _shading_features(detection: MeshDetection) -> np.ndarray:

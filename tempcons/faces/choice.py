@@ -13,12 +13,14 @@ from tempcons.errors import FaceChoiceError, NoFaceError
 from tempcons.faces.landmarks import MtcnnDetector, detect_faces
 from tempcons.faces.people import FaceEmbedder, check_unambiguous, group_by_identity
 from tempcons.faces.settings import AlignConfig
+from tempcons.faces.stillness import LEFT_OUT, deformations, without_portraits
 from tempcons.faces.swaps import FaceThumbnails, find_swaps
 from tempcons.faces.track import Detection, Track, choose, format_box, link, prominence
 from tempcons.family import Family
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.threads import read_ahead
+from tempcons.video.buffer import RgbBuffer
 from tempcons.video.cuts import find_cuts, split_scenes
 
 log = logging.getLogger(__name__)
@@ -76,7 +78,7 @@ def find_person(clip: Clip, faces: Faces, config: AlignConfig, scenes: Sequence[
     embedder = FaceEmbedder(clip.frames, faces, family)
     face = "0" if config.face == "all" else str(config.face)
     if config.face_box is None and not face.isdigit():
-        per_scene = [group_by_identity(scene, embedder) for scene in tracklets if scene]
+        per_scene = [_living(group_by_identity(scene, embedder), clip) for scene in tracklets if scene]
         return {index: detection for people in per_scene for index, detection in choose(people, face).items()}
     people = group_by_identity(all_tracklets, embedder)
     chosen = choose(people, face, config.face_box)
@@ -100,6 +102,24 @@ def count_people(clip: Clip, config: AlignConfig, context: Context) -> int:
     people = group_by_identity(tracklets, FaceEmbedder(clip.frames, faces, context.family))
     prominences = [prominence(person) for person in people]
     return sum(value > LEAST * max(prominences) for value in prominences)
+
+
+def _living(people: list[Track], clip: Clip) -> list[Track]:
+    """Leave out the portraits on the wall among the people of a scene, unless they are all that it has."""
+    watched = [person for person in people if prominence(person) > LEAST * max(map(prominence, people))]
+    if len(watched) < 2:
+        return people
+    amounts = []
+    for person in watched:
+        starts = [sorted(person)[len(person) * third // 3] for third in range(3)]  # a listener keeps still for a while
+        parts = {start: clip.frames.select(range(start, max(person) + 1)) for start in starts}
+        amounts.append(
+            max(deformations([person[start]], map(RgbBuffer, part.stream()))[0] for start, part in parts.items())
+        )
+    alive = without_portraits(amounts)
+    for portrait in (person for index, person in enumerate(watched) if index not in alive):
+        log.info(LEFT_OUT, format_box(portrait))
+    return [watched[index] for index in alive]
 
 
 def _check_has_faces(faces: Faces) -> None:

@@ -1,57 +1,37 @@
 """Track the selected people through a stream of frames, in one pass and without PyTorch.
 
-A face is tracked by its mesh. The detector runs at the start, after a cut, and when the face is lost. If the face that
-it finds could be somebody else's, the appearance descriptor decides.
+A face is tracked by its mesh. The detector runs at the start, after a cut, and when the face is lost. :mod:`.selection`
+decides whether a face that it finds is the person's.
 """
 
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable, Iterator
+from itertools import count, islice
 from typing import NamedTuple, TypeVar
 
 import cv2
 import numpy as np
 
-from tempcons.errors import ConfigError
-from tempcons.faces.appearance import SAME_PERSON, appearance_descriptor
-from tempcons.faces.detection import detect, detect_small
+from tempcons.faces.appearance import appearance_descriptor
+from tempcons.faces.detection import detect
+from tempcons.faces.frame_edge import follow_past_edge
 from tempcons.faces.head import Head
 from tempcons.faces.head_tracking import HeadTracker, MeshDetection, Parser, detect_mesh, find_mesh
 from tempcons.faces.mesh_tracking import LOST, Measurement
-from tempcons.faces.track import MAX_STEP, Detection, choose
+from tempcons.faces.search import CONFIDENT, MIN_PRESENCE, Candidate, is_near, search, search_thoroughly, upright_turn
+from tempcons.faces.selection import PersonChoice, Selector
+from tempcons.faces.stillness import STRIDE
+from tempcons.faces.track import MAX_STEP, Detection
 from tempcons.video.buffer import FrameBuffer, full_window
 from tempcons.video.cuts import NEIGHBOURS, THUMBNAIL, is_cut, thumbnail, unmatched_fraction
 
 LAG = 10  # frames of delay; shorter losses of the face are bridged by optical flow
-MIN_PRESENCE = 0.5  # presence score above which the mesh network confirms a face
-CONFIDENT = 0.9  # confidence from which the mesh network sees an image and its mirror image alike
-MIRROR_INTERVAL = 3  # frames between its passes on the mirror image, while it is that confident
+MIRROR_INTERVAL = 3  # frames between the mesh network's passes on the mirror image, while it is confident
 SEARCH_INTERVAL = 6  # frames between searches for new faces
 GALLERY_INTERVAL = 12  # frames between updates of the gallery
 FULL_SEARCH_INTERVAL = 30  # frames between searches for small and rotated faces, while nobody is tracked
-TURNS = (1, 3, 2)  # counter-clockwise quarter turns, the most likely first
-MIN_RIVAL_SIZE = 0.5  # relative to the selected face's side; smaller faces are passers-by
-GALLERY_SIZE = 24  # appearance descriptors that are kept of a person
 
 Frame = TypeVar("Frame", bound=FrameBuffer)
-
-
-@dataclass(frozen=True)
-class PersonChoice:
-    """Which people to track, from ``align.face`` and ``align.face_box``."""
-
-    # "auto", "largest", "all", or a rank by prominence in the first frame that shows enough faces
-    face: str = "auto"
-    box: Sequence[float] | None = None  # left, top, right, bottom around the face where it is first seen
-
-    def __post_init__(self) -> None:
-        if self.face not in ("auto", "largest", "all") and not self.face.isdecimal():
-            raise ConfigError("config", f"align.face={self.face}", "auto, largest, all, or a number from 0")
-
-    @property
-    def is_named(self) -> bool:
-        """Whether one person is selected for the whole clip, rather than the most prominent one of each scene."""
-        return self.box is not None or self.face.isdecimal()
 
 
 class TrackedHead(NamedTuple):
@@ -74,10 +54,6 @@ class _Track:
     def centre(self) -> np.ndarray:
         return self.last.measurement.points[:, :2].mean(0)
 
-    def is_near(self, face: Detection, max_distance: float = 0.5) -> bool:
-        """Return whether a detection lies within ``max_distance`` box sides of this track's face."""
-        return bool(np.linalg.norm(face.centre - self.centre) < max_distance * face.side)
-
     def follow(self, frame: FrameBuffer, heads: list[TrackedHead], faces: Callable[[], list[Detection]]) -> None:
         """Track the face into the next frame; ``faces`` returns the detections that belong to no other track."""
         seed = self.tracker.prediction if self.missed else self.last.measurement.points + self.shift
@@ -85,9 +61,14 @@ class _Track:
         skips_mirror = self._age % MIRROR_INTERVAL and self.last.measurement.confidence > CONFIDENT
         mesh_detection = detect_mesh(frame, seed, recent=self.last.measurement if skips_mirror else None)
         is_seen = mesh_detection.presence > MIN_PRESENCE
-        if mesh_detection.presence < LOST and (near := [face for face in faces() if self.is_near(face, MAX_STEP)]):
+        if mesh_detection.presence < LOST and (
+            near := [face for face in faces() if is_near(self.last, face, MAX_STEP)]
+        ):
             nearest = min(near, key=lambda face: float(np.linalg.norm(face.centre - self.centre)))
             mesh_detection, is_seen = find_mesh(frame, nearest.points, mesh_detection), True
+        is_doubtful = mesh_detection.presence < LOST and not self.missed
+        if is_doubtful and (measurement := follow_past_edge(frame, self.last, self.shift)):
+            mesh_detection, is_seen = MeshDetection(measurement, mesh_detection.presence, mesh_detection.image), True
         if is_seen:
             self.shift = (mesh_detection.measurement.points - self.last.measurement.points).mean(0) * (not self.missed)
         else:
@@ -109,51 +90,80 @@ class _Track:
 class Follower:
     """Tracks the selected people through the frames of one clip.
 
+    Args:
+        each_scene: "auto" selects the most prominent person of each scene, as "largest" does.
+
     Attributes:
-        had_rivals: whether a face was selected among several of similar size.
         people: the person id of each track; tracks in which a person was re-identified have the same id.
+        appearances: the descriptor of each track's first frame; none if everybody is tracked.
     """
 
-    def __init__(self, choice: PersonChoice, parser: Callable[[], Parser], fps: float, lag: int = LAG) -> None:
+    def __init__(
+        self, choice: PersonChoice, parser: Callable[[], Parser], fps: float, lag: int = LAG, each_scene: bool = False
+    ) -> None:
         self.choice, self.parser, self.fps, self.lag = choice, parser, fps, lag
-        self.had_rivals, self.people = False, list[int]()
+        self.selector = Selector(choice, each_scene or choice.face == "largest")
+        self.people, self.appearances = list[int](), list[np.ndarray]()
         self._tracks: list[_Track] = []
-        self._person, self._failed_searches, self._quarters = 0, 0, 0
-        self._gallery = deque[np.ndarray](maxlen=GALLERY_SIZE)  # descriptors of the selected person
-        self._rival_gallery = deque[np.ndarray](maxlen=GALLERY_SIZE)  # descriptors of people seen next to them
-        self._scene_has_rivals = False  # in the current scene
+        self._failed_searches, self._quarters = 0, 0
 
     def __call__(self, frames: Iterable[Frame]) -> Iterator[tuple[Frame, list[TrackedHead]]]:
         """Yield each frame with its tracked heads, ``lag`` frames after it was read.
+
+        To choose among several faces, it reads about a second ahead.
 
         Raises:
             ConfigError: two faces are equally prominent, and none is chosen.
             WeightsError: a network is missing or damaged.
         """
         pending = deque[tuple[Frame, list[TrackedHead]]]()
-        for index, (frame, starts_scene) in enumerate(_mark_cuts(frames)):
+        for index, (frame, starts_scene, coming) in enumerate(_with_lookahead(_mark_cuts(frames))):
             if starts_scene:
                 self._end(self._tracks)
-                self._failed_searches, self._scene_has_rivals = 0, False
+                self._failed_searches = 0
+                self.selector.start_scene()
             pending.append((frame, []))
-            self._follow(*pending[-1], index)
+            self._follow(*pending[-1], index, coming)
             if len(pending) > self.lag:
                 yield pending.popleft()
         self._end(self._tracks)
         yield from pending
 
-    def _follow(self, frame: FrameBuffer, heads: list[TrackedHead], index: int) -> None:
+    def _follow(
+        self, frame: FrameBuffer, heads: list[TrackedHead], index: int, coming: Callable[[], Iterator[FrameBuffer]]
+    ) -> None:
+        if self._tracks and self._is_outranked_portrait(frame, index, coming):
+            self._end(self._tracks)
         for track in self._tracks:
             track.follow(frame, heads, lambda track=track: self._untracked_faces(frame, track))  # type: ignore[misc]
         self._end([track for track in self._tracks if track.missed >= max(self.lag, 1)])
         if not self._tracks or (index % SEARCH_INTERVAL == 0 and self.choice.face == "all"):
-            for mesh_detection in self._choose(self._search(frame)):
-                tracker = HeadTracker(self.parser(), self.fps, self.lag)
-                self._tracks.append(_Track(len(self.people), tracker, mesh_detection, heads))
-                self.people.append(len(self.people) if self.choice.face == "all" else self._person)
+            candidates = self._search(frame)
+            for candidate in (
+                candidates if self.choice.face == "all" else self.selector.select(candidates, frame, coming())
+            ):
+                self._start(candidate.mesh, heads)
             self._failed_searches = 0 if self._tracks else self._failed_searches + 1
         elif index % GALLERY_INTERVAL == 0 and self._tracks[0].last.presence > LOST:
-            self._gallery.append(appearance_descriptor(self._tracks[0].last))
+            self.selector.remember(self._tracks[0].last)
+
+    def _is_outranked_portrait(
+        self, frame: FrameBuffer, index: int, coming: Callable[[], Iterator[FrameBuffer]]
+    ) -> bool:
+        """Return whether the tracked face has never moved, and a living one has appeared."""
+        if index % STRIDE or not self.selector.watch(frame) or index % GALLERY_INTERVAL:
+            return False
+        return self.selector.drop_portrait(self._search(frame), coming())
+
+    def _start(self, first: MeshDetection, heads: list[TrackedHead]) -> None:
+        if not self._tracks:
+            self._quarters = upright_turn(first)
+        self._tracks.append(_Track(len(self.people), HeadTracker(self.parser(), self.fps, self.lag), first, heads))
+        if self.choice.face == "all":
+            self.people.append(len(self.people))
+        else:
+            self.people.append(self.selector.person)
+            self.appearances.append(appearance_descriptor(first))
 
     def _end(self, tracks: list[_Track]) -> None:
         for track in tracks:
@@ -162,72 +172,38 @@ class Follower:
 
     def _untracked_faces(self, frame: FrameBuffer, track: _Track) -> list[Detection]:
         faces = detect(frame, track.last.image.window, self._quarters)
-        return [face for face in faces if not any(other.is_near(face) for other in self._tracks if other is not track)]
+        others = [other.last for other in self._tracks if other is not track]
+        return [face for face in faces if not any(is_near(other, face) for other in others)]
 
-    def _search(self, frame: FrameBuffer) -> list[tuple[Detection, MeshDetection]]:
-        """Return the untracked faces that the mesh network confirms, the most prominent first."""
-
-        def confirm(faces: list[Detection]) -> list[tuple[Detection, MeshDetection]]:
-            known, new = [track.last for track in self._tracks], []
-            for face in (face for face in faces if not any(track.is_near(face) for track in self._tracks)):
-                mesh_detection = find_mesh(frame, face.points)
-                # A box around part of a face gives the same mesh as the higher-scoring box before it.
-                if mesh_detection.presence > MIN_PRESENCE and not any(map(mesh_detection.is_at, known)):
-                    known.append(mesh_detection)
-                    new.append((face, mesh_detection))
-            return sorted(new, key=lambda candidate: -candidate[0].side * candidate[0].score)
-
+    def _search(self, frame: FrameBuffer) -> list[Candidate]:
+        """Return the untracked faces, the most prominent first."""
         if self._tracks or self._failed_searches % FULL_SEARCH_INTERVAL:
-            return confirm(detect(frame, quarters=self._quarters))
+            return search(frame, self._quarters, [track.last for track in self._tracks])
         wants_largest = self.choice.face != "all" and not self.choice.is_named and not self.people
-        if wants_largest and (faces := confirm(detect(frame))):  # then smaller faces don't matter
-            return faces
-        if faces := confirm(detect(frame, quarters=self._quarters) if self._quarters else detect_small(frame)):
-            return faces
-        for quarters in () if self.people else TURNS:
-            if faces := [
-                candidate for candidate in confirm(detect(frame, quarters=quarters)) if candidate[1].presence > LOST
-            ]:
-                self._quarters = quarters
-                return faces
-        return []
+        if wants_largest and not self.selector.passed_over and (candidates := search(frame, 0)):
+            return candidates  # smaller faces don't matter
+        return search_thoroughly(frame, self._quarters, CONFIDENT if self.people else 0.0)
 
-    def _choose(self, candidates: list[tuple[Detection, MeshDetection]]) -> list[MeshDetection]:
-        """Return the candidates to track from now on."""
-        if not candidates or self.choice.face == "all":
-            return [mesh_detection for _, mesh_detection in candidates]
-        faces, appearances = (
-            [face for face, _ in candidates],
-            [appearance_descriptor(mesh_detection) for _, mesh_detection in candidates],
-        )
-        chosen = self._reidentify(appearances)
-        if not self._gallery or (chosen is None and not self.choice.is_named and not self._scene_has_rivals):
-            chosen, self._person = self._select_by_choice(faces), len(self.people)
-            self._gallery.clear()
-        if chosen is None:
-            return []
-        rivals = [i for i, face in enumerate(faces) if i != chosen and face.side > MIN_RIVAL_SIZE * faces[chosen].side]
-        self._gallery.append(appearances[chosen])
-        self._rival_gallery.extend(appearances[index] for index in rivals)
-        self._scene_has_rivals |= bool(rivals)
-        self.had_rivals |= bool(rivals)
-        return [candidates[chosen][1]]
 
-    def _reidentify(self, appearances: list[np.ndarray]) -> int | None:
-        """Return the index of the previously tracked person, or None if no descriptor matches."""
-        to_person, to_others = (
-            np.array([max((float(descriptor @ known) for known in gallery), default=0) for descriptor in appearances])
-            for gallery in (self._gallery, self._rival_gallery)
-        )
-        similarity = np.where(to_person > to_others, to_person, 0)
-        return int(similarity.argmax()) if similarity.max() > SAME_PERSON else None
+def _with_lookahead(
+    marked: Iterator[tuple[Frame, bool]],
+) -> Iterator[tuple[Frame, bool, Callable[[], Iterator[Frame]]]]:
+    """Add a function to each item of :func:`_mark_cuts` that yields its frame and the rest of its scene on demand."""
+    buffered = deque(islice(marked, 1))
 
-    def _select_by_choice(self, faces: list[Detection]) -> int | None:
-        """Return the index of the face that ``self.choice`` selects, or None if it is absent."""
-        if self.choice.box is None and self.choice.face.isdecimal():
-            return int(self.choice.face) if int(self.choice.face) < len(faces) else None
-        track = choose([{0: face} for face in faces], self.choice.face, self.choice.box)
-        return next((index for index, face in enumerate(faces) if face is track.get(0)), None)
+    def coming() -> Iterator[Frame]:
+        for index in count():
+            if index == len(buffered):
+                buffered.extend(islice(marked, 1))
+            if index == len(buffered) or (index and buffered[index][1]):
+                return
+            yield buffered[index][0]
+
+    while buffered:
+        yield *buffered[0], coming
+        buffered.popleft()
+        if not buffered:
+            buffered.extend(islice(marked, 1))
 
 
 def _mark_cuts(frames: Iterable[Frame]) -> Iterator[tuple[Frame, bool]]:

@@ -143,8 +143,8 @@ def track_step(
     )
     tracked, interpolation = _flow_points()
     start, guess = (one[tracked, :2].astype(np.float32) for one in (points, points + confidence * (measured - points)))
-    end, is_tracked = _lucas_kanade(first, second, start, guess, FLOW_LEVELS)
-    back, is_tracked_back = _lucas_kanade(second, first, end, start, 0)
+    end, is_tracked = lucas_kanade(first, second, start, guess, FLOW_LEVELS)
+    back, is_tracked_back = lucas_kanade(second, first, end, start, 0)
     error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face_mask) / CROP_PX).astype(int).clip(0, len(face_mask) - 1).T
     reliable = face_mask[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
@@ -159,9 +159,10 @@ def track_step(
     )
 
 
-def _lucas_kanade(
+def lucas_kanade(
     first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray, levels: int
 ) -> tuple[np.ndarray, np.ndarray]:
+    """Track float32 points (N, 2) between two grey images; return their ends (N, 2), and 1 where that worked (N,)."""
     options = {
         "winSize": FLOW_WINDOW,
         "maxLevel": levels,

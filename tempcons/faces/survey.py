@@ -10,10 +10,11 @@ from safetensors.numpy import load_file, save
 
 from tempcons.cache import Cache
 from tempcons.faces import detection, mesh, parsing
-from tempcons.faces.following import Follower, PersonChoice
+from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.selection import PersonChoice
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
@@ -66,7 +67,7 @@ def survey_clip(clip: Clip, cache: Cache) -> Survey | None:
             appearances = 2 * np.array(follower.people)[tracks] + has_glasses[tracks]
             columns = {"frame_ids": frame_ids, "tracks": tracks, "appearances": appearances}
             (folder / FILE).write_bytes(save(arrays | columns))
-        return {"weights": weights, "has_face": bool(rows), "has_rivals": follower.had_rivals}
+        return {"weights": weights, "has_face": bool(rows), "has_rivals": follower.selector.had_rivals}
 
     folder = cache.get("survey", {"clip": clip.key, "weights": [record["sha256"] for record in weights]}, make)
     if not (info := cache.info(folder))["has_face"]:

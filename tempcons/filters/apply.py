@@ -55,9 +55,13 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
     layers, (has_face, has_glasses) = filter_.scaled(settings.strength).layers, np.zeros((2, len(amounts)), bool)
 
+    followers: list[Follower] = []  # one for each pass
+
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+        followers.append(follower := Follower(settings.person, parser, clip.fps))
+
         def tracked_frames() -> Iterator[tuple[Frame, list[TrackedHead]]]:
-            for index, (frame, heads) in enumerate(Follower(settings.person, parser, clip.fps)(prefetch(frames))):
+            for index, (frame, heads) in enumerate(follower(prefetch(frames))):
                 has_face[index], has_glasses[index] = (
                     bool(heads),
                     any(tracked.head.masks.shows_glasses for tracked in heads),
@@ -72,6 +76,8 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
         files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
     if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
+        if followers[0].selector.passed_over and settings.person.face == "auto" and not settings.person.is_named:
+            log.warning("apply: they seem to show somebody else; align.face=largest edits the main face of each scene")
     if has_glasses.sum() > has_face.sum() / 2 and any(isinstance(layer, Glasses) for layer in layers):
         log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
     return files

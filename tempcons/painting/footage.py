@@ -46,9 +46,13 @@ class Footage:
         """Stream the frames in the pixel format that filters are applied in, so that the meshes are bit-identical."""
         return prefetch(editable_planes(self.clip, self.settings.render) or map(RgbBuffer, self.clip.frames.stream()))
 
+    def follower(self) -> Follower:
+        """Return a new tracker. Any scene may be painted on, so it doesn't keep to the person of the first."""
+        return Follower(self.settings.person, OpenParser, self.clip.fps, each_scene=True)
+
     def heads(self) -> Iterator[list[Head]]:
         """Yield the heads of the selected people in each frame."""
-        for _, heads in Follower(self.settings.person, OpenParser, self.clip.fps)(self.frames()):
+        for _, heads in self.follower()(self.frames()):
             yield [tracked.head for tracked in heads]
 
     def position_of(self, id_or_time: int | str) -> int:

@@ -2,14 +2,16 @@
 
 import logging
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count, islice
 from pathlib import Path
 
 from filelock import FileLock
 
 from tempcons.errors import ConfigError, InputError
+from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
+from tempcons.faces.selection import PersonChoice
 from tempcons.filters.apply import OPEN_WEIGHTS, apply_filter
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
@@ -54,6 +56,7 @@ class Baked:
     filter: Filter
     frame_ids: tuple[int, ...]
     left_out: tuple[str, ...]
+    person: PersonChoice  # selects the people who were painted
 
 
 def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Painted:
@@ -71,7 +74,7 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
         )
     footage = Footage.open(source, settings.apply)
     baked = bake_pictures(footage, paths, settings)
-    files = _write_results(baked.filter, footage)
+    files = _write_results(baked.filter, replace(footage, settings=replace(footage.settings, person=baked.person)))
     return Painted(files["full"], files["filter"], files.get("layer"), baked.frame_ids, baked.left_out)
 
 
@@ -80,8 +83,10 @@ def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettin
     pictures = [Picture.read(path, footage.clip.frames.size) for path in paths]
     matches = _match_pictures(footage, pictures, settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
-    tracked = enumerate(track(islice(footage.heads(), last + 1), "following the face", last + 1))
-    heads = {position: frame_heads for position, frame_heads in tracked if position in positions}
+    follower = footage.follower()
+    followed = enumerate(track(islice(follower(footage.frames()), last + 1), "following the face", last + 1))
+    tracked = {position: frame_heads for position, (_, frame_heads) in followed if position in positions}
+    heads = {position: [head for head, _ in frame_heads] for position, frame_heads in tracked.items()}
     keyframes, left_out = [], []
     for picture, match in zip(pictures, matches, strict=True):
         picture_keyframes, locations = _make_keyframes(footage, picture, match, heads[match.position])
@@ -90,7 +95,19 @@ def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettin
     licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
     # Encode and decode the layer, so that the saved file reproduces this video exactly.
     filter_ = Filter(NAME, (decode_layer(*encode_layer(bake_paint(keyframes))),), licences, commercial_use=True)
-    return Baked(filter_, tuple(footage.clip.frame_ids[positions].tolist()), tuple(left_out))
+    person = _painted_person(follower, [number for frame_heads in tracked.values() for _, number in frame_heads])
+    return Baked(filter_, tuple(footage.clip.frame_ids[positions].tolist()), tuple(left_out), person)
+
+
+def _painted_person(follower: Follower, tracks: list[int]) -> PersonChoice:
+    """Return a choice of the people in the painted tracks, unless the user has made another choice."""
+    if follower.choice.face != "auto" or follower.choice.is_named:
+        return follower.choice
+    painted, known = (
+        {follower.people[number] for number in tracks},
+        zip(follower.people, follower.appearances, strict=True),
+    )
+    return PersonChoice(appearances=tuple(appearance for person, appearance in known if person in painted))
 
 
 def _match_pictures(footage: Footage, pictures: list[Picture], settings: PaintSettings) -> list[Match]:

@@ -3,11 +3,13 @@
 import cv2
 import numpy as np
 import pytest
+from brushes import shared_clip
 from videos import demo_clip
 
 from tempcons.errors import ConfigError
 from tempcons.faces.following import LAG, Follower, PersonChoice
 from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.mesh import CHIN, FOREHEAD, RIGHT_EYE
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -84,3 +86,52 @@ def test_two_equal_faces_need_a_choice(man):
 def test_small_and_rotated_faces_are_detected(man):
     far = np.pad(cv2.resize(man, (160, 160)), [(700, 220), (1400, 360), (0, 0)], "edge")
     assert [len(follow([frame])[0]) for frame in (far, np.ascontiguousarray(np.rot90(man, 2)))] == [1, 1]
+
+
+@pytest.fixture(scope="module")
+def speaker():
+    """The man as he begins to smile, smaller."""
+    frames = read_pyav(probe(demo_clip()), range(0, 72, 4))
+    return [np.pad(cv2.resize(frame[:, 140:500], (280, 280)), [(40, 40), (40, 40), (0, 0)], "edge") for frame in frames]
+
+
+@pytest.mark.parametrize("pan_px", [0, 1.3])
+def test_a_larger_portrait_loses_to_a_living_face(man, speaker, pan_px):
+    frames = [
+        cv2.warpAffine(np.hstack([man, frame]), np.array([[1.0, 0, pan_px * t], [0, 1, 0]]), (720, 360))
+        for t, frame in enumerate(speaker)
+    ]
+    assert sides(follow(frames)) == [[1]] * len(frames)
+    assert sides(follow(frames[:4], "0")) == [[0]] * 4
+
+
+def test_a_portrait_gives_way_to_somebody_who_comes_later(man, speaker):
+    hidden = speaker[0].copy()
+    hidden[60:280, 110:250] = 200
+    followed = sides(follow([np.hstack([man, frame]) for frame in [hidden] * 12 + speaker + [hidden] * 12]))
+    assert followed[12:] == [[1]] * len(speaker) + [[]] * 12
+
+
+@pytest.mark.parametrize(("face", "other_heads"), [("auto", 0), ("largest", 1)])
+def test_after_a_cut_the_edit_stays_with_its_person_even_in_other_light(speaker, other, face, other_heads):
+    frames = [*speaker, *[other] * 4, *[(0.6 * speaker[0]).astype(np.uint8)] * 2]
+    assert [len(heads) for heads in follow(frames, face)] == [1] * len(speaker) + [other_heads] * 4 + [1] * 2
+
+
+@pytest.mark.parametrize("quarters", [1, 2, 3])
+@pytest.mark.parametrize("name", [None, "people/speaker.mp4", "people/phone_at_cheek.mp4", "people/dim_studio.mp4"])
+def test_the_chin_of_a_rotated_face_is_found(man, name, quarters):
+    frame = man if name is None else next(read_pyav(probe(shared_clip(name)), [0]))
+    [[upright]], [[turned]] = follow([frame]), follow([np.ascontiguousarray(np.rot90(frame, quarters))])
+    expected, found = (complex(*(head.points[CHIN] - head.points[FOREHEAD])[:2]) for head, _ in (upright, turned))
+    assert found * 1j**quarters / expected == pytest.approx(1, abs=0.1)
+
+
+def test_a_face_is_followed_out_of_the_frame_until_its_last_eye_is_gone(man):
+    wide, offsets = np.pad(man, [(0, 0), (0, 300), (0, 0)], "edge"), range(110, 290, 6)
+    followed = follow([np.ascontiguousarray(wide[:, left : left + 360]) for left in offsets])
+    eye = followed[0][0].head.points[RIGHT_EYE, :2].mean(0) + np.array([offsets[0], 0])
+    for left, heads in zip(offsets, followed, strict=True):
+        if left < eye[0]:
+            assert heads[0].head.points[RIGHT_EYE, :2].mean(0) == pytest.approx(eye - [left, 0], abs=5), left
+    assert not followed[-1]
