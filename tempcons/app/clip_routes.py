@@ -9,7 +9,6 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
-import cv2
 from aiohttp import web
 
 from tempcons.app.export import Export, Plan
@@ -27,7 +26,7 @@ from tempcons.faces.following import LAG
 from tempcons.faces.selection import PersonChoice
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import ApplySettings
-from tempcons.painting.canvas import frame_id_in
+from tempcons.painting.canvas import encode_frame, frame_id_in
 from tempcons.painting.footage import Footage
 from tempcons.painting.run import bake_pictures
 from tempcons.painting.settings import PaintSettings
@@ -125,8 +124,7 @@ class ClipRoutes:
         """Return the frame ``id`` at full size, as a PNG to paint on."""
         session = self._session(request)
         frame_id = _frame_id(request, session)
-        bgr = cv2.cvtColor(await asyncio.to_thread(session.clip.frames.take, frame_id), cv2.COLOR_RGB2BGR)
-        png = await asyncio.to_thread(lambda: cv2.imencode(".png", bgr)[1].tobytes())
+        png = await asyncio.to_thread(encode_frame, session.clip, frame_id)
         return download(png, f"{session.clip.source.stem}_frame_{frame_id}.png", "image/png")
 
     async def paint(self, request: web.Request) -> web.Response:
@@ -136,7 +134,7 @@ class ClipRoutes:
             filter_, left_out = await asyncio.to_thread(_bake_paint, session, picture)
         except TempconsError as error:
             message = describe_error(TempconsError("paint", error.what), picture, session.clip.source)
-            hint = "Download a frame, paint on the skin, brows or lips, and keep all of it in the picture."
+            hint = "Download a frame, paint on the skin, brows or lips, and keep the whole head in the picture."
             raise web.HTTPUnprocessableEntity(text=f"{message}. {hint}") from error
         return web.json_response({"tile": asdict(self._workspace.library.add(filter_, "Paint")), "left_out": left_out})
 

@@ -6,10 +6,13 @@ from functools import cached_property
 import numpy as np
 
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.mesh import OUTER_LIPS
 from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.parsing import MASK_PX, Masks
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
+
+MIN_VISIBLE_LIPS = 0.1
 
 
 @dataclass(frozen=True)
@@ -32,3 +35,9 @@ class Head:
     def in_masks(self) -> np.ndarray:
         """The mesh (468, 3) in pixels of the masks."""
         return map_mesh(source_to_crop(self.quad, MASK_PX), self.points)
+
+    @property
+    def is_mouth_covered(self) -> bool:
+        """Whether something hides nearly all of the lips."""
+        x, y = self.in_masks[OUTER_LIPS, :2].astype(int).clip(0, MASK_PX - 1).T
+        return bool(self.masks.face[y, x].mean() < MIN_VISIBLE_LIPS)

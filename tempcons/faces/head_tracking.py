@@ -16,7 +16,8 @@ import cv2
 import numpy as np
 
 from tempcons.faces import mesh, parsing
-from tempcons.faces.crop import crop_to_source, side_px, transform
+from tempcons.faces.covering import find_covering
+from tempcons.faces.crop import crop_to_source, side_px, source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.mesh_tracking import (
     ABSENT,
@@ -131,6 +132,9 @@ def trained_parser() -> Parser:
         colours, age = _log_colours(crop), age + 1
         if age > MAX_REUSE_FRAMES or (_colour_difference(colours, parsed_colours) > 1).mean() > MAX_CHANGED_FRACTION:
             parsed_colours, masks, age = colours, parsing.parse(network, crop), 0
+            points = map_mesh(source_to_crop(quad, MASK_PX), detection.measurement.points)
+            if (covering := find_covering(crop, points)) is not None:
+                masks[covering > 0, :3] = 0, 0, 1
         return masks
 
     return parse

@@ -10,6 +10,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces import hands, mesh
+from tempcons.faces.covering import find_covering
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
 from tempcons.faces.head_tracking import HeadImage, MeshDetection
 from tempcons.faces.mesh_tracking import map_mesh
@@ -97,6 +98,8 @@ class OpenParser:
         for hand in nearby_hands:
             core |= hands.hand_mask(hand, MASK_PX, CORE_WIDTH * hands.finger_width(hand))
             halo |= hands.hand_mask(hand, MASK_PX, HALO_WIDTH * hands.finger_width(hand))
+        if (covering := find_covering(crop, points)) is not None:
+            core |= covering
         raster = rasterise(append_rings(points), load_template().triangles, (MASK_PX, MASK_PX))
         comparison = self._skin.compare(crop, raster, face & (1 - core))
         moving = (

@@ -14,6 +14,7 @@ from tempcons.video.buffer import FrameBuffer
 
 MIN_PRESENCE = 0.5  # presence score above which the mesh network confirms a face
 CONFIDENT = 0.9  # confidence from which the mesh network sees an image and its mirror image alike
+TURN_MARGIN = 1.2  # how many times better a face must be in another orientation
 TURNS = (0, 1, 3, 2)  # counter-clockwise quarter turns, the most likely first
 
 
@@ -88,4 +89,8 @@ def _best_orientation(frame: FrameBuffer, candidate: Candidate, quarters: int) -
         if is_near(candidate.mesh, face)
     ]
     best = max([candidate, *attempts], key=lambda attempt: attempt.quality)
-    return best if upright_turn(best.mesh) != quarters and best.quality > MIN_PRESENCE else candidate
+    if upright_turn(best.mesh) == upright_turn(candidate.mesh):
+        return candidate if upright_turn(best.mesh) == quarters else best
+    # A face whose mouth is covered looks much the same either way up, so a turn needs clear evidence.
+    is_clear = best.mesh.measurement.confidence > CONFIDENT and best.quality > TURN_MARGIN * candidate.quality
+    return best if is_clear else candidate

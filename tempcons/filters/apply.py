@@ -53,7 +53,8 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     if not is_photo:
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
-    layers, (has_face, has_glasses) = filter_.scaled(settings.strength).layers, np.zeros((2, len(amounts)), bool)
+    layers = filter_.scaled(settings.strength).layers
+    has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
 
     followers: list[Follower] = []  # one for each pass
 
@@ -62,10 +63,9 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
 
         def tracked_frames() -> Iterator[tuple[Frame, list[TrackedHead]]]:
             for index, (frame, heads) in enumerate(follower(prefetch(frames))):
-                has_face[index], has_glasses[index] = (
-                    bool(heads),
-                    any(tracked.head.masks.shows_glasses for tracked in heads),
-                )
+                has_face[index] = bool(heads)
+                has_glasses[index] = any(head.masks.shows_glasses for head, _ in heads)
+                is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
                 if index == len(has_face) - 1:  # before the last frame is written, so that an error leaves no file
                     _check_has_face(has_face, clip, settings)
                 yield frame, heads
@@ -78,6 +78,11 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
         if followers[0].selector.passed_over and settings.person.face == "auto" and not settings.person.is_named:
             log.warning("apply: they seem to show somebody else; align.face=largest edits the main face of each scene")
+    if is_covered.sum() > has_face.sum() / 2:
+        covered = id_ranges(clip.frame_ids[is_covered].tolist())
+        log.warning(
+            "apply: the face is covered in frames %s of %s; only its visible part is edited", covered, source.name
+        )
     if has_glasses.sum() > has_face.sum() / 2 and any(isinstance(layer, Glasses) for layer in layers):
         log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
     return files

@@ -1,19 +1,22 @@
 """``tempcons frame``: choose good frames to paint on, and write them."""
 
+import io
 import logging
 import re
 from itertools import count, islice
 from pathlib import Path
 
-import cv2
 import numpy as np
+from PIL import Image
 
 from tempcons.errors import NoFaceError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.painting.footage import Footage
 from tempcons.painting.settings import FOLDER, PaintSettings
+from tempcons.results import Clip
 from tempcons.runtime.progress import track
+from tempcons.video.images import source_profile
 from tempcons.video.write import atomic_file
 
 log = logging.getLogger(__name__)
@@ -37,13 +40,20 @@ def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
     footage, paths = Footage.open(source, settings.apply), []
     positions = list(map(footage.position_of, settings.frames)) or best_frames(footage, settings.poses)
     for position in dict.fromkeys(positions):
-        png = cv2.imencode(".png", cv2.cvtColor(footage.clip.frames.take(position), cv2.COLOR_RGB2BGR))[1].tobytes()
+        png = encode_frame(footage.clip, position)
         stem = f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
         names = (settings.apply.root / FOLDER / f"{stem}{f'_{number}' * (number > 1)}.png" for number in count(1))
         paths.append(next(path for path in names if not path.exists() or (path.is_file() and path.read_bytes() == png)))
         with atomic_file(paths[-1]) as partial:
             partial.write_bytes(png)
     return paths
+
+
+def encode_frame(clip: Clip, position: int) -> bytes:
+    """Encode a frame as a PNG with the colour profile of its source."""
+    png, image = io.BytesIO(), Image.fromarray(clip.frames.take(position))
+    image.save(png, "PNG", compress_level=1, icc_profile=source_profile(clip.source))
+    return png.getvalue()
 
 
 def frame_id_in(path: Path) -> int | None:

@@ -84,17 +84,19 @@ def _polynomial_terms(colours: np.ndarray) -> np.ndarray:
     return np.concatenate([centred, centred**2, np.ones_like(centred[..., :1])], axis=-1)
 
 
-def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> PaintFilm:
-    """Extract the paint of a picture whose face has ``scale`` px per eye distance."""
+def extract(picture: np.ndarray, frame: np.ndarray, scale: float, valid: np.ndarray) -> PaintFilm:
+    """Extract the paint of a picture whose face has ``scale`` px per eye distance, within the mask ``valid``."""
+    if not valid.any():
+        return PaintFilm(np.ones_like(frame), np.zeros_like(frame))
     blurred = (blur(frame, sigma) if sigma else frame for sigma in BLURS_PX)
-    frame = min(blurred, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12).mean()))
-    change = picture - frame
+    frame = min(blurred, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12)[valid].mean()))
+    change = (picture - frame) * valid[..., None]
     edges = cv2.morphologyEx(blur(frame, STROKE_BLUR_PX), cv2.MORPH_GRADIENT, np.ones((5, 5))).max(2)
-    strokes = blur(cv2.dilate(_significant_change(blur(change, STROKE_BLUR_PX), edges), disc(3)), STROKE_BLUR_PX)[
-        ..., None
-    ]
+    strokes = blur(
+        cv2.dilate(_significant_change(blur(change, STROKE_BLUR_PX), edges, valid), disc(3)), STROKE_BLUR_PX
+    )[..., None]
     residual = blur(change * (1 - strokes), WASH_BLUR * scale)
-    washes = blur(_significant_change(residual, blur(edges, WASH_BLUR * scale)), WASH_BLUR * scale)[..., None]
+    washes = blur(_significant_change(residual, blur(edges, WASH_BLUR * scale), valid), WASH_BLUR * scale)[..., None]
     painted = (frame + strokes * change + (1 - strokes) * washes * residual).clip(0)
     transmission = np.minimum(
         _estimate_transmission(painted, frame, scale)[..., None], (painted + 1e-3) / (frame + 1e-3)
@@ -102,14 +104,14 @@ def extract(picture: np.ndarray, frame: np.ndarray, scale: float) -> PaintFilm:
     return PaintFilm(transmission, (painted - transmission * frame).clip(0))
 
 
-def _significant_change(change: np.ndarray, edges: np.ndarray) -> np.ndarray:
+def _significant_change(change: np.ndarray, edges: np.ndarray, valid: np.ndarray) -> np.ndarray:
     """Return a 0/1 mask (H, W) of the changes that exceed the noise, by hysteresis thresholding.
 
     The noise is estimated as a constant plus a term that grows with ``edges``.
     """
-    magnitude, (flat, steep) = np.abs(change).max(2), np.percentile(edges, [60, 90])
-    noise = max(MIN_NOISE, np.median(magnitude[edges <= flat])) + edges * np.median(
-        (magnitude / (edges + 1))[edges >= steep]
+    magnitude, (flat, steep) = np.abs(change).max(2), np.percentile(edges[valid], [60, 90])
+    noise = max(MIN_NOISE, np.median(magnitude[valid & (edges <= flat)])) + edges * np.median(
+        (magnitude / (edges + 1))[valid & (edges >= steep)]
     )
     count, labels = cv2.connectedComponents((magnitude > WEAK * noise).view(np.uint8))
     return (np.bincount(labels[magnitude > STRONG * noise], minlength=count) > 2)[labels].astype(np.float32)

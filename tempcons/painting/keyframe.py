@@ -58,7 +58,8 @@ class Keyframe:
         view = Viewport.around(append_rings(self.head.points), self.frame.size, MARGIN * scale)
         view, to_frame = _with_step(view, int(scale // EYES_PX)), self.to_frame
         if not self.picture.is_layer:  # an image model may have moved the head relative to the background
-            picture = self.picture.on_grid(to_frame, view)[0].astype(np.uint8)
+            picture, inside = self.picture.on_grid(to_frame, view)
+            picture = np.dstack([picture, 255 * inside]).astype(np.uint8)
             to_grid = grid_matrix(view)
             correction = np.linalg.inv(to_grid) @ align(picture, self.frame.read(view.slices, view.step)) @ to_grid
             to_frame = correction[:2] @ np.vstack([to_frame, [0, 0, 1]])
@@ -131,7 +132,7 @@ class Keyframe:
             film = PaintFilm.of_layer(picture)
             return Patch(view, frame, film.over(frame), film)
         picture = np.where(inside[..., None], recolour(picture, self._colour_matrix), frame)
-        return Patch(view, frame, picture, extract(picture, frame, self.head.pose.scale / view.step))
+        return Patch(view, frame, picture, extract(picture, frame, self.head.pose.scale / view.step, inside))
 
 
 def _with_step(view: Viewport, step: int) -> Viewport:

@@ -19,10 +19,13 @@ NOSE_THRESHOLD, FEATURE_THRESHOLD = 0.85, 0.8  # correlations above which the no
 EYES_PX = 48  # images are compared at this eye distance or less
 DETAIL_PX = (0.7, 1.6)  # blurs of the band-pass filter
 PATCH_PX = 2.0  # window of the local correlation
+NOISE = 0.01  # variance of the detail that rounding to 8 bits leaves
+UNCHANGED = 0.2  # difference up to which a pixel is the frame's own, in standard deviations of its feature
+MIN_FEATURE_AREA = 12  # px
 
 
 class Likeness(NamedTuple):
-    """Local correlations of a picture's detail with the frame's."""
+    """Local correlations of a picture's detail with the frame's or, if higher, the fractions of unchanged pixels."""
 
     left_eye: float
     right_eye: float
@@ -50,8 +53,17 @@ def measure_likeness(picture: np.ndarray, frame: np.ndarray, points: np.ndarray,
     )
     new, old = (blur(image, DETAIL_PX[0]) - blur(image, DETAIL_PX[1]) for image in small)
     covariance, new_variance, old_variance = (blur(image, PATCH_PX) for image in (new * old, new**2, old**2))
-    correlation = (covariance + 0.01) / (
-        np.sqrt(new_variance * old_variance) + 0.01 + 0.1 * (old_variance - new_variance).clip(0)
-    )
+    # Translucent make-up lowers the contrast of the detail, but not its correlation.
+    correlation = (covariance + NOISE) / np.sqrt((new_variance + NOISE) * (old_variance + NOISE))
     weights = [np.sqrt(old_variance) * silhouette((points[part] + 0.5) * factor - 0.5, old.shape) for part in FEATURES]
-    return Likeness(*(float((weight * correlation).sum() / (weight.sum() + 1e-6)) for weight in weights))
+    correlations = [float((weight * correlation).sum() / (weight.sum() + 1e-6)) for weight in weights]
+    # The edge of opaque make-up outweighs the detail of an eye that it leaves free.
+    unchanged = [_unchanged_fraction(picture, frame, points[part]) for part in FEATURES]
+    return Likeness(*np.maximum(correlations, unchanged).tolist())
+
+
+def _unchanged_fraction(picture: np.ndarray, frame: np.ndarray, outline: np.ndarray) -> float:
+    inside = silhouette(outline, frame.shape[:2]) > 0.99
+    if inside.sum() < MIN_FEATURE_AREA:
+        return 0.0
+    return float((np.abs(picture - frame)[inside].max(1) < UNCHANGED * gray(frame)[inside].std()).mean())

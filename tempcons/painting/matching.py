@@ -1,7 +1,8 @@
 """Find the frame that a painted picture was made from, and register the picture to it.
 
-The picture may be scaled, shifted, slightly cropped, recoloured and compressed. Corners are tracked from it into each
-frame (Lucas-Kanade), RANSAC fits an affine map and rejects the paint as outliers, and the fine detail is compared.
+The picture may be scaled, shifted, cropped, padded, cut out, recoloured and compressed. Corners are tracked from it
+into each frame (Lucas-Kanade), RANSAC fits an affine map and rejects the paint as outliers, and the fine detail is
+compared.
 """
 
 from collections.abc import Sequence
@@ -10,13 +11,19 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.frames import evenly_spaced
 from tempcons.painting.footage import Footage
+from tempcons.painting.placement import find_placement
 from tempcons.runtime.progress import track
 from tempcons.video.buffer import full_window
 
 COARSE_PX = 384  # longer side at which all frames are compared
 FINE_PX = 1280  # longer side at which the shortlist is compared again
 SHORTLIST = 8
+PLACEMENT_FRAMES = 16  # among which a cropped or padded picture is located
+MAX_MISMATCH = 0.6  # a picture with a larger mismatch doesn't show the frame
+ASPECT_TOLERANCE = 0.02  # relative difference up to which aspect ratios are the same
+OPAQUE = 250  # alpha from which a pixel counts as opaque
 CORNERS, MIN_CORNERS, INLIER_PX = 160, 8, 1.0
 DETAIL_PX = 0.8, 4.0  # blurs of the band-pass filter
 MAX_STRETCH = 0.35  # largest deviation of an entry of the map's linear part from the identity
@@ -31,9 +38,35 @@ class Match(NamedTuple):
 
 
 def find_frames(footage: Footage, pictures: Sequence[np.ndarray], known_positions: Sequence[int | None]) -> list[Match]:
-    """Return the best match of each uint8 picture (H, W, 3): at its known position, or else among all frames."""
+    """Return the best match of each picture: at its known position, or else among all frames.
+
+    Args:
+        pictures: (H, W, 3) uint8; or (H, W, 4), of which only the opaque pixels are compared.
+    """
+    frames = footage.clip.frames
+    matches = _search(footage, pictures, known_positions, [None] * len(pictures))
+    for index, (picture, position) in enumerate(zip(pictures, known_positions, strict=True)):
+        if matches[index].mismatch > MAX_MISMATCH or not has_aspect(picture, frames.size):
+            samples = evenly_spaced(len(frames), PLACEMENT_FRAMES) if position is None else [position]
+            if (placement := find_placement(picture[..., :3], map(frames.take, samples))) is not None:
+                [placed] = _search(footage, [picture], [position], [placement])
+                matches[index] = min(matches[index], placed, key=lambda match: match.mismatch)
+    return matches
+
+
+def has_aspect(picture: np.ndarray, size: tuple[int, int]) -> bool:
+    """Return whether a picture has the aspect ratio of (H, W)."""
+    return abs(picture.shape[1] * size[0] / (picture.shape[0] * size[1]) - 1) <= ASPECT_TOLERANCE
+
+
+def _search(
+    footage: Footage,
+    pictures: Sequence[np.ndarray],
+    known_positions: Sequence[int | None],
+    placements: Sequence[np.ndarray | None],
+) -> list[Match]:
     size = footage.clip.frames.size
-    coarse = [_Template(picture, size, COARSE_PX) for picture in pictures]
+    coarse = [_Template(picture, size, COARSE_PX, place) for picture, place in zip(pictures, placements, strict=True)]
     mismatches: list[list[float]] = [[] for _ in pictures]
     if None in known_positions:
         step = int(np.clip(max(size) // (2 * COARSE_PX), 1, min(size)))
@@ -44,14 +77,14 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], known_position
     matches = []
     for picture, template, values, position in zip(pictures, coarse, mismatches, known_positions, strict=True):
         shortlist = sorted(np.argsort(values, kind="stable")[:SHORTLIST].tolist()) if position is None else [position]
-        fine = _Template(picture, size, FINE_PX)
+        fine = _Template(picture, size, FINE_PX, template.placement)
         attempts = (_match_frame(footage.clip.frames.take(index), index, template, fine) for index in shortlist)
         matches.append(min(attempts, key=lambda match: match.mismatch))
     return matches
 
 
 def align(picture: np.ndarray, frame: np.ndarray) -> np.ndarray:
-    """Estimate the affine map (3, 3) from a picture to a nearly aligned frame, both (H, W, 3) uint8."""
+    """Estimate the affine map (3, 3) from a uint8 picture (H, W, 3 or 4) to a nearly aligned frame (H, W, 3)."""
     template = _Template(picture, (len(frame), frame.shape[1]), FINE_PX)
     down = resize_matrix(frame.shape, template.size)
     return np.linalg.inv(down) @ template.register(_band_pass(frame, template.size))[0] @ down
@@ -64,13 +97,32 @@ def resize_matrix(source: Sequence[int], target: Sequence[int]) -> np.ndarray:
 
 
 class _Template:
-    """A picture, stretched to the shape of the frames at a working size."""
+    """A picture in the shape of the frames, at a working size.
 
-    def __init__(self, picture: np.ndarray, frame_size: tuple[int, int], longer_px: int) -> None:
+    Args:
+        placement: (3, 3) its approximate map to the frame's pixels; None stretches it over the whole frame.
+    """
+
+    def __init__(
+        self, picture: np.ndarray, frame_size: tuple[int, int], longer_px: int, placement: np.ndarray | None = None
+    ) -> None:
         height, width = (max(16, round(side * min(1, longer_px / max(frame_size)))) for side in frame_size)
-        self.size, self.picture_size = (height, width), picture.shape[:2]
-        self.detail = _band_pass(picture, self.size)
-        self.corners = cv2.goodFeaturesToTrack(self.detail, CORNERS, 0.01, max(self.size) / 48)
+        self.size, self.placement = (height, width), placement
+        self.from_picture = resize_matrix(picture.shape, self.size)
+        valid = (picture[..., 3:] >= OPAQUE).all(2).view(np.uint8)
+        if placement is None:
+            self.detail = _band_pass(picture, self.size)
+            valid = cv2.resize(valid, (width, height), interpolation=cv2.INTER_NEAREST)
+        else:
+            self.from_picture = resize_matrix(frame_size, self.size) @ placement
+            rows, columns = (max(1, round(side * self.from_picture[0, 0])) for side in picture.shape[:2])
+            matrix = self.from_picture[:2] @ resize_matrix((rows, columns), picture.shape)
+            detail = _band_pass(picture, (rows, columns))
+            self.detail = cv2.warpAffine(detail, matrix, (width, height), None, cv2.INTER_CUBIC, borderValue=[128])
+            valid = cv2.warpAffine(valid, self.from_picture[:2], (width, height))
+        # The band-pass filter spreads the edge of a cut-out.
+        self.valid = cv2.erode(valid, np.ones((3, 3), np.uint8), iterations=round(2 * DETAIL_PX[1]))
+        self.corners = cv2.goodFeaturesToTrack(self.detail, CORNERS, 0.01, max(self.size) / 48, mask=self.valid)
 
     def register(self, detail: np.ndarray, guess: np.ndarray | None = None) -> tuple[np.ndarray, float]:
         """Return the map (3, 3) onto a frame's detail at the working size, and the remaining mismatch."""
@@ -92,9 +144,10 @@ class _Template:
         flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
         warped = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags, borderMode=cv2.BORDER_REFLECT)
         contrast = sum(
-            cv2.norm(cv2.absdiff(image, np.full_like(image, 128)), cv2.NORM_L1) for image in (warped, self.detail)
+            cv2.norm(cv2.absdiff(image, np.full_like(image, 128)), cv2.NORM_L1, self.valid)
+            for image in (warped, self.detail)
         )
-        return cv2.norm(warped, self.detail, cv2.NORM_L1) / (0.75 * contrast) if contrast else 1.0
+        return cv2.norm(warped, self.detail, cv2.NORM_L1, self.valid) / (0.75 * contrast) if contrast else 1.0
 
 
 def _match_frame(frame: np.ndarray, position: int, coarse: _Template, fine: _Template) -> Match:
@@ -102,7 +155,7 @@ def _match_frame(frame: np.ndarray, position: int, coarse: _Template, fine: _Tem
     matrix, mismatch = fine.register(_band_pass(frame, fine.size), upscale @ initial @ np.linalg.inv(upscale))
     return Match(
         position,
-        (resize_matrix(fine.size, frame.shape) @ matrix @ resize_matrix(fine.picture_size, fine.size))[:2],
+        (resize_matrix(fine.size, frame.shape) @ matrix @ fine.from_picture)[:2],
         mismatch,
     )
 

@@ -8,11 +8,13 @@ import numpy as np
 
 from tempcons.compositing.viewport import Viewport
 from tempcons.errors import InputError
-from tempcons.painting.matching import resize_matrix
-from tempcons.video.image_file import read_image
+from tempcons.painting.matching import OPAQUE, resize_matrix
+from tempcons.video.image_file import image_profile, read_image
+from tempcons.video.profiles import convert_profile
 
-MIN_TRANSPARENT_FRACTION = 0.2  # a picture with at least this transparent fraction is a layer that holds only the paint
-ASPECT_TOLERANCE = 0.02  # allowed relative difference of aspect ratios
+MIN_TRANSPARENT_FRACTION = 0.2  # a picture with at least this transparent fraction is a layer, or a cut-out
+# A cut-out is opaque in at least this fraction of all pixels, and in that fraction of the visible ones.
+CUTOUT_AREA, CUTOUT_OPACITY = 0.01, 0.7
 
 
 def grid_matrix(view: Viewport) -> np.ndarray:
@@ -27,25 +29,38 @@ class Picture:
 
     path: Path
     pixels: np.ndarray  # (H, W, 3) uint8; a layer is (H, W, 4), with premultiplied alpha
+    opaque: np.ndarray | None = None  # (H, W) bool: the part of a painted frame that wasn't cut away; None for all
 
     @classmethod
-    def read(cls, path: Path, frame_size: tuple[int, int]) -> "Picture":
-        """Read a picture; raise InputError if it isn't an image, or is a layer with another aspect than (H, W)."""
+    def read(cls, path: Path, profile: bytes | None) -> "Picture":
+        """Read a picture into the colours of an ICC profile, or sRGB; raise InputError if it isn't an image.
+
+        A picture without a profile is taken to have the values of its frame. A cut-out is read as a layer, because
+        only the clip tells them apart.
+        """
         if not path.exists():
             raise InputError("paint", f"no such file: {path}", f"looked from {Path.cwd()}")
         try:
-            pixels = read_image(path)
+            pixels = convert_profile(read_image(path), image_profile(path), profile)
         except InputError as error:
             raise InputError("paint", error.what, "give the clip first, then the painted pictures") from error
-        if pixels.shape[2] == 3 or (pixels[..., 3] < 250).mean() < MIN_TRANSPARENT_FRACTION:
-            return cls(path, np.ascontiguousarray(pixels[..., :3]))
-        (height, width), (frame_height, frame_width) = pixels.shape[:2], frame_size
-        if abs(width * frame_height / (height * frame_width) - 1) > ASPECT_TOLERANCE:
-            finding = (
-                f"{path} is a transparent layer of {width}x{height}, and the frames are {frame_width}x{frame_height}"
-            )
-            raise InputError("paint", finding, "export it with the size of the frame, not trimmed to the paint")
-        return cls(path, cv2.cvtColor(pixels, cv2.COLOR_RGBA2mRGBA))
+        if pixels.shape[2] == 3:
+            return cls(path, pixels)
+        layer = cls(path, cv2.cvtColor(pixels, cv2.COLOR_RGBA2mRGBA))
+        return layer if (pixels[..., 3] < OPAQUE).mean() >= MIN_TRANSPARENT_FRACTION else layer.as_cutout()
+
+    def as_cutout(self) -> "Picture":
+        """Take a layer for a painted frame of which a part is cut away."""
+        colours = np.ascontiguousarray(cv2.cvtColor(self.pixels, cv2.COLOR_mRGBA2RGBA)[..., :3])
+        return Picture(self.path, colours, self.pixels[..., 3] >= OPAQUE)
+
+    @property
+    def may_show_frame(self) -> bool:
+        """Whether enough of the picture is opaque to search the clip for it."""
+        if not self.is_layer:
+            return True
+        alpha = self.pixels[..., 3]
+        return bool((alpha >= OPAQUE).mean() > max(CUTOUT_AREA, CUTOUT_OPACITY * (alpha > 0).mean()))
 
     @property
     def is_layer(self) -> bool:
@@ -67,4 +82,7 @@ class Picture:
             matrix = matrix @ resize_matrix(pixels.shape, self.pixels.shape)
         warped = cv2.warpAffine(pixels, matrix, view.grid[::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
         inside = cv2.warpAffine(np.full(pixels.shape[:2], 255, np.uint8), matrix, view.grid[::-1]) > 127
+        if self.opaque is not None:  # interpolation reaches two pixels into the part that is cut away
+            opaque = cv2.resize(self.opaque.view(np.uint8), pixels.shape[1::-1], interpolation=cv2.INTER_NEAREST)
+            inside &= cv2.warpAffine(cv2.erode(opaque, np.ones((5, 5), np.uint8)), matrix, view.grid[::-1]) > 0
         return warped.astype(np.float32), inside

@@ -20,11 +20,12 @@ from tempcons.painting.bake import bake_paint
 from tempcons.painting.canvas import best_frames, frame_id_in
 from tempcons.painting.footage import Footage
 from tempcons.painting.keyframe import Keyframe
-from tempcons.painting.matching import Match, find_frames, resize_matrix
+from tempcons.painting.matching import MAX_MISMATCH, Match, find_frames, has_aspect, resize_matrix
 from tempcons.painting.picture import Picture
 from tempcons.painting.settings import FOLDER, PaintSettings
 from tempcons.runtime.progress import track
 from tempcons.video.buffer import RgbBuffer
+from tempcons.video.images import source_profile
 from tempcons.video.output import Targets
 from tempcons.weights.registry import entry
 
@@ -33,7 +34,6 @@ log = logging.getLogger(__name__)
 NAME = "painted"
 TEMPLATE_LICENCE = {"face-template": "Apache-2.0"}  # from assets/template.md
 MAX_PICTURES = 12
-MAX_MISMATCH = 0.6  # a picture with a larger mismatch doesn't show the frame
 MIN_PAINTED_AREA = 2e-4  # painted area, in squared eye distances
 MAX_LISTED = 5  # locations of left-out paint that a message lists
 
@@ -80,8 +80,8 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
 
 def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettings) -> Baked:
     """Bake painted pictures into a filter, without writing anything. Raises as :func:`paint` does."""
-    pictures = [Picture.read(path, footage.clip.frames.size) for path in paths]
-    matches = _match_pictures(footage, pictures, settings)
+    profile = source_profile(footage.clip.source)
+    pictures, matches = _match_pictures(footage, [Picture.read(path, profile) for path in paths], settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
     follower = footage.follower()
     followed = enumerate(track(islice(follower(footage.frames()), last + 1), "following the face", last + 1))
@@ -110,23 +110,31 @@ def _painted_person(follower: Follower, tracks: list[int]) -> PersonChoice:
     return PersonChoice(appearances=tuple(appearance for person, appearance in known if person in painted))
 
 
-def _match_pictures(footage: Footage, pictures: list[Picture], settings: PaintSettings) -> list[Match]:
-    """Match each picture to a frame.
+def _match_pictures(
+    footage: Footage, pictures: list[Picture], settings: PaintSettings
+) -> tuple[list[Picture], list[Match]]:
+    """Match each picture to a frame. A layer that shows a part of a frame is returned as a cut-out.
 
     A painted frame is matched by its content. A layer's frame comes from the settings or its file name, and defaults to
     the best frame.
     """
     known: list[int | None] = [footage.position_of(frame) for frame in settings.frames] or [None] * len(pictures)
-    opaque = [index for index, picture in enumerate(pictures) if not picture.is_layer]
+    opaque = [index for index, picture in enumerate(pictures) if picture.may_show_frame]
     opaque_matches = find_frames(footage, [pictures[i].pixels for i in opaque], [known[i] for i in opaque])
     matches, best = dict(zip(opaque, opaque_matches, strict=True)), None
+    matched = {index for index, match in matches.items() if match.mismatch <= MAX_MISMATCH}
+    pictures = [
+        picture.as_cutout() if picture.is_layer and index in matched else picture
+        for index, picture in enumerate(pictures)
+    ]
     for index, (picture, position) in enumerate(zip(pictures, known, strict=True)):
         if not picture.is_layer:
-            if matches[index].mismatch > MAX_MISMATCH:
+            if index not in matched:
                 mismatch = "not a frame" if position is None else f"not frame {footage.clip.frame_ids[position]}"
-                remedy = "paint on what tempcons frame writes, and keep all of it in the picture"
+                remedy = "paint on what tempcons frame writes, and keep the whole head in the picture"
                 raise InputError("paint", f"{picture.path} is {mismatch} of {footage.clip.source}", remedy)
             continue
+        _check_layer_size(picture, footage.clip.frames.size)
         if position is None and (frame_id := frame_id_in(picture.path)) is not None:
             position = footage.position_of(frame_id)
         if position is None:
@@ -136,7 +144,14 @@ def _match_pictures(footage: Footage, pictures: list[Picture], settings: PaintSe
                 picture.path.name,
             )
         matches[index] = Match(position, resize_matrix(picture.pixels.shape, footage.clip.frames.size)[:2], 0.0)
-    return [matches[index] for index in range(len(pictures))]
+    return pictures, [matches[index] for index in range(len(pictures))]
+
+
+def _check_layer_size(layer: Picture, frame_size: tuple[int, int]) -> None:
+    if not has_aspect(layer.pixels, frame_size):
+        sizes = "{1}x{0}, and the frames are {3}x{2}".format(*layer.pixels.shape[:2], *frame_size)
+        remedy = "export it with the size of the frame, not trimmed to the paint"
+        raise InputError("paint", f"{layer.path} is a transparent layer of {sizes}", remedy)
 
 
 def _make_keyframes(

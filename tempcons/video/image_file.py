@@ -15,7 +15,7 @@ from PIL import ExifTags, Image, ImageOps, UnidentifiedImageError
 from tempcons.errors import InputError, UnreadableFileError
 from tempcons.video.colour import HDR
 from tempcons.video.limits import MAX_PHOTO_PIXELS, check_photo_size
-from tempcons.video.profiles import deep_grey_to_srgb, to_rgb
+from tempcons.video.profiles import deep_grey_to_srgb, rgb_profile, to_rgb
 from tempcons.video.shown import UPRIGHT, Orientation
 from tempcons.video.tone_map import tone_map
 
@@ -74,6 +74,12 @@ def image_size(path: Path) -> tuple[int, int]:
     with open_image(path) as image:
         # Pillow already applies the orientation to a TIFF's size.
         return (UPRIGHT if image.format == "TIFF" else _orientation(image)).size(image.height, image.width)
+
+
+def image_profile(path: Path) -> bytes | None:
+    """Return the ICC profile of the pixels that :func:`read_image` gives, or None if the file has none."""
+    with open_image(path) as image:
+        return rgb_profile(image)
 
 
 def image_depth(path: Path) -> int:

@@ -14,7 +14,7 @@ from tempcons.errors import InputError
 from tempcons.frames import evenly_spaced
 from tempcons.video.animation import is_animation
 from tempcons.video.cuts import LIKELY, THUMBNAIL, thumbnail, unmatched_fraction
-from tempcons.video.image_file import DECODER_ERRORS, image_size, open_header, open_image, read_image
+from tempcons.video.image_file import DECODER_ERRORS, image_profile, image_size, open_header, open_image, read_image
 from tempcons.video.limits import MAX_FOLDER_FILES, check_frame_size
 
 IMAGE_SUFFIXES = {".png", ".jpg", ".jpeg", ".jpe", ".jfif", ".bmp", ".webp", ".tif", ".tiff"}
@@ -42,6 +42,12 @@ def is_photo(path: Path) -> bool:
             return not getattr(image, "is_animated", False)
     except DECODER_ERRORS:
         return False
+
+
+def source_profile(source: Path) -> bytes | None:
+    """Return the ICC profile of a photo or of a folder's first frame; None for a video, and without a profile."""
+    first = image_paths(source)[0] if source.is_dir() else source
+    return image_profile(first) if is_photo(first) else None
 
 
 def check_format(path: Path) -> None:

@@ -38,6 +38,18 @@ def to_rgb(image: Image.Image) -> Image.Image:
     return converted
 
 
+def convert_profile(pixels: np.ndarray, source: bytes | None, target: bytes | None) -> np.ndarray:
+    """Convert uint8 pixels (H, W, 3 or 4) between RGB profiles. No ``target`` means sRGB; no ``source``, no change."""
+    if source is None or source == target:
+        return pixels
+    try:
+        profiles = io.BytesIO(source), io.BytesIO(target or srgb_profile())
+        return np.asarray(ImageCms.profileToProfile(Image.fromarray(pixels), *profiles))
+    except ImageCms.PyCMSError as error:
+        log.warning("clip: the colour profile can't be used (%s); the colours are read without it", error)
+        return pixels
+
+
 def deep_grey_to_srgb(grey: np.ndarray, profile: bytes | None) -> np.ndarray:
     """Convert uint16 grey intensities to sRGB by interpolating the tone curve, since Pillow converts only 8 bits."""
     transform = _transform(profile, "L")

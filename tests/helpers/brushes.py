@@ -81,3 +81,12 @@ def with_face_of(image: np.ndarray, head: Head, other: np.ndarray, other_head: H
         image[inner > 0].mean(0) / face[inner > 0].mean(0),
     )
     return (image * (1 - alpha) + alpha * gain * face).clip(0, 255).astype(np.uint8)
+
+
+def surgical_mask(frame, head, colour):
+    """Draw pleated cloth over nose, mouth and chin, lit from one side; return the frame, and the cloth's bool mask."""
+    outline = head.points[[195, 346, 454, 361, 397, 379, 152, 150, 172, 132, 234, 117], :2]
+    cloth = cv2.fillPoly(np.zeros(frame.shape[:2], np.uint8), [np.rint(outline).astype(np.int32)], 1) > 0
+    y, x = (np.indices(cloth.shape) - head.points[1, 1::-1, None, None]) / head.pose.scale
+    shading = 0.85 + 0.15 * x + 0.06 * np.sin(20 * y)
+    return np.where(cloth[..., None], (shading[..., None] * colour).clip(0, 255).astype(np.uint8), frame), cloth
