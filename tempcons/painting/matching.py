@@ -109,7 +109,7 @@ class _Template:
         height, width = (max(16, round(side * min(1, longer_px / max(frame_size)))) for side in frame_size)
         self.size, self.placement = (height, width), placement
         self.from_picture = resize_matrix(picture.shape, self.size)
-        valid = (picture[..., 3:] >= OPAQUE).all(2).view(np.uint8)
+        valid: np.ndarray = np.asarray((picture[..., 3:] >= OPAQUE).all(2), np.uint8)
         if placement is None:
             self.detail = _band_pass(picture, self.size)
             valid = cv2.resize(valid, (width, height), interpolation=cv2.INTER_NEAREST)

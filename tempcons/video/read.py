@@ -23,7 +23,7 @@ from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
 from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, ticks_to_seconds
 from tempcons.video.shown import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
 from tempcons.video.timecode import start_timecode
-from tempcons.video.tracks import clean_aperture, decode_track, needs_alpha_decoder, video_track
+from tempcons.video.tracks import clean_aperture, colour_tagger, decode_track, needs_alpha_decoder, video_track
 
 log = logging.getLogger(__name__)
 
@@ -122,6 +122,7 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
 def _probe_video(path: Path, last: int | None) -> VideoInfo:
     with open_video(path) as container:
         stream = video_track(container)
+        retag = colour_tagger(stream)
         ticks, frame, sizes = scan(container, path, last)
         if set(ticks) != {None} and (frame.interlaced_frame or None in ticks):
             ticks = _decode_times(path, last)
@@ -154,7 +155,7 @@ def _probe_video(path: Path, last: int | None) -> VideoInfo:
             timestamps_s=times,
             constant_rate=is_constant_rate(times, fps),
             has_audio=bool(container.streams.audio),
-            colour=detect_colour(frame),
+            colour=detect_colour(retag(frame)),
             depth=max(8, *(component.bits for component in frame.format.components)),
             codec=stream.codec.canonical_name,
             timecode=start_timecode(container),

@@ -3,7 +3,7 @@
 import io
 import logging
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import dropwhile, islice
@@ -13,6 +13,8 @@ import av
 from av.container import InputContainer
 from av.stream import Disposition
 from av.video.stream import VideoStream
+
+from tempcons.video.colour import LUMA_WEIGHTS
 
 log = logging.getLogger(__name__)
 
@@ -43,6 +45,7 @@ def decode_track(container: InputContainer, from_keyframe: bool = False) -> Iter
     """
     track = video_track(container)
     track.thread_type = "AUTO"
+    retag = colour_tagger(track)
     packets: Iterator[av.Packet] = container.demux(track)
     if from_keyframe:
         packets = _from_timed_keyframe(packets, container.format.name)
@@ -51,7 +54,24 @@ def decode_track(container: InputContainer, from_keyframe: bool = False) -> Iter
         frames = (frame for packet in packets for frame in decoder.decode(packet if packet.size else None))
     else:
         frames = (frame for packet in packets for frame in track.decode(packet))
-    return dropwhile(lambda frame: not frame.key_frame, frames) if from_keyframe else frames
+    return map(retag, dropwhile(lambda frame: not frame.key_frame, frames) if from_keyframe else frames)
+
+
+def colour_tagger(track: VideoStream) -> Callable[[av.VideoFrame], av.VideoFrame]:
+    """Return a function that gives VP8's frames their container's matrix and range. Call this before decoding.
+
+    VP8 can't state either, so its decoders report BT.601 in video range. Browsers record BT.709 in full range with it.
+    """
+    context, is_vp8 = track.codec_context, track.codec.canonical_name == "vp8"
+    space, colour_range = context.colorspace, context.color_range
+
+    def retag(frame: av.VideoFrame) -> av.VideoFrame:
+        if is_vp8:
+            frame.colorspace = space if space in LUMA_WEIGHTS else frame.colorspace
+            frame.color_range = colour_range or frame.color_range
+        return frame
+
+    return retag
 
 
 def _from_timed_keyframe(packets: Iterator[av.Packet], container_format: str) -> Iterator[av.Packet]:
