@@ -40,10 +40,12 @@ class LiveEditor:
 
     Attributes:
         candidates: the first frames with a face, for the tiles: each with its cost and its largest head.
+        notes: the warnings about the nearest face, by tile.
     """
 
     def __init__(self) -> None:
         self.candidates: list[tuple[float, Head, RgbBuffer]] = []
+        self.notes: dict[str, list[str]] = {}
         self._arrived, self._painter = deque[RgbBuffer](), Painter()
         self._tracked = Follower(PersonChoice("all"), trained_parser, FPS, lag=0)(iter(self._arrived.popleft, None))
 
@@ -56,7 +58,7 @@ class LiveEditor:
             RgbBuffer(source.pixels),
         )
         for head, track in heads:  # the nearest last
-            self._painter.paint(filters, head, frame, track, lambda head=head: (head, source))  # type: ignore[misc]
+            self.notes = self._painter.paint(filters, head, frame, track, lambda head=head: (head, source))  # type: ignore[misc]
         if heads and len(self.candidates) < POSTER_FRAMES:
             self.candidates.append((frontal_cost(heads[-1].head), heads[-1].head, source))
         return encode_jpeg(frame.pixels)
@@ -89,7 +91,7 @@ class CameraRoutes:
         """Answer each message ``{"image": DATA_URL, "person": "beard:1+glasses:1"}`` with a JPEG, in order.
 
         Text messages say ``{"ready": true}`` once there is a face for the tiles, or ``{"error": TEXT}`` before the
-        socket closes.
+        socket closes. With ``"notes": true``, they also say ``{"notes": {TILE: [TEXT]}}`` when the warnings change.
         """
         socket, editor, is_ready = web.WebSocketResponse(compress=False), LiveEditor(), False
         await socket.prepare(request)
@@ -100,9 +102,12 @@ class CameraRoutes:
             async for message in socket:
                 values = json.loads(message.data)
                 filters = self._filters(parse_person(values["person"])[1])
+                notes = editor.notes
                 jpeg = await self._workspace.paint(partial(editor.edit, values["image"], filters))
                 await socket.send_bytes(jpeg)
                 self._broadcast(jpeg)
+                if editor.notes != notes and values.get("notes"):
+                    await socket.send_json({"notes": editor.notes})
                 if not is_ready and (is_ready := len(editor.candidates) == POSTER_FRAMES):
                     await socket.send_json({"ready": True})
         except ConnectionError:
@@ -177,5 +182,5 @@ class CameraRoutes:
         for choice in choices:
             if (filter_ := self._workspace.library.find(choice)) is None:
                 raise ConfigError("page", f"{choice.name} needs a video or a photo", "save it as a filter from there")
-            filters.append(Weighted(filter_, choice.strength))
+            filters.append(Weighted(filter_, choice.strength, choice.name))
         return filters

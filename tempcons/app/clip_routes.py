@@ -19,6 +19,7 @@ from tempcons.app.painter import encode_jpeg
 from tempcons.app.pictures import Picture, render_frame, render_portrait
 from tempcons.app.planning import plan_export, plan_run
 from tempcons.app.session import Session
+from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
@@ -34,22 +35,21 @@ from tempcons.results import Span
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.weights.fetch import fetch_packaged
 
-MAX_SESSIONS = 4  # files that stay open, for other tabs of the browser
-
 
 class ClipRoutes:
-    """Holds the open files."""
+    """Serves the open files."""
 
     def __init__(self, workspace: Workspace, results: Results) -> None:
         self._workspace, self._results = workspace, results
-        self.sessions: dict[str, Session] = {}
+        self.sessions = Sessions(workspace)
 
     def routes(self) -> list[web.RouteDef]:
         gets = {"source": self.source, "frame": self.frame, "face": self.face, "part": self.still}
-        gets |= {"canvas": self.canvas, "filter": self.filter}
+        gets |= {"canvas": self.canvas, "filter": self.filter, "hold": self.hold}
         posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint}
         posts |= {"save": self.save, "run": self.run, "stop": self.stop}
         return [
+            web.get("/exports", self.exports),
             web.post("/clips", self.open),
             web.get("/clips/{clip}", self.state),
             *(web.get(f"/clips/{{clip}}/{name}", handler) for name, handler in gets.items()),
@@ -57,7 +57,7 @@ class ClipRoutes:
         ]
 
     def _session(self, request: web.Request) -> Session:
-        session = self.sessions.get(request.match_info["clip"])
+        session = self.sessions.by_name.get(request.match_info["clip"])
         if session is None:
             raise web.HTTPNotFound(text="This file is no longer open. Drop it again.")
         request[SOURCE] = session.clip.source
@@ -76,16 +76,22 @@ class ClipRoutes:
             if not is_demo:
                 shutil.rmtree(source.parent, ignore_errors=True)
             raise web.HTTPUnprocessableEntity(text=describe_error(error, source)) from error
-        for other in self.sessions.values():
-            other.leave()
-        self.sessions[session.name] = session
-        for name in list(self.sessions)[:-MAX_SESSIONS]:
-            del self.sessions[name]
+        self.sessions.add(session)
         return web.json_response({"clip": session.name})
 
     async def state(self, request: web.Request) -> web.Response:
         """Return :meth:`Session.state`; ``brief`` leaves out the lists of frames."""
         return web.json_response(self._session(request).state("brief" not in request.query))
+
+    async def hold(self, request: web.Request) -> web.WebSocketResponse:
+        return await self.sessions.hold(self._session(request), request)
+
+    async def exports(self, request: web.Request) -> web.Response:
+        """List the latest export of each open file, so that any tab can follow and stop it."""
+        states = ((session, session.export_state()) for session in self.sessions.by_name.values())
+        return web.json_response(
+            [{"clip": session.name, "name": session.clip.source.name, **state} for session, state in states if state]
+        )
 
     async def source(self, request: web.Request) -> web.FileResponse:
         return web.FileResponse(self._session(request).clip.source)
@@ -104,13 +110,13 @@ class ClipRoutes:
     async def frame(self, request: web.Request) -> web.Response:
         """Return the frame ``id`` with each ``person=smile:0.5+older:1@320x180``, between ``from`` and ``to``."""
         session = self._session(request)
-        edits, span = session.edits(request.query.getall("person", [])), _span(request.query, session)
+        edits, span = await session.edits(request.query.getall("person", [])), _span(request.query, session)
         return _picture_response(await render_frame(session, _frame_id(request, session), edits, span))
 
     async def face(self, request: web.Request) -> web.Response:
         """Return a small square with the face of ``person`` in the frame ``id``."""
         session = self._session(request)
-        for person, choices in session.edits([request.query["person"]]):
+        for person, choices in await session.edits([request.query["person"]]):
             return _picture_response(await render_portrait(session, _frame_id(request, session), person, choices))
         raise InputError("page", "First choose the face to edit")
 
@@ -141,7 +147,7 @@ class ClipRoutes:
     async def filter(self, request: web.Request) -> web.Response:
         """Return the edits of ``person`` as a filter file."""
         session, label = self._session(request), self._workspace.library.label
-        for person, choices in session.edits([request.query["person"]]):
+        for person, choices in await session.edits([request.query["person"]]):
             resolved = await person.resolve_all(choices)
             for choice in resolved.replacements:
                 finding = f"“{label(choice.name)}” can't be a filter, because it is generated for each video"
@@ -152,8 +158,8 @@ class ClipRoutes:
     async def save(self, request: web.Request) -> web.Response:
         """Export the edits, given as for :meth:`frame`. ``quality=best`` makes them by a full run."""
         session = self._session(request)
+        edits, is_best = await session.edits(request.query.getall("person", [])), request.query.get("quality") == "best"
         session.check_ready()
-        edits, is_best = session.edits(request.query.getall("person", [])), request.query.get("quality") == "best"
         return self._export(session, await plan_export(session, edits, _span(request.query, session), is_best))
 
     async def run(self, request: web.Request) -> web.Response:
@@ -207,5 +213,5 @@ def _span(query: Mapping[str, Any], session: Session) -> Span:
 
 
 def _picture_response(picture: Picture) -> web.Response:
-    lacking = json.dumps({"pending": picture.pending, "missing": picture.missing})
+    lacking = json.dumps({"pending": picture.pending, "missing": picture.missing, "notes": picture.notes})
     return jpeg_response(picture.jpeg, **{"X-Lacking": lacking})

@@ -101,7 +101,10 @@ class Export:
             name = f"{self._clip.source.stem} ({', '.join(dict.fromkeys(self.plan.labels))})"
             command = "\n".join(shlex.join(["tempcons", *arguments]) for arguments in commands)
             filters = list(folder.glob(f"filter_*{SUFFIX}"))
-            self.result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, folder)
+            notes = list(dict.fromkeys(note for job in self._jobs for note in job.notes))
+            self.result = await asyncio.to_thread(
+                self._results.add, stored, file, filters, name, command, folder, notes
+            )
             await self._jobs[0].wait()  # a run writes its other files after the video
         except TempconsError as error:
             self.error = error
@@ -143,7 +146,9 @@ class Export:
         if not self._jobs:
             return Progress("Starting", 0.0, later_s)
         *earlier, current = (job.progress() for job in self._jobs)
-        return Progress(current.step, current.passed_s + sum(job.passed_s for job in earlier), current.left_s + later_s)
+        later = dict.fromkeys([*current.later, *(stage.label for stage in self._filter_stages[started:])])
+        passed_s = current.passed_s + sum(job.passed_s for job in earlier)
+        return Progress(current.step, passed_s, current.left_s + later_s, tuple(later))
 
     async def _run_pipeline(self, settings: Sequence[str], folder: Path) -> Path:
         """Run the pipeline until its video is written, and return that."""

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import yaml
 
+from tempcons.app.playback import needs_copy
 from tempcons.app.sliders import title_and_range
 from tempcons.errors import InputError
 from tempcons.runtime.json_file import write_json
@@ -32,6 +33,8 @@ class Finished:
     is_photo: bool
     made: float  # Unix time
     command: str  # makes the same on the command line
+    notes: list[str]  # the warnings of its export
+    needs_copy: bool  # whether browsers must play it from a copy; see :mod:`.playback`
 
 
 class Results:
@@ -50,7 +53,14 @@ class Results:
         return self.root / f"{datetime.now():%Y-%m-%d_%H-%M-%S}_{secrets.token_hex(4)}"
 
     def add(
-        self, folder: Path, file: Path, extras: Iterable[Path], name: str, command: str, run: Path | None = None
+        self,
+        folder: Path,
+        file: Path,
+        extras: Iterable[Path],
+        name: str,
+        command: str,
+        run: Path | None = None,
+        notes: Iterable[str] = (),
     ) -> Finished:
         """Copy a result and the files that go with it into a :meth:`new_folder`, atomically.
 
@@ -63,7 +73,7 @@ class Results:
             shutil.copyfile(file, partial / f"full{file.suffix}")
             for path in extras:
                 shutil.copyfile(path, partial / path.name)
-            write_json(partial / RECORD, {"name": name, "command": command})
+            write_json(partial / RECORD, {"name": name, "command": command, "notes": list(notes)})
             partial.rename(folder)
         except OSError as error:
             shutil.rmtree(partial, ignore_errors=True)
@@ -75,7 +85,7 @@ class Results:
 
     def read(self, folder: Path) -> Finished:
         """Describe the result in a folder; raise OSError if there is none."""
-        file = next(folder.glob("full.*"), folder / "side_by_side.mp4")
+        file = _main_file(folder)
         if (folder / RECORD).exists():
             record = json.loads((folder / RECORD).read_text(encoding="utf-8"))
         else:
@@ -89,6 +99,8 @@ class Results:
             is_photo=file.suffix in PHOTO_SUFFIXES,
             made=file.stat().st_mtime,
             command=record["command"],
+            notes=record.get("notes", []),
+            needs_copy=file.suffix not in PHOTO_SUFFIXES and needs_copy(file),
         )
         return self.refresh(finished)
 
@@ -108,12 +120,21 @@ class Results:
                 continue  # not a result, or a run that was stopped
         return sorted(results, key=lambda result: -result.made)
 
+    def file_of(self, result_id: str) -> Path | None:
+        """Return a result's video or picture, or None if there is no such result."""
+        folders = (folder for folder in self.root.iterdir() if folder.name == result_id)
+        return next((file for file in map(_main_file, folders) if file.is_file()), None)
+
     def delete(self, result_id: str) -> bool:
         """Delete a result's folder, and return whether there was one."""
         if all(result.id != result_id for result in self.newest_first()):
             return False
         shutil.rmtree(self.root / result_id)
         return True
+
+
+def _main_file(folder: Path) -> Path:
+    return next(folder.glob("full.*"), folder / "side_by_side.mp4")
 
 
 def _record_of_run(folder: Path) -> dict[str, str]:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from tempcons.api import compose
+from tempcons.app.notes import forward_warnings
 from tempcons.filters.filter import Filter
 from tempcons.results import Span
 
@@ -46,11 +47,13 @@ def open_clip(arguments: Arguments) -> tuple[list[int], set[str]]:
     return editor.person.clip.frame_ids.tolist(), set(filter(editor.has_attribute_for, TAKE_OFF))
 
 
-def bake(arguments: Arguments, edit: str) -> Filter | None:
-    """Call :meth:`FrameEditor.bake`."""
+def bake(arguments: Arguments, edit: str) -> tuple[Filter | None, list[str]]:
+    """Call :meth:`FrameEditor.bake`, and return its warnings too."""
     from tempcons.app.editor import parse_stack
 
-    return _editor(arguments).bake(parse_stack([edit]))
+    editor, notes = _editor(arguments), list[str]()
+    with forward_warnings(notes.append):
+        return editor.bake(parse_stack([edit])), notes
 
 
 def draw(frame_id: int, people: Sequence[tuple[Arguments, list[str]]], span: Span) -> np.ndarray | None:

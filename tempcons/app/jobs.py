@@ -13,7 +13,7 @@ from pathlib import Path
 from threading import Timer
 
 from tempcons import errors
-from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX
+from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 from tempcons.runtime.events import Event
 from tempcons.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
 
@@ -91,6 +91,12 @@ class Job:
         except FileNotFoundError:
             return errors.TempconsError("page", "Something went wrong", f"see {self.log} while the program runs")
         return getattr(errors, name, errors.TempconsError)(*fields)
+
+    @property
+    def notes(self) -> list[str]:
+        """The warnings of the process so far."""
+        path = self.log.with_suffix(NOTES_SUFFIX)
+        return path.read_text(encoding="utf-8", errors="replace").splitlines() if path.exists() else []
 
     async def wait(self) -> None:
         """Wait until the process has ended, and raise its error if it failed."""

@@ -7,6 +7,10 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.app.notes import forward_warnings
+from tempcons.compositing.accessory import Glasses
+from tempcons.compositing.lipstick import Lipstick
+from tempcons.compositing.surface import Surface
 from tempcons.errors import ConfigError
 from tempcons.faces.head import Head
 from tempcons.filters.file import MAX_LAYERS
@@ -23,6 +27,7 @@ class Weighted(NamedTuple):
 
     filter: Filter
     strength: float
+    tile: str = ""  # the name of the tile that shows its warnings
 
 
 def combine(filters: Sequence[Weighted]) -> Filter:
@@ -31,7 +36,7 @@ def combine(filters: Sequence[Weighted]) -> Filter:
     Raises:
         ConfigError: no filter, two pairs of glasses, or too many layers.
     """
-    stacked = stack([filter_.scaled(strength) for filter_, strength in filters])
+    stacked = stack([filter_.scaled(strength) for filter_, strength, _ in filters])
     if len(stacked.layers) > MAX_LAYERS:
         raise ConfigError("page", f"These edits have {len(stacked.layers)} layers", f"keep {MAX_LAYERS} at most")
     return stacked
@@ -41,7 +46,8 @@ class Painter:
     """Fits each filter to a face once, and then paints it. Use an instance from one thread only."""
 
     def __init__(self) -> None:
-        self._fitted: dict[Hashable, tuple[Filter, Filter]] = {}  # the original is held, so that its id stays unique
+        # The original, which is held so that its id stays unique; the fitted filter; and its warnings.
+        self._fitted: dict[Hashable, tuple[Filter, Filter, list[str]]] = {}
 
     def paint(
         self,
@@ -51,8 +57,8 @@ class Painter:
         track: Hashable,
         first_seen: Callable[[], tuple[Head, FrameBuffer]],
         amount: float = 1.0,
-    ) -> None:
-        """Paint filters onto a head.
+    ) -> dict[str, list[str]]:
+        """Paint filters onto a head, and return the warnings of those that have any, by their tile.
 
         Args:
             track: identifies the face for as long as it is followed.
@@ -60,21 +66,37 @@ class Painter:
             amount: in [0, 1], how far the edit has faded in.
         """
         if not filters or not amount:
-            return
-        for layer in stack([self._fit(weighted, track, first_seen) for weighted in filters]).layers:
+            return {}
+        fits = [self._fit(weighted, track, first_seen) for weighted in filters]
+        for layer in stack([fitted for fitted, _ in fits]).layers:
             layer.paint(head, frame, amount)
+        return {weighted.tile: notes for weighted, (_, notes) in zip(filters, fits, strict=True) if notes}
 
-    def _fit(self, weighted: Weighted, track: Hashable, first_seen: Callable[[], tuple[Head, FrameBuffer]]) -> Filter:
+    def _fit(
+        self, weighted: Weighted, track: Hashable, first_seen: Callable[[], tuple[Head, FrameBuffer]]
+    ) -> tuple[Filter, list[str]]:
         key = id(weighted.filter), weighted.strength, track
         if key in self._fitted:
-            fitted = self._fitted.pop(key)[1]
+            _, fitted, notes = self._fitted.pop(key)
         else:
             scaled, (head, frame) = weighted.filter.scaled(weighted.strength), first_seen()
-            fitted = replace(scaled, layers=tuple(layer.fitted_to(head, frame) for layer in scaled.layers))
-        self._fitted[key] = weighted.filter, fitted  # the most recently used comes last
+            notes = _obstacles(scaled, head)
+            with forward_warnings(notes.append):
+                fitted = replace(scaled, layers=tuple(layer.fitted_to(head, frame) for layer in scaled.layers))
+        self._fitted[key] = weighted.filter, fitted, notes  # the most recently used comes last
         if len(self._fitted) > CACHED:
             del self._fitted[next(iter(self._fitted))]
-        return fitted
+        return fitted, notes
+
+
+def _obstacles(filter_: Filter, head: Head) -> list[str]:
+    """Describe what a person wears that is in a filter's way."""
+    notes = []
+    if head.masks.shows_glasses and any(isinstance(layer, Glasses) for layer in filter_.layers):
+        notes.append("this person seems to wear glasses already.")
+    if head.is_mouth_covered and any(isinstance(layer, Surface | Lipstick) for layer in filter_.layers):
+        notes.append("the face is covered; only its visible part is edited.")
+    return notes
 
 
 def portrait(image: np.ndarray, head: Head) -> np.ndarray:

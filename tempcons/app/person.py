@@ -60,6 +60,7 @@ class Person:
         refined: the editor of the inverted part, once it is ready.
         revision: increases whenever frames that were rendered before would look different now.
         error: why the refinement failed.
+        notes: the warnings from baking each edit, by its name.
     """
 
     def __init__(self, opened: Opened, index: int, workspace: Workspace) -> None:
@@ -74,6 +75,7 @@ class Person:
         self.inversion: Job | None = None
         self.error: TempconsError | None = None
         self.revision = 0
+        self.notes: dict[str, list[str]] = {}
         self._quick: Editor | None = None
         self._refinement: asyncio.Task | None = None
         self._bakes: dict[tuple[Choice, bool], asyncio.Task[Filter | None]] = {}  # by edit at ±1, and if refined
@@ -107,7 +109,7 @@ class Person:
             elif filter_ is None:
                 resolved.pending.append(choice)
             if filter_ is not None:
-                resolved.filters.append(Weighted(filter_, abs(choice.strength)))
+                resolved.filters.append(Weighted(filter_, abs(choice.strength), choice.name))
         return resolved
 
     async def resolve_all(self, choices: Sequence[Choice], refine: bool = True) -> Resolved:
@@ -152,7 +154,9 @@ class Person:
 
         async def bake() -> Filter | None:
             arguments = (editor or await self._quick_editor()).arguments
-            filter_ = await self._workspace.generate(generator_process.bake, arguments, str(unit))
+            filter_, self.notes[choice.name] = await self._workspace.generate(
+                generator_process.bake, arguments, str(unit)
+            )
             self.revision += refined
             return filter_
 

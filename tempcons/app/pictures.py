@@ -17,6 +17,8 @@ from tempcons.results import Span
 from tempcons.video.buffer import RgbBuffer
 
 Edits = Sequence[tuple[Person, list[Choice]]]
+Notes = dict[str, dict[str, list[str]]]
+"""Warnings by the place of a face, and by the name of a tile."""
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,7 @@ class Picture:
     jpeg: bytes
     pending: list[str]  # they are being baked; ask again
     missing: list[str]  # replacements, for which this frame hasn't been inverted
+    notes: Notes
 
 
 async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span) -> Picture:
@@ -41,11 +44,15 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
     heads = {person: await person.heads.at(frame_id) for person in list(session.people.values())}
     filters = [(person.place, heads[person], versions.filters) for person, versions in resolved]
 
-    def paint() -> bytes:
-        return encode_jpeg(_paint_filters(session, session.painter, frame_id, image, filters, amount))
+    def paint() -> tuple[bytes, Notes]:
+        pixels, notes = _paint_filters(session, session.painter, frame_id, image, filters, amount)
+        return encode_jpeg(pixels), notes
 
     pending = [choice.name for _, versions in resolved for choice in versions.pending]
-    return Picture(await session.workspace.paint(paint), pending, missing)
+    jpeg, notes = await session.workspace.paint(paint)
+    return Picture(
+        jpeg, pending, missing, {person.place: person.notes | notes.get(person.place, {}) for person, _ in edits}
+    )
 
 
 async def render_portrait(session: Session, frame_id: int, person: Person, choices: list[Choice]) -> Picture:
@@ -56,10 +63,12 @@ async def render_portrait(session: Session, frame_id: int, person: Person, choic
     tracked = await person.heads.at(frame_id, reads_ahead=False)
 
     def paint() -> bytes:
-        pixels = _paint_filters(session, Painter(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0)
+        pixels, _ = _paint_filters(
+            session, Painter(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0
+        )
         return encode_jpeg(pixels if tracked is None else portrait(pixels, tracked.head()))
 
-    return Picture(await session.workspace.paint(paint), [], missing)
+    return Picture(await session.workspace.paint(paint), [], missing, {})
 
 
 async def _draw_replacements(
@@ -79,14 +88,17 @@ def _paint_filters(
     image: np.ndarray | None,
     filters: Sequence[tuple[str, Tracked | None, list[Weighted]]],
     amount: float,
-) -> np.ndarray:
+) -> tuple[np.ndarray, Notes]:
     """Paint each person's filters, given with the person's place and head, on ``image`` or else on the source."""
 
     def first_seen(tracked: Tracked) -> tuple[Head, RgbBuffer]:
         return tracked.packed_first.head(0), RgbBuffer(session.frames.take(tracked.start))
 
     frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
+    notes = {}
     for place, tracked, own in filters:
         if tracked is not None and own:
-            painter.paint(own, tracked.head(), frame, (place, tracked.start), partial(first_seen, tracked), amount)
-    return frame.pixels
+            notes[place] = painter.paint(
+                own, tracked.head(), frame, (place, tracked.start), partial(first_seen, tracked), amount
+            )
+    return frame.pixels, notes

@@ -14,9 +14,10 @@ from tempcons.app.clip_routes import ClipRoutes
 from tempcons.app.finished import REPORTS_ROUTE, RESULTS_ROUTE, Results
 from tempcons.app.messages import describe_error
 from tempcons.app.options import Options
-from tempcons.app.sliders import sliders
+from tempcons.app.playback import PlayableCopies, poster
+from tempcons.app.sliders import baked_edits, sliders
 from tempcons.app.tiles import OWN, tiles_for_text
-from tempcons.app.transfers import SOURCE, receive
+from tempcons.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.filters.file import load_filter
@@ -42,6 +43,7 @@ class Server:
         self.options, self.access = Options.parse(settings, temporary), Access()
         self.workspace, self.results = Workspace(self.options), Results(self.options.results, temporary / "runs")
         self.clips, self.camera = ClipRoutes(self.workspace, self.results), CameraRoutes(self.workspace, self.results)
+        self._copies = PlayableCopies(self.workspace)
         self.results.runs.mkdir(parents=True, exist_ok=True)
         try:
             self.results.root.mkdir(parents=True, exist_ok=True)
@@ -61,6 +63,8 @@ class Server:
                 web.post("/words", self.words),
                 web.post("/filters", self.add_filter),
                 web.get("/finished", self.finished),
+                web.get("/finished/{id}/playable", self.playable),
+                web.get("/finished/{id}/poster", self.poster),
                 web.delete("/finished/{id}", self.delete),
                 *self.clips.routes(),
                 *self.camera.routes(),
@@ -70,7 +74,7 @@ class Server:
                 web.static(REPORTS_ROUTE, self.results.runs),
             ]
         )
-        application.on_shutdown.append(self.camera.close)
+        application.on_shutdown.extend([self.camera.close, self.clips.sessions.close_sockets])
         application.on_response_prepare.extend([revalidate, self.access.add_headers])
         return application
 
@@ -85,6 +89,7 @@ class Server:
 
     def stop(self) -> None:
         """End all processes and threads."""
+        self._copies.close()
         self.workspace.close()
 
     async def page(self, request: web.Request) -> web.FileResponse:
@@ -98,9 +103,9 @@ class Server:
         return web.json_response([asdict(slider) for slider in sliders(self.options.family)])
 
     async def tiles(self, request: web.Request) -> web.Response:
-        """List the tiles, and name the folder of the results."""
+        """List the tiles, and name the edits that are baked from one frame, and the folder of the results."""
         tiles = [asdict(tile) for tile in self.workspace.library.tiles.values()]
-        return web.json_response({"tiles": tiles, "results": str(self.results.root)})
+        return web.json_response({"tiles": tiles, "baked": baked_edits(), "results": str(self.results.root)})
 
     async def words(self, request: web.Request) -> web.Response:
         """Return the tiles for ``text``, and whether faces can show it.
@@ -129,6 +134,19 @@ class Server:
     async def finished(self, request: web.Request) -> web.Response:
         """List the results, the newest first."""
         return web.json_response([asdict(result) for result in await asyncio.to_thread(self.results.newest_first)])
+
+    async def playable(self, request: web.Request) -> web.FileResponse:
+        """Return a copy of a saved video that every browser plays."""
+        return web.FileResponse(await self._copies.get(self._result_file(request)))
+
+    async def poster(self, request: web.Request) -> web.Response:
+        """Return the first frame of a saved video."""
+        return jpeg_response(await asyncio.to_thread(poster, self._result_file(request)))
+
+    def _result_file(self, request: web.Request) -> Path:
+        if (file := self.results.file_of(request.match_info["id"])) is None:
+            raise web.HTTPNotFound(text="This result has been deleted.")
+        return file
 
     async def delete(self, request: web.Request) -> web.Response:
         if not await asyncio.to_thread(self.results.delete, request.match_info["id"]):

@@ -2,6 +2,7 @@
 
 import asyncio
 import secrets
+import shutil
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 from typing import Any
@@ -16,7 +17,7 @@ from tempcons.app.painter import Painter
 from tempcons.app.person import MAX_REFINED_FRAMES, Person
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.runtime.time_left import Estimate, equivalent_frames, load_durations, run_stages
+from tempcons.runtime.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
 from tempcons.video.clip import ROUNDED_S
 
 
@@ -34,6 +35,7 @@ class Session:
         self.people: dict[str, Person] = {}
         self.painter = Painter()
         self.export: Export | None = None
+        self.exporting: asyncio.Task | None = None  # it ends after the export's report
         self._choosing = asyncio.Lock()
 
     async def choose(self, places: Iterable[str]) -> None:
@@ -45,9 +47,12 @@ class Session:
                     await person.choose_poster(self.part)
                     self.people[place] = person
 
-    def edits(self, texts: Iterable[str]) -> list[tuple[Person, list[Choice]]]:
-        """Parse each ``smile:1+beard:0.5@320x180``; people who haven't been chosen are left out."""
-        return [(self.people[place], choices) for place, choices in map(parse_person, texts) if place in self.people]
+    async def edits(self, texts: Iterable[str]) -> list[tuple[Person, list[Choice]]]:
+        """Parse each ``smile:1+beard:0.5@320x180``, and choose these people; places without a face are left out."""
+        parsed = list(map(parse_person, texts))
+        if unchosen := [place for place, _ in parsed if place not in self.people]:
+            await self.choose(unchosen)
+        return [(self.people[place], choices) for place, choices in parsed if place in self.people]
 
     def frame_at(self, time_s: float) -> int:
         """Return the id of the first frame that begins at or after a time; the frame count if there is none."""
@@ -81,18 +86,29 @@ class Session:
         if self.export is not None:
             self.export.stop()  # its report may still be in the making
         self.export = export
-        self.workspace.start(export.run())
+        self.exporting = self.workspace.start(export.run())
 
     def leave(self) -> None:
         """Stop and forget the inversions. An export continues."""
         for person in self.people.values():
             person.stop_refining(forget=True)
 
+    def delete_files(self) -> None:
+        """Delete the preview's frames and the uploaded copy."""
+        for folder in (self.frames.folder, self.clip.source.parent):
+            if folder.is_relative_to(self.workspace.options.temporary):  # the demo clip isn't a copy
+                shutil.rmtree(folder, ignore_errors=True)
+
+    def export_state(self) -> dict[str, Any]:
+        """Return what the page shows of the latest export; empty without one."""
+        return {} if self.export is None else self.export.state() | {"error": self._describe(self.export.error)}
+
     def state(self, with_frames: bool = True) -> dict[str, Any]:
         """Return all that the page shows of this file, as JSON types."""
         times_s, people = self.clip.timestamps_s, self.people.values()
         edges_s = [*times_s.tolist(), float(times_s[-1] + np.diff(times_s[-2:]).sum())]
         frames = equivalent_frames(len(self.part), self.clip.frames.size)
+        durations = load_durations(self.workspace.options.durations("run"))
         state: dict[str, Any] = {
             "name": self.clip.source.name,
             "error": self._describe(next((person.error for person in people if person.error), None)),
@@ -106,9 +122,8 @@ class Session:
             "photo": len(self.frames) == 1,
             "length_s": edges_s[-1],
             "part": (edges_s[self.part.start], edges_s[self.part.stop]),
-            "takes_s": Estimate(
-                run_stages([1]), frames, load_durations(self.workspace.options.durations("run"))
-            ).left_s,
+            "takes_s": Estimate(run_stages([1]), frames, durations).left_s,
+            "inversion_s": Estimate(INVERSION, frames, durations).left_s,
         }
         if with_frames:
             state |= {"frame_ids": self.clip.frame_ids.tolist(), "times_s": edges_s[:-1]}
@@ -118,7 +133,7 @@ class Session:
                 "left_s": sum(j.left_s for j in jobs)
             }
         if self.export is not None:
-            state["run"] = self.export.state() | {"error": self._describe(self.export.error)}
+            state["run"] = self.export_state()
         return state
 
     def _face_state(self, box: np.ndarray, place: str) -> dict[str, Any]:

@@ -1,6 +1,7 @@
 """The generator's edits that the page offers: their titles, and the range of their strength."""
 
 from dataclasses import dataclass
+from functools import cache
 
 import yaml
 
@@ -56,6 +57,13 @@ def sliders(family: str) -> list[Slider]:
         (title, low, high), (minus_title, _, minus_high) = title_and_range(name), title_and_range(minus)
         result.append(Slider(name, minus, title, minus_title, -minus_high if minus else low, high, is_style[name]))
     return result
+
+
+@cache
+def baked_edits() -> list[str]:
+    """List the edits that become layers on the mesh, and so play without an inversion of the whole clip."""
+    edits = (yaml.safe_load(path.read_text(encoding="utf-8")) for path in sorted((CONF / "edit").glob("*.yaml")))
+    return [edit["name"] for edit in edits if edit.get("layer") in ("surface", "accessory")]
 
 
 def title_and_range(edit: str) -> tuple[str, float, float]:

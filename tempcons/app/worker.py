@@ -1,6 +1,6 @@
 """The process of a job: ``python -m tempcons.app.worker TASK LOG LOCK NICENESS ARGUMENT...``.
 
-It reports to the server through two files next to its log: its progress events, and the error that ended it.
+It reports to the server through files next to its log: its progress events, its warnings, and the error that ended it.
 """
 
 import logging
@@ -14,12 +14,13 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.api import compose
+from tempcons.app.notes import forward_warnings
 from tempcons.errors import TempconsError
 from tempcons.runtime.events import subscribe
 from tempcons.runtime.json_file import write_json
 from tempcons.settings.cli import report_errors
 
-EVENTS_SUFFIX, ERROR_SUFFIX = ".events", ".error"
+EVENTS_SUFFIX, NOTES_SUFFIX, ERROR_SUFFIX = ".events", ".notes", ".error"
 IDLE = 19  # the niceness of a job that may use only idle cores
 
 
@@ -68,6 +69,8 @@ def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None
         report_errors(),
         FileLock(lock),
         Path(log).with_suffix(EVENTS_SUFFIX).open("a", encoding="utf-8", buffering=1) as events,
+        Path(log).with_suffix(NOTES_SUFFIX).open("w", encoding="utf-8", errors="replace", buffering=1) as notes,
+        forward_warnings(lambda note: notes.write(f"{note}\n"), all_threads=True),
         subscribe(lambda event: events.write(f"{event.to_json()}\n")),
     ):
         try:

@@ -91,6 +91,7 @@ class Progress:
     step: str
     passed_s: float
     left_s: float
+    later: tuple[str, ...] = ()  # the labels of the stages that follow, each once
 
 
 class Estimate:
@@ -154,7 +155,8 @@ class Estimate:
             # Count down more slowly until both meet: by (shown / estimate)^2 seconds per second.
             left_s = min(self.left_s, 1 / (1 / left_s - 1 / (left_s + elapsed_s) + 1 / self.left_s))
         self.left_s = left_s
-        return Progress(label, self._spent_s + quiet_s, left_s)
+        later = dict.fromkeys(stage.label for stage in self.stages[self._index :] if stage.label != label)
+        return Progress(label, self._spent_s + quiet_s, left_s, tuple(later))
 
     def _go_to(self, name: str, event: Event) -> bool:
         """Make the next stage of this name the current one, and book the time on it; False if none is expected."""

@@ -12,7 +12,7 @@ from tempcons.errors import InputError
 from tempcons.video.colour import LUMA_WEIGHTS, Colour
 from tempcons.video.read import decode_frames, open_video
 from tempcons.video.shown import UPRIGHT, VideoInfo, frame_converter
-from tempcons.video.tracks import video_track
+from tempcons.video.tracks import colour_tagger, video_track
 
 DECORD_MAX_MB = 256  # limit on the size of all decoded frames
 # Largest mean and mean absolute difference (0 to 255) between decord's first frame and PyAV's.
@@ -103,7 +103,7 @@ def why_not_decord(video: VideoInfo) -> str | None:
             return "it fails at the end of MPEG streams"
         if len(container.streams.video) > 1:
             return "it may read another of the video tracks"
-        frame = next(container.decode(video_track(container)))
+        frame = colour_tagger(track := video_track(container))(next(container.decode(track)))
     if frame.interlaced_frame:
         return "the video is interlaced"
     try:

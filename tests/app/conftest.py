@@ -1,6 +1,7 @@
 """One server for all tests of the page, and a browser for each file of them."""
 
 import os
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -30,10 +31,14 @@ def address(tmp_path_factory, output_root) -> Iterator[str]:
     folder, temporary = tmp_path_factory.mktemp("app"), tmp_path_factory.mktemp("temporary")
     command = [sys.executable, "-m", "tempcons.app", "--port=0", f"output.root={output_root}", *QUICK]
     environment = {**os.environ, "PYTHONPATH": str(ROOT), "TMPDIR": str(temporary)}
-    with subprocess.Popen(command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True) as server:
+    # Under nohup, the server would inherit that SIGHUP is ignored.
+    heed_hangup = (lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)) if os.name == "posix" else None
+    with subprocess.Popen(
+        command, preexec_fn=heed_hangup, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True
+    ) as server:
         assert server.stdout is not None
         yield next(line.split()[1] for line in server.stdout if line.startswith("open "))
-        server.terminate()
+        server.send_signal(getattr(signal, "SIGHUP", signal.SIGTERM))  # as a terminal that is closed does
     assert not [*folder.iterdir(), *temporary.glob("tempcons-*")]
 
 

@@ -3,7 +3,7 @@
 import av
 import numpy as np
 import pytest
-from app_page import AppPage
+from app_page import LOW_WINDOW, AppPage
 from videos import read_all
 
 pytestmark = pytest.mark.slow
@@ -57,13 +57,32 @@ def test_a_recording_is_saved_with_its_filter_and_sound(app, tmp_path, output_ro
     app.page.locator("#record[aria-pressed=true]").wait_for()
     app.evaluate("window.drawn = []")
     app.wait_for("window.drawn.length > 20")
+    for width in (320, 390, 900, LOW_WINDOW["width"]):
+        app.page.set_viewport_size(LOW_WINDOW | {"width": width})
+        assert app.is_in_window("#record") and app.is_in_window("#undo")
+    preview = app.canvas()
     app.click("#record")
     video = app.result(tmp_path)
+    shown, saved = (np.percentile(image, [10, 50, 95], (0, 1)) for image in (preview, read_all(video)[-1]))
+    assert saved == pytest.approx(shown, abs=5)
     assert video.suffix == ".mp4" and blue_pixels(read_all(video)[-1]) > 200
     with av.open(str(video)) as container:
         assert container.streams.audio and "Edited" in container.metadata["comment"]
     assert (output_root / app.page.get_attribute("#save", "href").removeprefix("/outputs/")).is_file()
     app.page.keyboard.press("Escape")
+
+
+def test_frames_come_without_a_track_processor_and_frame_callbacks(app):
+    """Firefox has neither in a hidden tab."""
+    app.click("#home")
+    app.evaluate("""() => {
+      window.MediaStreamTrackProcessor = undefined;
+      HTMLVideoElement.prototype.requestVideoFrameCallback = () => {};
+      window.drawn = [];
+    }""")
+    app.click("#use-camera")
+    app.wait_for("window.drawn.length > 5")
+    assert app.canvas().std() > 30
 
 
 def test_leaving_turns_the_camera_off_and_a_refusal_is_explained(app):

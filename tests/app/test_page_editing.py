@@ -1,6 +1,7 @@
 """Playing, choosing edits and saving with filters, in headless Chromium."""
 
 import json
+import re
 from collections.abc import Iterator
 
 import cv2
@@ -62,6 +63,35 @@ def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
     strong = app.picture("lipstick:berry:1")
     app.slide("[aria-label='Moustache'][type=range]", 0.2)
     assert changed(strong, app.picture("moustache:0.2")) > 100
+
+
+def test_slow_tiles_show_their_time(app):
+    marks = [app.page.text_content(f"[data-edit={name}] small") for name in ("beard", "angry", "surprised")]
+    assert marks[:2] == ["", "< 1 min"] and re.fullmatch(r"~ \d+ min", marks[2])
+
+
+def test_an_outdated_picture_says_so(app):
+    app.picture()
+    held = []
+    app.page.route("**/frame?*stubble*", lambda route: held.append(route))
+    app.toggle("stubble")
+    while not held:
+        app.page.wait_for_timeout(20)
+    assert app.page.locator("#outdated").is_visible()
+    held[0].continue_()
+    app.page.unroute("**/frame?*stubble*")
+    app.picture("stubble")
+    assert app.page.locator("#outdated").is_hidden()
+
+
+def test_the_tiles_are_one_stop_of_the_tab_key(app):
+    frame = app.page.input_value("#time")
+    app.page.focus("#words button")
+    for key in ("Tab", "Home", "ArrowRight", "Enter", "ArrowDown", "Enter"):
+        app.page.keyboard.press(key)
+    assert app.chosen == ["goatee", "sunglasses"] and app.page.input_value("#time") == frame
+    stops = [app.page.keyboard.press("Tab") or app.evaluate("document.activeElement.id") for _ in range(9)]
+    assert (stops[0], stops[-1]) == ("get-canvas", "go")
 
 
 def test_undo_and_redo(app):

@@ -6,6 +6,10 @@ from app_page import changed
 from PIL import Image
 from videos import demo_clip, encode, read_all
 
+from tempcons.video.encode import VideoSettings
+from tempcons.video.read import probe
+from tempcons.video.write import write_video
+
 pytestmark = pytest.mark.slow
 
 
@@ -67,4 +71,49 @@ def test_each_of_two_people_gets_their_own_edit(browser, frames, tmp_path):
     browser.page.keyboard.press("Escape")
     browser.page.get_by_role("button", name="Everybody").press("Enter")
     browser.page.get_by_role("button", name="Everybody", pressed=True).wait_for()
+    assert browser.edits == [["lipstick"], ["sunglasses"]] and browser.page.locator("[aria-pressed=mixed]").count() == 2
+    browser.toggle("lipstick")
     browser.wait_for("window.drawn.at(-1).url.match(/lipstick/g)?.length === 2")
+    assert browser.edits == [["lipstick"], ["sunglasses", "lipstick"]]
+    browser.click("#undo")
+    assert browser.edits == [["lipstick"], ["sunglasses"]]
+
+
+def test_a_tile_lands_on_the_person_who_was_clicked_just_before(browser, frames, tmp_path):
+    half = frames[:2, :, 160:480]
+    browser.open_file(encode(tmp_path / "two.mp4", np.concatenate([half, half[:, :, ::-1]], axis=2)))
+    plain = browser.picture()
+    selectors = ["[title='Person 1']", "[data-edit=goatee]", "[title='Person 2']", "[data-edit=sunglasses]"]
+    browser.evaluate(f"{selectors}.forEach((selector) => document.querySelector(selector).click())")
+    assert browser.edits == [["goatee"], ["sunglasses"]]
+    assert changed(plain[:, 320:], browser.picture("sunglasses")[:, 320:]) > 1000
+
+
+def test_warnings_show_at_the_tile_and_a_10_bit_result_plays(browser, frames, tmp_path):
+    grey = frames[:3, ..., [1, 1, 1]].astype(np.uint16) * 257
+    browser.open_file(write_video(tmp_path / "grey.mp4", grey, VideoSettings(25, deep_as_hevc=True)))
+    browser.toggle("lipstick", "glasses")
+    note = browser.page.locator("#tiles section:has([data-edit=lipstick].warns) .notes")
+    assert note.inner_text().startswith("Red lipstick: the picture has no colour")
+    assert browser.page.locator(".tile.warns").count() == 1
+    browser.click("#go")
+    saved = probe(browser.result(tmp_path))
+    assert (saved.codec, saved.depth) == ("hevc", 10) and "has no colour" in browser.page.inner_text("#result-notes")
+    browser.wait_for("document.querySelector('#after').getVideoPlaybackQuality().totalVideoFrames > 2")
+    browser.page.keyboard.press("Escape")
+    browser.toggle("lipstick")
+    assert browser.page.locator(".tile.warns").count() == 0
+    browser.click("#show-results")
+    browser.wait_for("document.querySelector('#made img')?.naturalWidth === 320")
+
+
+def test_the_export_of_a_closed_tab_is_stopped_from_another(browser, address, frames, tmp_path):
+    browser.open_file(encode(tmp_path / "left.mp4", frames))
+    clip = browser.clip_id
+    browser.page.request.post(f"{address}/clips/{clip}/run", data={"settings": ["edit=smile", "phase1.steps=9999"]})
+    browser.visit(address)  # closes the tab, with all that it has stored
+    stop = browser.page.get_by_role("button", name="Stop saving left.mp4")
+    assert "more steps" in browser.page.locator("#exports span", has_text="Then:").inner_text().lower()
+    stop.click()
+    stop.wait_for(state="detached")
+    assert browser.page.request.get(f"{address}/clips/{clip}").json()["run"]["stopped"]

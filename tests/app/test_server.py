@@ -120,3 +120,21 @@ def test_a_long_video_is_trimmed_and_shown_anywhere(tmp_path, frames):
             assert (await client.get(f"/clips/{long['clip']}/{path}")).status == status
 
     converse(tmp_path, conversation, "clip.end=10s")
+
+
+def test_a_file_is_closed_after_its_last_tab_and_its_export(tmp_path, frames, monkeypatch):
+    monkeypatch.setattr("tempcons.app.sessions.GRACE_S", 0)
+
+    async def conversation(client: TestClient) -> None:
+        route = f"/clips/{(await drop(client, encode(tmp_path / 'me.mp4', frames)))['clip']}"
+        first, second = [await client.ws_connect(f"{route}/hold") for _ in range(2)]
+        await first.close()
+        assert (await client.post(f"{route}/save?person=goatee")).status == 200
+        await second.close()
+        async with asyncio.timeout(300):
+            while any(any((tmp_path / "temporary" / name).iterdir()) for name in ("uploads", "previews")):
+                await asyncio.sleep(0.05)
+        assert (await client.get(route)).status == 404
+        assert [result["name"] for result in await (await client.get("/finished")).json()] == ["me (goatee).mp4"]
+
+    converse(tmp_path, conversation)

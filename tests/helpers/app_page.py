@@ -7,6 +7,8 @@ import cv2
 import numpy as np
 from chromium import Chromium
 
+from tempcons.video.images import natural_key
+
 # Keeps what the page announces of each picture that it shows.
 RECORD_FRAMES = """window.drawn = [];
 document.querySelector('#frame').addEventListener('drawn', ({detail}) => window.drawn.push(detail));"""
@@ -71,6 +73,12 @@ class AppPage(Chromium):
         return sorted(
             self.evaluate("[...document.querySelectorAll('.tile[aria-pressed=true]')].map(e => e.dataset.edit)")
         )
+
+    @property
+    def edits(self) -> list[list[str]]:
+        """The names of each person's edits, from left to right."""
+        people = self.evaluate("JSON.parse(localStorage['tempcons-page']).edit.people")
+        return [[edit["name"] for edit in people[place]] for place in sorted(people, key=natural_key)]
 
     def picture(self, edits: str = "", frame: int | None = None) -> np.ndarray:
         """Wait until a finished frame is shown whose request has ``edits`` in it (or no edits), and return it."""

@@ -4,9 +4,9 @@ import { ENDED, openSocket, saveBlob, upload } from "./api.js";
 import { $, create, formatTime, showBitmap } from "./dom.js";
 import { showError, showMessage, whileBusy } from "./messages.js";
 import { showResult } from "./results.js";
-import { choices, emit, enter, formatPerson, on, store } from "./store.js";
+import { choices, emit, enter, formatPerson, on, setNotes, store } from "./store.js";
 
-const SIZE = { width: 640, height: 480 }, JPEG_QUALITY = 0.9;
+const SIZE = { width: 640, height: 480 }, JPEG_QUALITY = 0.9, DEFAULT_FPS = 30;
 const MAX_IN_FLIGHT = 2; // one frame is edited while the next one travels; more would only add delay
 const RECORDING = { videoBitsPerSecond: 8e6 };
 const PROBLEMS = {
@@ -51,8 +51,9 @@ function connect(stream) {
   };
   socket.onmessage = ({ data }) => {
     if (typeof data === "string") {
-      const { ready, error } = JSON.parse(data);
+      const { ready, error, notes } = JSON.parse(data);
       if (ready) emit("camera-face");
+      if (notes) setNotes({ "": notes });
       problem = error ?? problem;
       return;
     }
@@ -68,11 +69,12 @@ function connect(stream) {
     inFlight.push({ person, capturedMs: performance.now() });
     if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
     context.drawImage(image, 0, 0);
-    socket.send(JSON.stringify({ person, image: canvas.toDataURL("image/jpeg", JPEG_QUALITY) })); // toBlob waits in a hidden tab
+    socket.send(JSON.stringify({ person, notes: true, image: canvas.toDataURL("image/jpeg", JPEG_QUALITY) })); // toBlob waits in a hidden tab
   });
 }
 
-// A track processor also delivers frames while the tab is hidden, which keeps the clean view running.
+// Frames must also come while the tab is hidden, for the clean view. A track processor delivers them; where there is none,
+// as in Firefox, a worker sets the pace, because a hidden tab's own timers and frame callbacks stop.
 async function onEachFrame(stream, handle) {
   if (window.MediaStreamTrackProcessor) {
     for await (const frame of new MediaStreamTrackProcessor({ track: stream.getVideoTracks()[0], maxBufferSize: 1 }).readable) {
@@ -83,10 +85,13 @@ async function onEachFrame(stream, handle) {
   }
   const video = create("video", { srcObject: stream, muted: true, playsInline: true });
   await video.play();
-  while (stream.active) {
-    await new Promise((resolve) => video.requestVideoFrameCallback(resolve));
+  const ticker = new Worker("/page/ticker.js"), intervalMs = 1000 / (stream.getVideoTracks()[0].getSettings().frameRate || DEFAULT_FPS);
+  ticker.onmessage = () => {
+    if (!stream.active) return ticker.terminate();
+    ticker.postMessage(intervalMs);
     handle(video, video.videoWidth, video.videoHeight);
-  }
+  };
+  ticker.postMessage(0);
 }
 
 // Recording

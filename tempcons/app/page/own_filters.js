@@ -4,7 +4,7 @@ import { download, upload } from "./api.js";
 import { $, onFile } from "./dom.js";
 import { showMessage, whileBusy } from "./messages.js";
 import { pause, player } from "./player.js";
-import { addTile, choices, formatPerson, on, places, store } from "./store.js";
+import { addTile, asksWho, choices, formatPerson, on, places, store } from "./store.js";
 import { choose } from "./tiles.js";
 
 export const isFilterFile = ({ name }) => name.endsWith(".safetensors");
@@ -14,18 +14,21 @@ export function isPaintedFrame({ name, type }) {
   return store.view === "file" && type.startsWith("image/") && name.startsWith(`${store.clip.name.replace(/\.\w+$/, "")}_frame_`);
 }
 
-function add(tile) {
+// Upload a file, and turn its tile on for whoever was chosen when the upload began.
+async function add(path, file) {
+  const { clipId } = store, where = store.view === "start" || asksWho() ? null : places();
+  const answer = await upload(path, file), { tile } = answer;
   addTile(tile);
-  if (store.view === "start" || store.clip?.asks) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
-  else choose(store.tiles.get(tile.name));
+  if (!where || clipId !== store.clipId) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
+  else choose(store.tiles.get(tile.name), where);
+  return answer;
 }
 
-export const loadFilter = (file) => whileBusy(`Loading ${file.name}…`, async () => add((await upload("/filters", file)).tile));
+export const loadFilter = (file) => whileBusy(`Loading ${file.name}…`, () => add("/filters", file));
 
 export function addPaint(file) {
   return whileBusy("Putting the paint on the face…", async () => {
-    const { tile, left_out: leftOut } = await upload(`/clips/${store.clipId}/paint`, file);
-    add(tile);
+    const { left_out: leftOut } = await add(`/clips/${store.clipId}/paint`, file);
     if (leftOut.length) showMessage("Some of the paint lies outside the face, and is left out.");
   });
 }

@@ -1,6 +1,7 @@
 // The entry point: opens files, switches between the views, follows the server's state, and handles the keyboard.
 
 import { get, post, upload } from "./api.js";
+import { watchExports } from "./background.js";
 import { startCamera } from "./camera.js";
 import { $, onFile, sleep } from "./dom.js";
 import { clearMessages, showError, showMessage, whileBusy } from "./messages.js";
@@ -45,7 +46,7 @@ async function resume() {
     if (saved()) await showFile(saved());
   } catch (error) {
     if (error.status !== 404) return showError(error);
-    forgetSaved(); // the program was restarted
+    forgetSaved(); // the file was closed, or the program restarted
     showView();
   }
 }
@@ -150,8 +151,9 @@ addEventListener("keyup", (event) => isPlayKey(event) && event.preventDefault())
 on("view", showView);
 on("commit", showHistory);
 
-const { tiles, results } = await get("/tiles");
-for (const tile of tiles) store.tiles.set(tile.name, tile);
+const { tiles, baked, results } = await get("/tiles");
+for (const tile of tiles) store.tiles.set(tile.name, { ...tile, isBaked: baked.includes(tile.name) });
 $("folder").textContent = results;
 enter("start");
+watchExports();
 await resume();

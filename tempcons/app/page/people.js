@@ -3,19 +3,18 @@
 import { get, post, request } from "./api.js";
 import { $, create, createSvg } from "./dom.js";
 import { showError, whileBusy } from "./messages.js";
-import { EVERYBODY, emit, on, setWho, store } from "./store.js";
+import { EVERYBODY, asksWho, emit, on, setWho, store } from "./store.js";
 
 const PORTRAIT_PX = 88, PORTRAIT_SIDE = 1.4; // the latter in sides of the face
 
 async function choose(who) {
   const { clipId, clip } = store, unchosen = clip.faces.filter(({ place, chosen }) => !chosen && [EVERYBODY, place].includes(who));
+  setWho(who); // before the server answers, so that the next click on a tile is for this person
   if (unchosen.length) {
     await post(`/clips/${clipId}/face?${new URLSearchParams(unchosen.map(({ place }) => ["place", place]))}`);
     Object.assign(clip, await get(`/clips/${clipId}?brief`));
   }
-  if (clipId !== store.clipId) return;
-  setWho(who);
-  emit("clip");
+  if (clipId === store.clipId) emit("clip");
 }
 
 const chooser = (who) => () => whileBusy("Finding the face…", () => choose(who));
@@ -55,8 +54,8 @@ async function drawPortraits({ faces, size, seen_s: seconds }, canvases) {
 }
 
 function showChosen() {
-  $("faces").toggleAttribute("hidden", !store.clip?.asks);
-  for (const button of $("who").children) button.ariaPressed = !store.clip.asks && button.dataset.who === store.who;
+  $("faces").toggleAttribute("hidden", !asksWho());
+  for (const button of $("who").children) button.ariaPressed = button.dataset.who === store.who;
 }
 
 on("view", showPeople);

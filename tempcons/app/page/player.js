@@ -4,7 +4,7 @@
 import { request } from "./api.js";
 import { $, clamp, setIcon, showBitmap, sleep } from "./dom.js";
 import { showError } from "./messages.js";
-import { currentFace, editQuery, emit, frameCount, on, store, timeOf, trimmed } from "./store.js";
+import { asksWho, currentFace, editQuery, emit, frameCount, on, setNotes, store, timeOf, trimmed } from "./store.js";
 
 const MAX_CACHED = 900; // frames
 const MAX_STEP_S = 1 / 15; // by which the clock advances between two frames: on a slower machine, the video slows down
@@ -12,7 +12,7 @@ const RETRY_MS = 300; // while an edit is being baked
 const MAX_DRIFT_S = 0.3; // of the sound
 
 const cache = new Map(), sound = Object.assign(new Audio(), { muted: true, preload: "none" });
-let cacheKey = "";
+let cacheKey = "", shownEdits = "";
 let playback = null; // identifies the running loop
 let isDrawing = false, isStale = false;
 const revealed = new Set(); // edits that only one frame can show yet, and for which the player has jumped there
@@ -30,11 +30,16 @@ export function frameAt(seconds) {
   return low;
 }
 
+const wantedEdits = () => (store.showsOriginal ? "" : editQuery().toString());
+
+// Say so while the picture has other edits than the chosen ones.
+const markOutdated = () => ($("outdated").hidden = store.view !== "file" || shownEdits === wantedEdits());
+
 async function fetchFrame(frame) {
   const edits = editQuery().toString(), key = `${store.clipId} ${store.clip.revision} ${edits}`;
   if (key !== cacheKey) cache.clear();
   cacheKey = key;
-  const url = `/clips/${store.clipId}/frame?id=${frame}&${store.showsOriginal ? "" : edits}`;
+  const url = `/clips/${store.clipId}/frame?id=${frame}&${wantedEdits()}`;
   if (cache.has(url)) return cache.get(url);
   const response = await request(url);
   const picture = { frame, url, blob: await response.blob(), ...JSON.parse(response.headers.get("X-Lacking")) };
@@ -47,6 +52,9 @@ async function present(picture, isWanted) {
   const bitmap = await createImageBitmap(picture.blob);
   if (!isWanted() || !picture.url.includes(store.clipId)) return bitmap.close();
   $("badge").textContent = describe(picture);
+  shownEdits = picture.url.slice(picture.url.indexOf("&") + 1);
+  markOutdated();
+  if (!store.showsOriginal) setNotes(picture.notes);
   showBitmap($("frame"), bitmap, picture);
   if (picture.missing.some((name) => !revealed.has(name)) && currentFace()) seek(currentFace().poster);
   for (const name of picture.missing) revealed.add(name);
@@ -54,9 +62,9 @@ async function present(picture, isWanted) {
 
 function describe({ pending, missing }) {
   const labels = (names) => names.map((name) => store.tiles.get(name)?.label ?? name).join(", ");
-  if (store.clip.asks) return "Whose face? Click on it";
+  if (asksWho()) return "Whose face? Click on it";
   if (store.showsOriginal) return "Original";
-  if (pending.length) return `Preparing ${labels(pending)}…`;
+  if (pending.length) return `Preparing ${labels(pending)}… Not in this picture yet`;
   if (!missing.length) return "";
   return `${labels(missing)} will show here ${store.clip.refinable ? "once the face is learned" : "in the saved video"}`;
 }
@@ -87,7 +95,7 @@ export function seek(frame) {
 }
 
 export async function play() {
-  if (playback || store.clip.photo || store.clip.asks) return;
+  if (playback || store.clip.photo || asksWho()) return;
   const own = (playback = {}), isOwn = () => playback === own;
   showButton();
   let seconds = timeOf(player.frame), before = performance.now(), last = -1, presenting;
@@ -151,7 +159,7 @@ document.addEventListener("visibilitychange", () => document.hidden && sound.pau
 let revision = 0;
 on("view", () => {
   pause();
-  $("badge").textContent = "";
+  $("badge").textContent = shownEdits = "";
   $("frame").getContext("2d", { alpha: false }).reset();
   if (store.view !== "file") return;
   sound.src = `/clips/${store.clipId}/source`;
@@ -159,6 +167,7 @@ on("view", () => {
   if (!matchMedia("(prefers-reduced-motion: reduce)").matches) play();
 });
 on("edit compare", draw);
+on("edit compare", markOutdated);
 on("edit", () => {
   const chosen = Object.values(store.edit.people).flat().map(({ name }) => name);
   for (const name of revealed) if (!chosen.includes(name)) revealed.delete(name);

@@ -9,6 +9,9 @@ const before = $("before"), after = $("after");
 let shown = null; // the result in the dialog
 let offset = 0; // seconds of the original before the saved part
 
+const COPY_NOTE = "Not every browser plays this file's format, so a copy is made to show here. The download has the full quality.";
+
+const routeOf = ({ id }, name) => `/finished/${encodeURIComponent(id)}/${name}`;
 const stem = (name) => name.replace(/\.\w+$/, "");
 
 // original: {url, offset} of the video that the result was made from, if that is still open.
@@ -17,7 +20,9 @@ export function showResult(result, original) {
   $("title").textContent = stem(result.name);
   $("movies").hidden = result.is_photo;
   $("photo").hidden = !result.is_photo;
-  (result.is_photo ? $("photo") : after).src = result.file;
+  (result.is_photo ? $("photo") : after).src = result.needs_copy ? routeOf(result, "playable") : result.file;
+  const notes = result.notes.map((note) => `Note: ${note}`);
+  $("result-notes").textContent = [...notes, ...(result.needs_copy ? [COPY_NOTE] : [])].join("\n");
   $("beside").hidden = !original || result.is_photo;
   $("beside").dataset.url = original?.url;
   showOriginal(false);
@@ -41,15 +46,14 @@ export async function listResults() {
   return results.length;
 }
 
-// Videos load only when they come into view.
+// Pictures load only when they come into view.
 const observer = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) if (isIntersecting && !target.src) target.src = target.dataset.src;
 });
 
 function createEntry(result) {
-  const picture = result.is_photo ? create("img", { alt: "" }) : create("video", { muted: true, preload: "metadata", playsInline: true, tabIndex: -1 });
-  picture.ariaHidden = true; // the name says it
-  picture.dataset.src = result.is_photo ? result.file : `${result.file}#t=0.1`;
+  const picture = create("img", { alt: "" });
+  picture.dataset.src = result.is_photo ? result.file : routeOf(result, "poster");
   observer.observe(picture);
   const date = new Date(1000 * result.made).toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
   const parts = [picture, create("span", {}, stem(result.name)), create("small", {}, date)];

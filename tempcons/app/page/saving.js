@@ -7,16 +7,12 @@ import { pause } from "./player.js";
 import { showReport, showResult } from "./results.js";
 import { editQuery, emit, on, store, timeOf, trimmed } from "./store.js";
 import { sendTrim } from "./timeline.js";
+import { describeProgress, formatMinutes } from "./waits.js";
 
 let isStarting = false;
 let known = {}; // what has been shown of the server's state: {clipId, resultId, error, whole}
 
 const chosenTiles = () => Object.values(store.edit.people).flat().map(({ name }) => store.tiles.get(name));
-
-function formatLeft(seconds) {
-  if (seconds < 5) return "almost done";
-  return seconds < 55 ? `about ${5 * Math.ceil(seconds / 5)} s left` : `about ${Math.round(seconds / 60)} min left`;
-}
 
 async function save(quality) {
   const { clipId, clip } = store, query = editQuery();
@@ -39,11 +35,11 @@ async function save(quality) {
 function showButtons() {
   if (store.view !== "file") return;
   const tiles = chosenTiles();
-  const canImprove = tiles.some((tile) => tile.has_run), minutes = Math.max(1, Math.round(store.clip.takes_s / 60));
+  const canImprove = tiles.some((tile) => tile.has_run);
   $("go").disabled = !tiles.length || isStarting || Boolean(store.clip.run?.progress);
   $("best").disabled = $("go").disabled || !canImprove;
   if (!canImprove) $("best").title = "These filters are saved at their best by “Save now”";
-  else $("best").title = `Makes the edit for this face${store.clip.photo ? "" : `: about ${minutes} min or more`}`;
+  else $("best").title = `Makes the edit for this face${store.clip.photo ? "" : `: about ${formatMinutes(store.clip.takes_s)} or more`}`;
 }
 
 function showProgress() {
@@ -51,8 +47,8 @@ function showProgress() {
   $("progress").hidden = !progress;
   $("stop").hidden = !exporting;
   if (!progress) return;
-  const { step, passed_s: passed, left_s: left } = progress;
-  $("progress").querySelector("span").textContent = `${exporting ? step : "Refining the preview for this face"}, ${formatLeft(left)}`;
+  const { passed_s: passed, left_s: left } = progress;
+  $("progress").querySelector("span").textContent = `${exporting ? "" : "For a better preview: "}${describeProgress(progress)}`;
   $("progress").querySelector("progress").value = passed / (passed + left || 1);
 }
 

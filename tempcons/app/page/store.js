@@ -1,5 +1,5 @@
 // The page's state, and the history of the user's choices. Other modules listen to its events:
-// "view" (another file, the camera or the start page), "clip" (news from the server), "tiles", "edit",
+// "view" (another file, the camera or the start page), "clip" (news from the server), "tiles", "edit", "notes",
 // "commit" (an edit is finished), "compare", "frame" (the player moved) and "camera-face" (there is one for the tiles).
 
 const STORAGE_KEY = "tempcons-page"; // a reloaded page continues where it was
@@ -12,6 +12,7 @@ export const store = {
   clip: null, // the server's state of the open file
   tiles: new Map(), // by name
   who: "", // the place of the face whose edits are shown; "" for the only one; or EVERYBODY
+  notes: {}, // warnings about the shown picture: lists of texts by place, and by tile
   showsOriginal: false,
   edit: blankEdit(),
 };
@@ -30,12 +31,17 @@ export function on(types, listener) {
 // People and their edits
 
 export const places = () => (store.who === EVERYBODY ? store.clip.faces.map(({ place }) => place) : [store.who]);
-export const choices = () => store.edit.people[places()[0]] ?? [];
+const choicesOf = (place) => store.edit.people[place] ?? [];
+export const wearers = (name) => places().filter((place) => choicesOf(place).some((choice) => choice.name === name));
+// The edits that all of the shown people have.
+export const choices = () => choicesOf(places()[0]).filter(({ name }) => wearers(name).length === places().length);
+export const asksWho = () => Boolean(store.clip?.faces.length > 1 && !store.who);
 export const currentFace = () => store.clip?.faces.find(({ place, chosen }) => chosen && place === places()[0]);
 export const formatPerson = (list, place) => list.map(({ name, strength }) => `${name}:${strength}`).join("+") + (place ? `@${place}` : "");
 
-function setChoices(list) {
-  for (const place of places()) store.edit.people[place] = structuredClone(list);
+// Change each person's own list, so that an edit for everybody keeps their other edits.
+function updateChoices(update, where = places()) {
+  for (const place of where) store.edit.people[place] = update(choicesOf(place));
   emit("edit");
 }
 
@@ -46,32 +52,38 @@ function conflict(first, second) {
 }
 
 // Turn a tile on, and those that don't go with it off. Returns the tile that had to make room, if any.
-export function turnOn(tile) {
+export function turnOn(tile, where) {
   const tileOf = ({ name }) => store.tiles.get(name);
-  let list = choices().filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
-  list.push({ name: tile.name, strength: Math.min(1, tile.high) });
-  const reshaping = list.filter((choice) => tileOf(choice).reshapes);
-  const dropped = reshaping.length > MAX_RESHAPING ? reshaping[0] : null;
-  list = list.filter((choice) => choice !== dropped);
-  setChoices(list);
+  let dropped = null;
+  updateChoices((before) => {
+    const list = before.filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
+    list.push({ name: tile.name, strength: Math.min(1, tile.high) });
+    const reshaping = list.filter((choice) => tileOf(choice).reshapes);
+    if (reshaping.length > MAX_RESHAPING) dropped = reshaping[0];
+    return list.filter((choice) => choice !== dropped);
+  }, where);
   commit();
   return dropped && tileOf(dropped);
 }
 
 export function turnOff(name) {
-  setChoices(choices().filter((choice) => choice.name !== name));
+  updateChoices((list) => list.filter((choice) => choice.name !== name));
   commit();
 }
 
-export const setStrength = (name, strength) => setChoices(choices().map((choice) => (choice.name === name ? { name, strength } : choice)));
+export const setStrength = (name, strength) => updateChoices((list) => list.map((choice) => (choice.name === name ? { name, strength } : choice)));
 
-// Show somebody else's edits. Choosing everybody gives the shown edits to all.
+// Show somebody else's edits, or everybody's. That changes none of them.
 export function setWho(who) {
-  const shown = choices();
   store.who = who;
-  if (who === EVERYBODY) setChoices(shown);
-  else emit("edit");
+  emit("edit");
   commit();
+}
+
+export function setNotes(notes) {
+  if (JSON.stringify(notes) === JSON.stringify(store.notes)) return;
+  store.notes = notes;
+  emit("notes");
 }
 
 export function addTile(tile) {
@@ -144,7 +156,7 @@ export const forgetSaved = () => localStorage.removeItem(STORAGE_KEY);
 export function enter(view, { clipId = null, clip = null, who = "", edit = blankEdit(), added = [] } = {}) {
   for (const tile of store.tiles.values()) if (tile.isAdded && !tile.is_filter) store.tiles.delete(tile.name);
   for (const tile of added) store.tiles.set(tile.name, tile);
-  Object.assign(store, { view, clipId, clip, who, edit });
+  Object.assign(store, { view, clipId, clip, who, edit, notes: {} });
   [past, future, present] = [[], [], JSON.stringify(edit)];
   for (const type of ["view", "tiles", "edit"]) emit(type);
   if (clip) emit("clip");

@@ -3,7 +3,9 @@
 import { request } from "./api.js";
 import { $, create, icon } from "./dom.js";
 import { showMessage } from "./messages.js";
-import { choices, commit, currentFace, formatPerson, on, setStrength, store, turnOff, turnOn } from "./store.js";
+import { asksWho, choices, commit, currentFace, formatPerson, on, places, setStrength, store, turnOff, turnOn, wearers } from "./store.js";
+import { keepOneTabStop } from "./tile_keys.js";
+import { formatMinutes } from "./waits.js";
 
 const SECTIONS = ["Glasses", "Facial hair", "Hair", "Skin and lips", "Face", "Styles", "Your own"];
 const BLANK = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg'/>";
@@ -15,8 +17,8 @@ const observer = new IntersectionObserver((entries) => {
   loadPictures();
 });
 
-export function choose(tile) {
-  const dropped = turnOn(tile);
+export function choose(tile, where) {
+  const dropped = turnOn(tile, where);
   if (dropped) showMessage(`${dropped.label} was turned off: more than three changes of the face would smear it.`, { kind: "brief" });
 }
 
@@ -27,7 +29,7 @@ function showTiles() {
   const sections = SECTIONS.map((title) => {
     const tiles = [...store.tiles.values()].filter(({ section }) => section === title);
     const grid = create("div", { className: "grid" }, ...tiles.map((tile) => known.get(tile.name) ?? createTile(tile)));
-    return create("section", {}, create("h2", {}, title), grid);
+    return create("section", {}, create("h2", {}, title), grid, create("p", { className: "notes", role: "status" }));
   });
   $("tiles").replaceChildren(...sections);
   for (const button of buttons()) observer.observe(button);
@@ -37,7 +39,7 @@ function showTiles() {
 
 function createTile(tile) {
   const picture = create("img", { alt: "", src: BLANK }), title = create("span", {}, tile.title);
-  const button = create("button", { className: "tile", title: tile.label, ariaLabel: tile.label }, picture, title);
+  const button = create("button", { className: "tile", title: tile.label, ariaLabel: tile.label }, picture, title, create("small"));
   button.dataset.edit = tile.name;
   button.addEventListener("click", () => (button.ariaPressed === "true" ? turnOff(tile.name) : choose(tile)));
   return button;
@@ -45,13 +47,43 @@ function createTile(tile) {
 
 function showAvailable() {
   const lacks = currentFace()?.lacks ?? ["glasses_off", "beard_off"];
-  $("tiles").disabled = $("text").disabled = Boolean(store.clip?.asks);
+  $("tiles").disabled = $("text").disabled = asksWho();
   for (const button of buttons()) {
     const tile = store.tiles.get(button.dataset.edit);
     button.hidden = store.view === "camera" ? !tile.is_filter : lacks.includes(tile.name);
+    showWait(button, tile);
   }
   for (const section of $("tiles").children) {
     section.hidden = section !== $("tiles").lastChild && !section.querySelector(".tile:not([hidden])"); // the tools follow the last
+  }
+  keepOneTabStop();
+}
+
+// Mark a tile that doesn't play at once.
+function showWait(button, tile) {
+  const [mark, explanation] = describeWait(tile);
+  if (button.lastChild.textContent !== mark) button.lastChild.textContent = mark;
+  button.title = mark ? `${tile.label}: ${explanation}` : tile.label;
+}
+
+function describeWait(tile) {
+  if (tile.is_filter || !store.clip) return [""];
+  if (tile.isBaked || store.clip.photo) return ["< 1 min", "it is made for this face first"];
+  if (currentFace()?.whole) return ["slow", "each frame is generated when it is first shown"];
+  const wait = formatMinutes(store.clip.inversion_s);
+  if (tile.isAdded) return [`≤ ${wait}`, `a text may need about ${wait} before it plays`];
+  return [`~ ${wait}`, `it shows on one frame first; the whole video needs about ${wait}`];
+}
+
+// The warnings of the chosen tiles stand below their section.
+function showNotes() {
+  for (const section of $("tiles").children) {
+    const lines = [...section.querySelectorAll(".tile")].flatMap((button) => {
+      const name = button.dataset.edit, notes = new Set(wearers(name).flatMap((place) => store.notes[place]?.[name] ?? []));
+      button.classList.toggle("warns", notes.size > 0);
+      return [...notes].map((note) => `${button.ariaLabel}: ${note}`);
+    });
+    if (section.lastChild.textContent !== lines.join("\n")) section.lastChild.textContent = lines.join("\n");
   }
 }
 
@@ -59,7 +91,10 @@ function showAvailable() {
 
 function showChoices() {
   const chosen = choices();
-  for (const button of buttons()) button.ariaPressed = chosen.some(({ name }) => name === button.dataset.edit);
+  for (const button of buttons()) {
+    const count = wearers(button.dataset.edit).length;
+    button.ariaPressed = count === places().length || (count ? "mixed" : false);
+  }
   const adjustable = chosen.filter(({ name }) => store.tiles.get(name).low < store.tiles.get(name).high); // not accessories
   const rows = [...$("sliders").children];
   if (rows.map((row) => row.dataset.edit).join("+") !== adjustable.map(({ name }) => name).join("+")) {
@@ -139,4 +174,5 @@ on("camera-face", () => (cameraFace = ++cameraFaces));
 on("tiles", showTiles);
 on("clip commit", showAvailable);
 on("edit", showChoices);
-on("tiles commit camera-face", dropStalePictures);
+on("tiles edit notes", showNotes);
+on("tiles clip commit camera-face", dropStalePictures);

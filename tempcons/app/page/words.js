@@ -3,7 +3,7 @@
 import { post } from "./api.js";
 import { $ } from "./dom.js";
 import { ask, showMessage, whileBusy } from "./messages.js";
-import { addTile, store } from "./store.js";
+import { addTile, places, store } from "./store.js";
 import { choose } from "./tiles.js";
 
 let queue = Promise.resolve(); // of the prompts that wait for the text model
@@ -11,7 +11,7 @@ let queue = Promise.resolve(); // of the prompts that wait for the text model
 const read = (text, parameters = "") => post(`/words?${new URLSearchParams({ text })}${parameters}`);
 
 async function submit(text) {
-  const { clipId } = store;
+  const { clipId } = store, where = places(); // another person may be chosen before the answer comes
   let answer = await whileBusy(`Reading “${text}”…`, () => read(text, "&ask"));
   if (answer && store.view === "camera" && !answer.tiles?.every((tile) => tile.is_filter)) {
     return showMessage(`“${text}” needs a video or a photo. Save it as a filter there, and load that here.`);
@@ -21,7 +21,7 @@ async function submit(text) {
   if (clipId !== store.clipId) return;
   for (const tile of answer.tiles) {
     addTile(tile);
-    choose(store.tiles.get(tile.name));
+    choose(store.tiles.get(tile.name), where);
   }
   if (!answer.shown) showMessage(`This program can hardly show “${text}” on a face.`);
 }

@@ -1,0 +1,29 @@
+"""Warnings of edits, which the page shows at their tiles, and of exports, which it shows with their result."""
+
+import logging
+import re
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+
+
+class _Forwarder(logging.Handler):
+    def __init__(self, receive: Callable[[str], object]) -> None:
+        super().__init__(logging.WARNING)
+        self._receive = receive
+
+    def emit(self, record: logging.LogRecord) -> None:
+        text = re.sub(r"^\w+: ", "", " ".join(record.getMessage().split()))  # the stage means nothing on the page
+        self._receive(f"{text}.")
+
+
+@contextmanager
+def forward_warnings(receive: Callable[[str], object], all_threads: bool = False) -> Iterator[None]:
+    """Call a function with each warning that the package logs in this thread, as one line without its stage."""
+    logger, handler, thread = logging.getLogger("tempcons"), _Forwarder(receive), threading.get_ident()
+    handler.addFilter(lambda record: all_threads or record.thread == thread)
+    logger.addHandler(handler)
+    try:
+        yield
+    finally:
+        logger.removeHandler(handler)
