@@ -10,6 +10,8 @@ from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tempcons.runtime.process_state import preserve_environment, preserve_training_state
+
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.config import Config
     from tempcons.filters.batch import Applied
@@ -33,6 +35,7 @@ class Result:
     metrics: dict[str, float]
 
 
+@preserve_training_state()
 def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str | Path | None = None) -> Result:
     """Edit the face in a video, as ``python train.py clip.path=CLIP edit=EDIT`` does.
 
@@ -52,15 +55,23 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     edit_prefixes = ("edit=", "edit.stack=") if edit else ("edit=", "edit.stack=", "edit.target=")
     if not any(override.startswith(edit_prefixes) for override in settings):
         settings = (f"edit={edit or 'smile'}", *settings)
-    config = compose(setting("clip.path", clip), *settings)
     from tempcons import pipeline
+    from tempcons.config import parse
+    from tempcons.settings.cli import compose_overrides, expand_arguments
+    from tempcons.settings.saved_run import save_run
 
+    overrides = expand_arguments([setting("clip.path", clip), *settings])
+    composed = compose_overrides(overrides)
+    config = parse(composed)
     output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
     metrics = pipeline.run(config, output_folder)
+    if not config.dry_run:
+        save_run(output_folder, composed, overrides)
     video = next(output_folder.glob("full.*"), output_folder / "side_by_side.mp4")
     return Result(output_folder, video, output_folder / "report.html", metrics)
 
 
+@preserve_training_state()
 def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
     """Remove the flicker from any tool's edit, as ``tempcons steady ORIGINAL EDITED`` does.
 
@@ -87,6 +98,7 @@ def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
     return Result(output_folder, output_folder / "steady.mp4", output_folder / "report.html", metrics)
 
 
+@preserve_environment()
 def apply(
     filters: str | Path | Sequence[str | Path], clips: str | Path | Sequence[str | Path], *settings: str
 ) -> list[Applied]:
@@ -113,6 +125,7 @@ def apply(
     return list(apply_to_all(stacked, [Path(path).expanduser() for path in paths], parse_settings(settings)))
 
 
+@preserve_environment()
 def frame(clip: str | Path, *settings: str) -> list[Path]:
     """Write a good frame to paint on, as ``tempcons frame CLIP`` does. Return the image files.
 
@@ -128,6 +141,7 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
     return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, FRAME_SETTINGS))
 
 
+@preserve_environment()
 def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
     """Propagate paint from a frame's face to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
 

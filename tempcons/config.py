@@ -17,6 +17,7 @@ from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
+from tempcons.planning.unused_settings import warn_of_edit_with_people
 from tempcons.settings.cli import CONF
 from tempcons.settings.old_names import nearest_inversion, without_gone
 from tempcons.settings.people import settings_per_person
@@ -44,6 +45,7 @@ class MetricsConfig:
     controls: bool  # also measure trivial methods that lower the warping error
     slice_row: float  # row of the x-t slices, as a fraction of the height
     identity: bool = False  # measure whether the face stays the same person (metrics/identity.py)
+    gradients: bool = False  # measure each loss term's part of the gradient
 
     def __post_init__(self) -> None:
         check_number("metrics.every_epochs", self.every_epochs, 0)
@@ -139,6 +141,7 @@ def parse(config: DictConfig) -> Config:
     for name in composed.keys() - set(known):
         raise ConfigError("config", f"no setting {name}", near_names(str(name), known))
     first, *others = (_parse(values) for values in settings_per_person(composed))
+    warn_of_edit_with_people(composed)
     return dataclasses.replace(first, others=tuple(others))
 
 

@@ -24,7 +24,9 @@ class Context:
     seed: int = 0  # seeds initial weights, the order of frames and pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
     metrics_every: int = 0  # epochs between measurements of E_warp and LPIPS during a phase; 0 disables them
+    log_id: str | None = None  # of the log that receives the phases' curves
+    log_gradients: bool = False  # record each loss term's gradient norm
 
     def without_logging(self) -> Context:
         """Return a context whose phases log no training curves, for work other than the run's main edit."""
-        return replace(self, loggers=lambda phase: [], metrics_every=0)
+        return replace(self, loggers=lambda phase: [], metrics_every=0, log_id=None, log_gradients=False)

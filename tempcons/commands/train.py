@@ -14,8 +14,10 @@ from hydra.types import RunMode
 from omegaconf import DictConfig
 
 from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
+from tempcons.settings.files import register_file_source
 from tempcons.settings.hydra_parser import patch_hydra_parser
-from tempcons.sweep.job import Objectives, run, run_job
+from tempcons.sweep.job import Objectives, name_after_settings, run, run_job
+from tempcons.sweep.repeat import resolve_config_folders
 
 LOAD_SAMPLES = 9
 LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
@@ -28,6 +30,8 @@ def train(config: DictConfig) -> Objectives | None:
     if HydraConfig.get().mode == RunMode.MULTIRUN:
         return run_job(config, folder)
     with report_errors():
+        if os.environ.get("WANDB_SWEEP_ID"):  # a trial of a W&B agent
+            name_after_settings(config, folder)
         run(config, folder)
     return None
 
@@ -62,8 +66,9 @@ def spin_if_idle() -> None:
 def main(arguments: Sequence[str]) -> None:
     """Run the pipeline, or a sweep of it."""
     with report_errors():
-        sys.argv[1:] = expand_arguments(arguments)  # Hydra reads them from there
+        sys.argv[1:] = expand_arguments(resolve_config_folders(arguments))  # Hydra reads them from there
         if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
             spin_if_idle()
         patch_hydra_parser()
+        register_file_source()
         train()

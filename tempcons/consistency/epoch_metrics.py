@@ -1,4 +1,4 @@
-"""E_warp, LPIPS to the direct edit and sharpness after each epoch, for logs and dashboards."""
+"""Estimates of E_warp, LPIPS to the direct edit and sharpness during a phase, for logs and dashboards."""
 
 import math
 
@@ -28,11 +28,19 @@ class EpochMetrics(pl.Callback):
 
     def __init__(self, edited: Edited, codes: Tensor, family: Family, every: int) -> None:
         self.edited, self.codes, self.family, self.every = edited, codes, family, every
+        self.measured_step: int | None = None
+        self.values: dict[str, Tensor] = {}
 
-    @torch.no_grad()
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if self.every and (trainer.current_epoch + 1) % self.every == 0 and trainer.is_global_zero:
-            pl_module.log_dict(self.measure(pl_module), rank_zero_only=True)
+            pl_module.log_dict(self.current(pl_module), rank_zero_only=True)
+
+    @torch.no_grad()
+    def current(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:
+        """Return :meth:`measure` for the current step, which is measured only once."""
+        if self.measured_step != pl_module.global_step:
+            self.values, self.measured_step = self.measure(pl_module), pl_module.global_step
+        return self.values
 
     def measure(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:
         """Render a few evenly spaced neighbour pairs with the current weights, and average their metrics."""
@@ -41,6 +49,7 @@ class EpochMetrics(pl.Callback):
         pairs = neighbour_pairs(self.edited.scenes)
         for pair in map(list, pairs[:: math.ceil(len(pairs) / MEASURED_PAIRS)]):
             images = pl_module.render(self.codes[pair].to(pl_module.device)).clamp(-1, 1)  # type: ignore[operator]
+            images = images.nan_to_num()  # if training has diverged, the end of the epoch reports that
             # Quantise to 8 bits, like the frames that the final table measures.
             images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
             direct = downscale(self.edited.frames.images(pair).to(images), size)

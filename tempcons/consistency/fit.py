@@ -7,6 +7,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from tempcons.consistency.curves import CurveRecord
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.mask_images import MaskImages
@@ -38,7 +39,8 @@ def phase_key(phase: str, recipe: Recipe, context: Context) -> dict[str, Any]:
     unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
     used = {name: value for name, value in asdict(recipe).items() if name not in (*unused, "recipe")}
     networks = context.family.cache_key("perceptual", "flow", "measuring_flow")
-    return {"recipe": used, "trainer": context.trainer.cache_key(), "seed": context.seed, **networks}
+    curve = {"estimates": bool(context.metrics_every), "gradients": context.log_gradients}  # cached with the result
+    return {"recipe": used, "curve": curve, "trainer": context.trainer.cache_key(), "seed": context.seed, **networks}
 
 
 def fit_phase(
@@ -64,10 +66,12 @@ def fit_phase(
     recipe, family, trainer, seed = module.recipe, context.family, context.trainer, context.seed
     torch.manual_seed(seed)
     pairs = AnchorPairDataModule(edited, codes, recipe.pairs, target, recipe.pairs_per_step, seed, trainer.workers)
+    metrics = EpochMetrics(edited, codes, family, context.metrics_every)
     callbacks = [
         FlowMaskCallback(family.flow, family.flow_size, recipe),
         MaskImages(folder, edited, codes),
-        EpochMetrics(edited, codes, family, context.metrics_every),
+        metrics,
+        CurveRecord(context.log_id, name, folder, metrics, context.log_gradients),
         EpochRecord(folder),
     ]
     settings = recipe.phase1 if name == "phase1" else recipe.phase2

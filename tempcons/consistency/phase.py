@@ -24,6 +24,7 @@ class ConsistencyPhase(PartialCheckpointModule):
     """
 
     flow_masks: FlowMaskCallback
+    loss_terms: dict[str, Tensor]  # the weighted losses of the current step, for the training curve
 
     def __init__(self, lpips: FeatureDistance, recipe: Recipe) -> None:
         super().__init__()
@@ -45,6 +46,7 @@ class ConsistencyPhase(PartialCheckpointModule):
 
     def sum_and_log(self, losses: dict[str, Tensor]) -> Tensor:
         """Sum the weighted losses, and log each as its mean over the epoch."""
+        self.loss_terms = losses
         loss = torch.stack(list(losses.values())).sum()
         logged = {f"loss/{name}": value.detach() for name, value in losses.items()} | {"loss": loss.detach()}
         self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)

@@ -37,7 +37,7 @@ log = logging.getLogger(__name__)
 LONG_STEP = 4  # e_long compares the anchor with every fourth frame
 MIN_CONTRAST = 2  # intensity range (0 to 255) up to which a frame counts as a single colour
 
-METRICS = ("e_warp", "e_long", "motion_px", "motion", "distance", "sharpness_abs", "sharpness")
+METRICS = ("e_warp", "e_long", "motion_px", "motion", "lpips", "distance", "sharpness_abs", "sharpness")
 
 Value = float | None
 
@@ -169,7 +169,8 @@ class Evaluator:
 
         for row, values in zip(rows, in_threads(measure_frame, range(len(rows)), self.device), strict=True):
             row |= values
-        return {name: _column_mean(rows, name) for name in ("distance", "sharpness_abs")}
+        means = {name: _column_mean(rows, name) for name in ("distance", "sharpness_abs")}
+        return {"lpips": means["distance"], **means}  # stored files and users' scripts know LPIPS as "distance"
 
     def _images(self, frames: Frames, first: int, second: int) -> tuple[Tensor, Tensor]:
         """Return two frames (1, 3, H, W) at the flow's resolution."""
@@ -223,7 +224,8 @@ def metric_conditions(edited: Edited, family: Family) -> dict[str, Any]:
         "second_flow": family.second_flow and family.second_flow.name,
         "visible": f"|f + b|^2 < {RELATIVE_THRESHOLD} (|f|^2 + |b|^2) + {ABSOLUTE_THRESHOLD_PX2} px^2",
         "long_range": f"the anchor and every {LONG_STEP}th frame",
-        "distance": f"{family.perceptual.name}, to the direct edit",
+        **dict.fromkeys(("lpips", "distance"), f"{family.perceptual.name}, to the direct edit"),
+        "drift": "LPIPS between the generator before and after phase 2, on codes near the clip's",
         "sharpness": "variance of the Laplacian, relative to the direct edit",
         "motion": "mean length of visible flow, relative to the direct edit",
     }

@@ -28,6 +28,7 @@ from tempcons.faces.landmarks import MTCNN_RECORD
 from tempcons.frames import Frames
 from tempcons.metrics import delivered
 from tempcons.metrics.evaluate import VideoMetrics, metric_conditions
+from tempcons.metrics.ewarp import safe_ratio
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.identity import FACENET_RECORD
 from tempcons.metrics.table import cells, columns_of, print_table, write_per_frame
@@ -40,10 +41,11 @@ from tempcons.video.write import VideoSettings, write_video
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
+FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # in W&B
 # Chart title -> (per-frame metric, scale factor for display).
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
-    "Distance to the direct edit": ("distance", 1.0),
+    "LPIPS to the direct edit": ("distance", 1.0),
     "Sharpness, 1e-4": ("sharpness_abs", 1e4),
     "Motion to the next frame, px": ("motion_px", 1.0),
 }
@@ -92,6 +94,28 @@ class Run:
         """Metrics of the result, without those that couldn't be measured."""
         last = self.summaries[list(self.videos)[-1]]
         return {name: value for name, value in last.items() if isinstance(value, float)}
+
+    @property
+    def logged(self) -> dict[str, float]:
+        """The result's metrics under their names, and every video's as ``VIDEO/METRIC``, for a dashboard.
+
+        ``e_warp_reduction`` is in percent of the direct edit's E_warp; for the delivered video, of the E_warp that it
+        has without the phases.
+        """
+        aligned, full = with_reduction(self.summaries), with_reduction(self.face)
+        rows = {"": aligned[list(self.videos)[-1]]} | {f"{name}/": row for name, row in aligned.items()}
+        rows |= {f"{FULL_KEYS.get(name, name)}/": row for name, row in full.items()}
+        values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
+        return {name: value for name, value in values.items() if isinstance(value, float)}
+
+
+def with_reduction(rows: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
+    """Add to each video's metrics by how many percent its E_warp is below that of the video "direct"."""
+    ratios = {name: safe_ratio(row["e_warp"], rows["direct"]["e_warp"]) for name, row in rows.items()}
+    return {
+        name: {**rows[name], "e_warp_reduction": None if ratio is None else 100 * (1 - ratio)}
+        for name, ratio in ratios.items()
+    }
 
 
 def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:

@@ -3,6 +3,9 @@
 import ctypes
 import sys
 
+M_TRIM_THRESHOLD, M_MMAP_THRESHOLD, M_ARENA_MAX = -1, -3, -8
+USUAL_THRESHOLD = 32 << 20  # bytes; glibc raises its threshold up to this in a program that frees large blocks
+
 
 def keep_freed_memory() -> None:
     """Keep large freed blocks for reuse, instead of returning them to the system after each network layer.
@@ -10,11 +13,19 @@ def keep_freed_memory() -> None:
     Feature maps are tens of MB; mapping and clearing their pages again costs up to a third of a step on a CPU.
     """
     if sys.platform.startswith("linux"):
-        libc, m_trim_threshold, m_mmap_threshold, m_arena_max = ctypes.CDLL(None), -1, -3, -8
-        if not libc.mallopt(m_mmap_threshold, 1 << 30):  # refused by glibc before 2.35, which takes 32 MB at most
-            libc.mallopt(m_mmap_threshold, 32 << 20)
-        libc.mallopt(m_trim_threshold, 1 << 30)
-        libc.mallopt(m_arena_max, 1)  # one arena for all threads; per-thread arenas would return large blocks
+        libc = ctypes.CDLL(None)
+        if not libc.mallopt(M_MMAP_THRESHOLD, 1 << 30):  # refused by glibc before 2.35
+            libc.mallopt(M_MMAP_THRESHOLD, USUAL_THRESHOLD)
+        libc.mallopt(M_TRIM_THRESHOLD, 1 << 30)
+        libc.mallopt(M_ARENA_MAX, 1)  # one arena for all threads; per-thread arenas would return large blocks
+
+
+def stop_keeping_freed_memory() -> None:
+    """Return large freed blocks to the system again. glibc has no way to lift the limit on arenas."""
+    if sys.platform.startswith("linux"):
+        ctypes.CDLL(None).mallopt(M_MMAP_THRESHOLD, USUAL_THRESHOLD)
+        ctypes.CDLL(None).mallopt(M_TRIM_THRESHOLD, 2 * USUAL_THRESHOLD)
+    release_freed_memory()
 
 
 def release_freed_memory() -> None:

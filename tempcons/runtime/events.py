@@ -1,4 +1,4 @@
-"""Typed progress events. Stages emit them; the time estimate and the page subscribe to them."""
+"""Typed progress events. Stages emit them; the time estimate, the log and the page subscribe to them."""
 
 import json
 import time
@@ -51,6 +51,15 @@ class LoopProgress(Event):
 
     done: int
     total: int
+
+
+@dataclass(frozen=True)
+class CurvePoint(Event):
+    """A point of a phase's training curve. It may be emitted more than once."""
+
+    run: str | None  # id of the run's log; None for work that isn't logged
+    phase: str  # "phase1" or "phase2"
+    values: dict[str, float]  # with the "step" within the phase
 
 
 WRITE_VIDEO = "video"  # the only stage that isn't cached

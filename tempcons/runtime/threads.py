@@ -21,6 +21,8 @@ AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
 Item = TypeVar("Item")
 Result = TypeVar("Result")
 
+_pools: list[ThreadPoolExecutor] = []
+
 
 def limit_threads(requested: int | None = None) -> None:
     """Set PyTorch's thread count to ``requested`` (None keeps the current one), capped at the available CPUs.
@@ -88,6 +90,13 @@ def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
     return torch.stack([value + (gradient * (x - x.detach())).sum() for (_, x), (value, gradient) in results]).sum()
 
 
+def stop_workers() -> None:
+    """End the idle threads of :func:`in_threads`. Its next call starts new ones."""
+    _workers.cache_clear()
+    while _pools:
+        _pools.pop().shutdown()
+
+
 @cache
 def _workers(count: int, threads: int) -> ThreadPoolExecutor:
     """Return ``count`` workers that divide ``threads`` PyTorch threads; cached, as each sets up its own kernels."""
@@ -99,6 +108,7 @@ def _workers(count: int, threads: int) -> ThreadPoolExecutor:
 
     list(workers.map(initialise, range(count)))
     torch.set_num_threads(threads)  # new threads begin with the number that was set last
+    _pools.append(workers)
     return workers
 
 

@@ -3,7 +3,6 @@
 import os
 import re
 import sys
-import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,7 +14,7 @@ from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
 from tempcons.errors import ConfigError, near_names
 from tempcons.runtime.exit_codes import exit_on_error
-from tempcons.settings import files as settings_files  # noqa: F401  registers our YAML reader with Hydra
+from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.old_names import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument
@@ -27,7 +26,8 @@ SWEEP_FLAGS = ("-m", "--multirun")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
 DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout", "logger.wandb=disabled")
-COMPOSE_LOCK = threading.Lock()  # Hydra's state is global, and the app has several threads
+# A setting as a W&B agent passes it. Hydra's other flags with values have a hyphen in their names.
+AGENT_ARGUMENT = re.compile(r"--(?!(?:cfg|package|info)=)(?P<name>\+*[\w./@]+)=(?P<value>.*)", re.DOTALL)
 
 
 @contextmanager
@@ -91,8 +91,13 @@ def compose(settings: Sequence[str]) -> DictConfig:
     Raises:
         ConfigError: a setting is malformed or unknown.
     """
-    with COMPOSE_LOCK, explain_settings(), hydra.initialize_config_dir(str(CONF), version_base=None):
-        return hydra.compose("config", overrides=expand_arguments(settings))
+    return compose_overrides(expand_arguments(settings))
+
+
+def compose_overrides(overrides: Sequence[str], with_hydra: bool = False) -> DictConfig:
+    """Like :func:`compose`, for the result of :func:`expand_arguments`; ``with_hydra`` keeps Hydra's own section."""
+    with explain_settings(), private_hydra(CONF):
+        return hydra.compose("config", overrides=list(overrides), return_hydra_config=with_hydra)
 
 
 def expand_arguments(arguments: Sequence[str]) -> list[str]:
@@ -101,12 +106,14 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     - Synonyms of edits and the names of earlier releases become the current names.
     - A text prompt selects ``edit=words``. ``edit.stack``, or a list of edits, selects ``edit=stack``.
     - ``--dry-run`` becomes ``dry_run=true``, plus overrides that keep Hydra from writing files.
+    - ``--NAME=VALUE``, as a W&B agent passes it, becomes ``NAME=VALUE``.
     - ``--cfg`` prints resolved values, and ``-m`` may appear anywhere.
 
     Raises:
         ConfigError: a dry run of a sweep, an empty value (as from an unset shell variable), both ``edit`` and
             ``edit.stack``, or a text prompt that is too long or not in Latin script.
     """
+    arguments = [_from_agent(argument) for argument in arguments]
     _check_lengths(arguments)
     arguments = renew(arguments)
     for argument in arguments:
@@ -138,6 +145,11 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(expanded)
     )  # Hydra can't resolve its own part alone
     return [*sweep, *expanded, *(["--resolve"] if prints_job and "--resolve" not in expanded else [])]
+
+
+def _from_agent(argument: str) -> str:
+    match = AGENT_ARGUMENT.fullmatch(argument)
+    return f"{match['name']}={'null' if match['value'] == 'None' else match['value']}" if match else argument
 
 
 def _check_lengths(arguments: Sequence[str]) -> None:

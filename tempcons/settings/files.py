@@ -41,8 +41,9 @@ class FileConfigSource(file_config_source.FileConfigSource):
         return next(filter(Path.is_file, files), files[0])
 
 
-# Hydra keeps the first registered class of this name, so ours takes precedence over its own.
-SourcesRegistry.instance().register(FileConfigSource)
+def register_file_source() -> None:
+    """Make Hydra read files with :class:`FileConfigSource`. Its own class of that name gives way."""
+    SourcesRegistry.instance().types[FileConfigSource.scheme()] = FileConfigSource
 
 
 def package_header(text: str) -> str:

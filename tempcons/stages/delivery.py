@@ -1,6 +1,7 @@
 """Writing the outputs of a run: the edited video or photo, the filter, and the report."""
 
 import logging
+import shlex
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
@@ -10,6 +11,7 @@ from tempcons.cache import write_json
 from tempcons.filters.from_run import save_run_filter
 from tempcons.report.report import Run, print_tables, provenance, write_report
 from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.settings.cli import program
 from tempcons.stages.job import Job
 from tempcons.stages.people import PersonEdit, composited_clip
 from tempcons.video.output import Targets, save_photo, write_edited, write_full
@@ -56,15 +58,20 @@ def save_report(
     phase_folders = {name: phase.folder for name, phase in edits[0].keyframes.phases.items()}
     job.run_log.log_epochs(phase_folders, job.context.cache.reused)
     all_files = write_report(job.folder, report, files)
-    job.run_log.log_results(report.result, all_files)
+    job.run_log.log_results(report.logged, all_files)
     return all_files
 
 
 def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:
     """Print the metrics, and the paths of the main outputs."""
     if report is not None:
+        for phase, fractions in job.run_log.gradient_fractions().items():
+            print(f"gradient of {phase}:", ", ".join(f"{term} {value:.1%}" for term, value in fractions.items()))
         print_tables(report)
         print(f"video: {files.get('full', files['side_by_side'])}\nreport: {job.folder / 'report.html'}")
+        if not job.composites:
+            command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
+            print(f"phase={job.config.phase} ends with the face crops. For the whole video, run: {command}")
     elif job.is_photo:
         print(f"picture: {files['full']}")
     else:

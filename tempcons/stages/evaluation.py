@@ -7,6 +7,7 @@ from tempcons.baselines.controls import controls
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.frames import Frames
+from tempcons.metrics.drift import generator_drift
 from tempcons.metrics.evaluate import measure
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.identity import with_identity
@@ -36,6 +37,8 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     baselines = run_baselines(config, edited, edit.person.latents, context.without_logging())
     measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
     metrics = measure(edited, measured, context)
+    if "phase2" in phases:
+        metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
     if job.face_network is not None:
         device = context.family.device
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)

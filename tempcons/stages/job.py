@@ -12,6 +12,7 @@ from tempcons.context import Context
 from tempcons.editing.words import log_prompts
 from tempcons.family import load_family
 from tempcons.metrics.identity import FaceNetwork, load_face_network
+from tempcons.planning.unused_settings import warn_of_unused_settings
 from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.results import Clip
 from tempcons.stages.long_clip import Excerpt, choose_excerpt
@@ -62,10 +63,12 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     family = load_family(config.family, device, config.inversion.encoder)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
+    warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")
     # Without phases there is nothing to log, and W&B takes seconds to start.
     logger = replace(config.logger, wandb="disabled") if is_photo or config.draft else config.logger
     with explain_memory(config.trainer.name), RunLog(logger, folder, config.composed) as run_log:
         context = Context(family, cache, config.trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
+        context = replace(context, log_id=run_log.id, log_gradients=config.metrics.gradients)
         config.edit.span.check(source.timestamps_s)
         for person_config in (config, *config.others):
             log_prompts(person_config.edit, family.name)

@@ -6,6 +6,7 @@ from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
 from tempcons.compositing.propagation import dense_keyframes
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
+from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.generator_phase import tune_generator
 from tempcons.consistency.latent_phase import refine_latents
 from tempcons.consistency.settings import Recipe
@@ -57,8 +58,10 @@ def run_phases(
     if phase != "generator":
         refined = refine_latents(edited, target, recipe, context, measured)
         phases["phase1"], codes = refined, refined.codes
+        replay_curve(context.log_id, "phase1", refined.folder)
     if phase != "latent":
         phases["phase2"] = tune_generator(edited, codes, target, recipe, context)
+        replay_curve(context.log_id, "phase2", phases["phase2"].folder)
     return phases
 
 

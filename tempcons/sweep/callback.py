@@ -6,12 +6,15 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
+from hydra.core.global_hydra import GlobalHydra
+from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.experimental.callback import Callback
 from omegaconf import DictConfig
 
 from tempcons.errors import ConfigError, InputError
 from tempcons.settings.cli import report_errors
 from tempcons.sweep.gpu import JOB_GPUS_ENV, visible_gpus
+from tempcons.sweep.names import sweep_arguments
 
 
 class SweepCallback(Callback):
@@ -21,10 +24,12 @@ class SweepCallback(Callback):
     """
 
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
-        """Exit with an error if the launcher or sweeper isn't installed."""
+        """Exit with an error if the launcher or sweeper isn't installed, or the grid has no jobs."""
         with report_errors():
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
+            if config.hydra.sweeper._target_.endswith(".BasicSweeper"):
+                check_grid(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
         if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
             os.environ[JOB_GPUS_ENV] = visible_gpus()
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
@@ -49,6 +54,17 @@ class SweepCallback(Callback):
             if any(jobs.state != "done"):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
                 sys.exit(1)
+
+
+def check_grid(arguments: list[str]) -> None:
+    """Raise ConfigError if a swept setting has no values, or infinitely many."""
+    hydra = GlobalHydra.instance()
+    parser = OverridesParser.create(hydra.config_loader() if hydra.is_initialized() else None)
+    for override in parser.parse_overrides(arguments):
+        if override.is_interval_sweep():
+            raise ConfigError("sweep", f"{override.input_line} is no grid", "use range(), or hydra/sweeper=pareto")
+        if override.is_sweep_override() and next(override.sweep_string_iterator(), None) is None:
+            raise ConfigError("sweep", f"{override.input_line} has no values", "--help lists the options of each group")
 
 
 def require_plugin(config: DictConfig, kind: str, extra: str) -> None:

@@ -14,8 +14,8 @@ from tempcons.cache import hash_file, make_key, write_json
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.settings.cli import CONF
 from tempcons.settings.old_names import ENDS
-from tempcons.sweep import names  # noqa: F401  registers the resolvers that conf/ uses
 from tempcons.sweep.gpu import reserve_gpu
+from tempcons.sweep.names import run_name
 
 log = logging.getLogger(__name__)
 
@@ -68,12 +68,19 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
                 return status["metrics"]
             log.info("%s was finished by another version of the code, running it again", folder.name)
         (folder / STATUS).unlink(missing_ok=True)
-        if config.logger.group is None:
+        if not config.logger.group:
             OmegaConf.update(config, "logger.group", folder.parent.name)
+        name_after_settings(config, folder)
         with reserve_gpu(config.trainer.accelerator):
             metrics = run(config, folder)
         write_json(folder / STATUS, {"state": "done", "code": code, "metrics": metrics})
         return metrics
+
+
+def name_after_settings(config: DictConfig, folder: Path) -> None:
+    """Name the W&B run of the job in ``folder`` after its swept settings, unless it has a name."""
+    if not config.logger.name:
+        config.logger.name = run_name(folder)
 
 
 def code_key() -> str:

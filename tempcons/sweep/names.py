@@ -6,13 +6,17 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra._internal.core_plugins.basic_sweeper import BasicSweeper
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key
-from tempcons.settings.cli import edits, program
+from tempcons.errors import TempconsError
+from tempcons.settings.cli import CONF, edits, program
+from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.quoting import FILES
+from tempcons.settings.saved_run import find_saved_config, load_saved_run
 
 # Groups of settings that don't affect results.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
@@ -34,10 +38,47 @@ def hash_files(path: Path) -> dict[str, str]:
     return {file.name: hash_file(file) for file in files if file.is_file()}
 
 
-def expand_jobs(arguments: Sequence[str]) -> list[tuple[str, ...]]:
-    """Expand a multirun's arguments into jobs as Hydra does. Each job is a tuple of ``setting=value``."""
-    [jobs] = BasicSweeper.split_arguments(OverridesParser.create().parse_overrides(list(arguments)), None)
+def expand_jobs(arguments: Sequence[str], search_path: Sequence[str] = ()) -> list[tuple[str, ...]]:
+    """Expand a multirun's arguments into jobs as Hydra does. Each job is a tuple of ``setting=value``.
+
+    Args:
+        search_path: where ``glob()`` finds options of a group, besides conf/.
+    """
+    with private_hydra(CONF) as loader:
+        for path in search_path:
+            loader.get_search_path().append("command-line", path)
+        parser = OverridesParser.create(ConfigLoaderImpl(loader.get_search_path()))
+        [jobs] = BasicSweeper.split_arguments(parser.parse_overrides(list(arguments)), None)
     return [tuple(job) for job in jobs]
+
+
+def setting_name(override: str) -> str:
+    """Return the setting or group that an override changes."""
+    return override.lstrip("-+~").partition("=")[0]
+
+
+def swept_settings(arguments: Sequence[str]) -> list[str]:
+    """Return the names of the settings that have several values. A later argument replaces an earlier one."""
+    overrides = OverridesParser.create().parse_overrides(list(arguments))
+    is_swept = {setting_name(str(override.input_line)): override.is_sweep_override() for override in overrides}
+    return [name for name in is_swept if is_swept[name]]
+
+
+def run_name(folder: Path) -> str | None:
+    """Name a job after its swept settings, as in "lambda_r=50,alpha=0.04"; None if it has no saved overrides.
+
+    Where they are unknown, as in a search, all overrides that affect the result are listed.
+    """
+    if find_saved_config(folder) is None:
+        return None
+    overrides = load_saved_run(folder).overrides
+    try:
+        swept = swept_settings(load_saved_run(folder.parent).overrides)
+    except TempconsError:  # only a grid saves its command
+        swept = []
+    relevant = [override for override in overrides if not setting_name(override).startswith(NOT_IN_KEY)]
+    named = [override for override in relevant if setting_name(override) in swept] or relevant
+    return ",".join(override.lstrip("+") for override in named) or None
 
 
 def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:

@@ -1,6 +1,8 @@
 """The HTML report of a sweep: the trade-off between its jobs' metrics, and their videos."""
 
 import io
+from collections.abc import Callable
+from functools import partial
 from math import inf
 from pathlib import Path
 
@@ -9,12 +11,14 @@ from matplotlib import style
 from matplotlib.figure import Figure
 
 from tempcons.report.page import Video, data_url, templates, title_of
-from tempcons.sweep.results import command_line, count_states, describe_job, read_jobs, read_metrics
+from tempcons.sweep.plot import plot_settings, plot_training, swept_columns
+from tempcons.sweep.results import command_line, count_states, describe_job, read_curves, read_jobs, read_metrics
 from tempcons.sweep.tables import format_cells, jobs_table
 
 # Below this fraction of the direct edit's sharpness, a low e_warp is attributed to blur.
 MIN_SHARPNESS = 0.9
 MAX_VIDEOS = 24
+STYLES = ("default", "dark_background")
 MARKERS = "x+*dsv^<>ph"
 
 
@@ -27,12 +31,15 @@ def write_sweep_page(folder: Path) -> Path:
     jobs, metrics = read_jobs(folder), read_metrics(folder)
     table = jobs_table(jobs, metrics)
     videos = read_videos(folder, jobs, metrics[metrics.is_result])
+    settings = {str(name): describe_job(job) for name, job in jobs.iterrows()}
+    training = partial(plot_training, read_curves(folder, jobs), jobs=settings)
     html = templates.get_template("sweep.html").render(
         title=f"Sweep {folder.resolve().name}",
         subtitle=count_states(jobs),
         clock=videos[0] if videos else None,
-        light=plot_url(metrics, "default"),
-        dark=plot_url(metrics, "dark_background"),
+        pareto=[plot_url(metrics, name) for name in STYLES],
+        by_setting=[plot_url(table, name, plot_settings) for name in STYLES if swept_columns(table)],
+        training=[plot_url(metrics, name, training) for name in STYLES],
         sharp=MIN_SHARPNESS,
         jobs=dict(enumerate(format_cells(table).to_dict("records"), 1)),
         unfinished=[
@@ -47,10 +54,10 @@ def write_sweep_page(folder: Path) -> Path:
 
 
 def draw_pareto(metrics: pd.DataFrame) -> Figure:
-    """Plot e_warp against the distance to the direct edit: jobs, each edit's Pareto front, and other methods."""
+    """Plot e_warp against LPIPS to the direct edit: jobs, each edit's Pareto front, and other methods."""
     figure = Figure(figsize=(8, 5), layout="constrained")
     axes = figure.subplots()
-    axes.set(xlabel="distance to the direct edit", ylabel="e_warp")
+    axes.set(xlabel="LPIPS to the direct edit", ylabel="E_warp")
     results = metrics[metrics.is_result].reset_index()
     for (edit, clip), jobs in results.groupby(["edit", "clip"], sort=False):
         front = pareto_front(jobs)
@@ -74,11 +81,11 @@ def pareto_front(jobs: pd.DataFrame) -> pd.DataFrame:
     return ordered[ordered.e_warp < ordered.e_warp.cummin().shift(fill_value=inf)]
 
 
-def plot_url(metrics: pd.DataFrame, style_name: str) -> str:
-    """Render the Pareto plot in a matplotlib style, and return it as a data URL."""
+def plot_url(metrics: pd.DataFrame, style_name: str, draw: Callable[[pd.DataFrame], Figure] = draw_pareto) -> str:
+    """Render a plot in a matplotlib style, and return it as a data URL."""
     file = io.BytesIO()
     with style.context(style_name):
-        draw_pareto(metrics).savefig(file, format="png", dpi=160)
+        draw(metrics).savefig(file, format="png", dpi=130)
     return data_url("image/png", file.getvalue())
 
 

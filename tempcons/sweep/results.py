@@ -12,11 +12,14 @@ import yaml
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.errors import InputError
+from tempcons.settings.saved_run import load_saved_run
 from tempcons.sweep.job import METRICS, read_status
-from tempcons.sweep.names import NOT_IN_KEY, expand_jobs, sweep_arguments
+from tempcons.sweep.names import NOT_IN_KEY, expand_jobs
+from tempcons.training.run_log import CURVES_FILE
 
 # change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
-METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion"]
+# distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
+METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
 # Kinds of edits that are out-of-domain, repeated from tempcons.editing.config.KINDS to avoid importing torch.
 OUT_OF_DOMAIN_KINDS = {"generator", "generator_text", "checkpoint"}
 # Swept settings that tables average over, or have a column for.
@@ -68,7 +71,8 @@ def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
     command = read_command(folder)
     if command is None or not command.sweeper._target_.endswith(".BasicSweeper"):
         return []
-    return expand_jobs(sweep_arguments(command.sweeper.params, command.overrides.task))
+    saved = load_saved_run(folder)
+    return expand_jobs(saved.overrides, saved.search_path)
 
 
 def command_line(folder: Path) -> str:
@@ -130,6 +134,13 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         if "e_warp" in values:
             second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
             measured = {key: values.get(key) for key in METRIC_COLUMNS} | {
-                "e_warp_2": second_flow_errors[0] if second_flow_errors else None
+                "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
+                "lpips": values.get("distance"),
             }
             yield {**job_info, "method": name, "is_result": name == result, **measured}
+
+
+def read_curves(folder: Path, jobs: pd.DataFrame) -> dict[str, pd.DataFrame]:
+    """Return the training curves of the finished ``jobs`` that have any, by their swept settings."""
+    files = {describe_job(job): folder / str(name) / CURVES_FILE for name, job in jobs[jobs.state == "done"].iterrows()}
+    return {settings: pd.read_csv(path) for settings, path in files.items() if path.exists()}

@@ -90,6 +90,8 @@ def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:
     """Format cells as text: three significant digits, ``change`` in percent, and a dash for missing values."""
+    if {"distance", "lpips"} <= set(table):  # two names of one metric
+        table = table.drop(columns="lpips").rename(columns={"distance": "lpips"})
     formats = {name: "{:+.0%}" if name == "change" else "{:.3g}" for name in table.select_dtypes("number")}
     texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}
     return pd.DataFrame(texts).fillna("-")

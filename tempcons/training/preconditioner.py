@@ -7,6 +7,9 @@ second moment, like a natural gradient: g' = (M^T M + damping I)^-1 g, where the
 Source: the window of gradients follows Agarwal et al., "Efficient Full-Matrix Adaptive Regularization", ICML 2019.
 """
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
@@ -38,12 +41,16 @@ class Preconditioner(nn.Module):
         self.register_buffer("gradients", torch.zeros(memory, rows * len(self.scale)))
         self.register_buffer("products", torch.zeros(memory, memory))
         self.register_buffer("seen", torch.tensor(0))
+        self.is_bypassed = False  # see :func:`without_preconditioning`
 
     def forward(self, coordinates: Tensor) -> Tensor:
         output = coordinates.clone()
         if output.requires_grad:
-            output.register_hook(lambda batch: torch.stack([self.precondition(row) for row in batch]) / len(batch))
+            output.register_hook(self._on_backward)
         return output
+
+    def _on_backward(self, batch: Tensor) -> Tensor:
+        return batch if self.is_bypassed else torch.stack([self.precondition(row) for row in batch]) / len(batch)
 
     def precondition(self, gradient: Tensor) -> Tensor:
         """Store a gradient (L, D) in place of the oldest, and return g', computed with the Woodbury identity."""
@@ -54,3 +61,16 @@ class Preconditioner(nn.Module):
         damped = self.products + g.new_full([memory], DAMPING * memory).diag()
         solved = g - torch.linalg.solve(damped, self.products[oldest]) @ self.gradients
         return F.normalize((solved.view_as(gradient) * self.scale).flatten(), dim=0).view_as(gradient) / len(g) ** 0.5
+
+
+@contextmanager
+def without_preconditioning(network: nn.Module) -> Iterator[None]:
+    """Let backward passes through a network give plain gradients, which its preconditioners don't store."""
+    preconditioners = [module for module in network.modules() if isinstance(module, Preconditioner)]
+    for preconditioner in preconditioners:
+        preconditioner.is_bypassed = True
+    try:
+        yield
+    finally:
+        for preconditioner in preconditioners:
+            preconditioner.is_bypassed = False

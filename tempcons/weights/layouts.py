@@ -33,7 +33,8 @@ SIGNATURE_KEYS = {
 }
 # ReStyle's two encoders have the same tensors.
 RESTYLE_TYPES = {"BackboneEncoder": RESTYLE_PSP, "ProgressiveBackboneEncoder": RESTYLE_E4E}
-GENERATOR_KEYS = ("g_ema", "G_ema", "generator", "G")
+# Where training scripts keep the generator. Its moving average comes first, because it renders better.
+GENERATOR_KEYS = ("g_ema", "G_ema", "generator_ema", "generator", "G", "g", "netG", "model", "model_state_dict")
 
 
 @dataclass(frozen=True)
@@ -62,13 +63,15 @@ def recognise(root: Any) -> Checkpoint:
     Raises:
         WeightsError: the network is not supported.
     """
-    if isinstance(root, Tensor) or (isinstance(root, Placeholder) and root.name.endswith("_reconstruct")):
+    if is_array(root):
         return Checkpoint(TENSOR, {"": as_tensor(root)})
     if isinstance(root, Placeholder):
         root = {"G_ema": root}
     mean = None if root.get("latent_avg") is None else as_tensor(root["latent_avg"])
     if "state_dict" in root:  # an encoder or a mapper, saved with its generator ("decoder") and options
         state, options = tensors(root["state_dict"]), root.get("opts")
+        if not any(key.startswith(("encoder.", "mapper.")) for key in state) and (generator := _find_generator(state)):
+            return recognise({"g_ema": generator, "latent_avg": mean})
         options = (options.state if isinstance(options, Placeholder) else options) or {}
         network = with_prefix(state, "encoder.") or with_prefix(state, "mapper.") or state
         kind = RESTYLE_TYPES.get(options.get("encoder_type", "")) or _detect_kind(network)
@@ -78,14 +81,35 @@ def recognise(root: Any) -> Checkpoint:
         state, options = module_state(network), network.args[0]["state"].get("_init_kwargs", {})
     else:
         state, options = tensors({key: value for key, value in network.items() if key != "latent_avg"}), {}
+        state = _find_generator(state) or state
     if "synthesis.b4.const" in state:
         state, mean = from_nvidia(state), state.get("mapping.w_avg", mean)
     kind = _detect_kind(state)
     return Checkpoint(kind, state, state if kind == GENERATOR else {}, mean, options)
 
 
+def is_array(value: Any) -> bool:
+    """Whether a value of a file is a tensor or a pickled NumPy array."""
+    return isinstance(value, Tensor) or (isinstance(value, Placeholder) and value.name.endswith("_reconstruct"))
+
+
+def arrays_in(contents: Mapping[str, Any]) -> State:
+    """Return the arrays of a mapping, without single numbers and other notes that were saved with them."""
+    return {key: as_tensor(value) for key, value in contents.items() if is_array(value) and as_tensor(value).ndim}
+
+
+def _find_generator(state: State) -> State:
+    """Return the generator in a state dict, where it may be a submodule, as in Lightning; empty if there is none."""
+    candidates = (state, *(tensors(with_prefix(state, f"{key}.")) for key in GENERATOR_KEYS))
+    return next(
+        (part for part in candidates if part.keys() & {"conv1.conv.modulation.weight", "synthesis.b4.const"}), {}
+    )
+
+
 def _detect_kind(state: State) -> str:
     kind = next((kind for key, kind in SIGNATURE_KEYS.items() if key in state), None)
+    if kind is None and len(state) == 1 and "." not in next(iter(state)):  # a named array, not a layer's weight
+        return TENSOR
     if kind is None:
         examples = ", ".join(sorted(state)[:3])
         raise WeightsError("weights", f"{len(state)} tensors of no supported network ({examples}, ...)")
@@ -93,8 +117,8 @@ def _detect_kind(state: State) -> str:
 
 
 def tensors(state: Mapping[str, Any]) -> State:
-    """Convert a mapping's values to tensors, and strip DataParallel's prefix from its keys."""
-    return {key.removeprefix("module."): as_tensor(value) for key, value in state.items()}
+    """Convert a mapping's values to tensors, and strip the prefixes of DataParallel and torch.compile from its keys."""
+    return {re.sub(r"^((module|_orig_mod)\.)+", "", key): as_tensor(value) for key, value in state.items()}
 
 
 def with_prefix(state: State, prefix: str) -> State:

@@ -7,6 +7,7 @@ package that it needs is not installed.
 from __future__ import annotations
 
 import logging
+import zipfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -35,6 +36,7 @@ if TYPE_CHECKING:  # torchvision takes seconds to load
     from torchvision.models.optical_flow import RAFT
 
 MEAN_SAMPLES = 4096  # codes that are averaged if the file has no mean code
+MAX_NPZ_BYTES = 2 << 30  # unpacked; the largest supported network has about half of that
 
 Network = TypeVar("Network", bound=nn.Module)
 
@@ -58,21 +60,32 @@ def explain_read_errors(path: Path) -> Iterator[None]:
     except Exception as error:
         reason = " ".join(f"{type(error).__name__} {error}".split())[:200]
         finding = f"{path}: damaged, or of another network ({reason})"
-        raise WeightsError("weights", finding, "get it again") from error
+        raise WeightsError("weights", finding, "save or get it again") from error
 
 
 def read_file(path: Path) -> Any:
     """Read a weights file without executing any of it; pickled networks become placeholders."""
     if not path.is_file():
-        raise WeightsError("weights", "no such file", "see python -m tempcons.weights list")
+        raise WeightsError("weights", "no such file", "check the path, or see python -m tempcons.weights list")
     with path.open("rb") as file:
         start = file.read(64)
     if not start or start.lstrip().startswith(b"<"):
         raise WeightsError("weights", "a web page, no weights" if start else "an empty file", "get it again")
     if path.suffix == ".npy":  # memory-mapped, so that a corrupt header can't allocate memory
         return torch.from_numpy(np.array(np.load(path, mmap_mode="r", allow_pickle=False)))
+    if path.suffix == ".npz":
+        return read_npz(path)
     is_safetensors = start[8:9] == b"{"  # a header in JSON, after its length
     return load_file(path) if is_safetensors else read_pickle(path)
+
+
+def read_npz(path: Path) -> State:
+    """Read the arrays of numbers in a file of ``numpy.savez``."""
+    with zipfile.ZipFile(path) as archive:
+        if sum(member.file_size for member in archive.infolist()) > MAX_NPZ_BYTES:
+            raise WeightsError("weights", f"more than {MAX_NPZ_BYTES >> 30} GB of arrays", "save only the weights")
+    with np.load(path, allow_pickle=False) as arrays:
+        return {name: torch.from_numpy(array) for name, array in arrays.items() if array.dtype.kind in "fiub"}
 
 
 def inspect(path: Path) -> Checkpoint:
@@ -175,11 +188,12 @@ def load_clip(path: Path) -> TextImageModel:
         import open_clip
 
         patch = recognise(read_file(path)).state["visual.conv1.weight"].shape[-1]
-        logging.disable(logging.INFO)  # it reports each of its steps to the root logger
+        disabled = logging.root.manager.disable
+        logging.disable(max(disabled, logging.INFO))  # it reports each of its steps to the root logger
         try:
             network = open_clip.create_model(f"ViT-B-{patch}", pretrained=str(path), force_quick_gelu=True)
         finally:
-            logging.disable(logging.NOTSET)
+            logging.disable(disabled)
         return TextImageModel(network, open_clip.SimpleTokenizer(), open_clip.OPENAI_IMAGENET_TEMPLATES)
 
 
@@ -190,9 +204,16 @@ def load_state_dict(path: Path) -> State:
 
 
 def load_tensor(path: Path) -> Tensor:
-    """Load finite numbers from a .npy file, or a .pt file of one tensor, as float32."""
+    """Load finite numbers as float32 from a file with one array, named or not: .npy, .npz, .pt, .safetensors."""
     with explain_read_errors(path):
-        tensor = as_tensor(read_file(path)).float()
+        contents = read_file(path)
+        if isinstance(contents, dict):
+            arrays = layouts.arrays_in(contents)
+            if len(arrays) != 1:
+                finding = f"{len(arrays)} arrays ({', '.join(map(str, list(arrays)[:6]))}) where one was expected"
+                raise WeightsError("weights", finding, "save the direction in a file of its own")
+            [contents] = arrays.values()
+        tensor = as_tensor(contents).float()
         if not tensor.isfinite().all():
             raise WeightsError("weights", "numbers that are not finite")
         return tensor

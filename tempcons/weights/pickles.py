@@ -23,6 +23,7 @@ from tempcons.errors import WeightsError
 ZIP, OLD_FORMAT = b"PK", b"\x80\x02\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19"
 # More pickle opcodes than any weights file needs.
 MAX_OPCODES = 1 << 18
+RESAVE_HINT = "save only the tensors, with torch.save(network.state_dict(), PATH), or as .safetensors, .npy or .npz"
 
 
 class Placeholder:
@@ -78,7 +79,7 @@ class WeightsUnpickler(pickle.Unpickler):
         for count, (operation, argument, _) in enumerate(pickletools.genops(self.file)):
             memo_index: Any = argument if operation.name in ("PUT", "LONG_BINPUT") else 0
             if count > MAX_OPCODES or memo_index > MAX_OPCODES:
-                raise WeightsError("weights", "a pickle larger than any of weights", "get the official file")
+                raise WeightsError("weights", "a pickle larger than any of weights", RESAVE_HINT)
         self.file.seek(start)
         return super().load()
 
@@ -87,7 +88,7 @@ class WeightsUnpickler(pickle.Unpickler):
         if qualified_name in PLACEHOLDERS:
             return type("Placeholder", (Placeholder,), {"name": qualified_name})
         if qualified_name not in ALLOWED:
-            remedy = "nothing in it was run; get the official file"
+            remedy = f"nothing in it was run; {RESAVE_HINT}"
             raise WeightsError("weights", f"the file names {qualified_name}, which weights have no use for", remedy)
         allowed = ALLOWED[qualified_name]
         # A pickle can set attributes of functions, but not of their bound call.
@@ -125,7 +126,7 @@ def _check_archive(path: Path) -> None:
         names = {name.partition("/")[2] for name in archive.namelist()}
         unpacked_size = sum(member.file_size for member in archive.infolist())
     if "data.pkl" not in names or "constants.pkl" in names or unpacked_size > path.stat().st_size:
-        raise WeightsError("weights", "an archive that torch.save did not write", "get the official file")
+        raise WeightsError("weights", "an archive that torch.save did not write", RESAVE_HINT)
 
 
 def as_tensor(value: Any) -> Tensor:

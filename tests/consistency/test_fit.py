@@ -13,6 +13,7 @@ from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, t
 from torch import Tensor
 
 from tempcons.consistency import generator_phase, latent_phase
+from tempcons.consistency.curves import gradient_norms, load_curve
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.fit import phase_key
 from tempcons.consistency.generator_phase import tune_generator
@@ -53,29 +54,33 @@ def check_equal(first: Rendering, second: Rendering) -> None:
 @pytest.mark.parametrize(("phase", "error"), [("phase1", RuntimeError), ("phase2", KeyboardInterrupt)])
 def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, phase, error):
     """A failure after an epoch, such as in its measurement, doesn't lose the epoch."""
-    epochs, measure = [], EpochMetrics.measure
+    epochs, measure = [], EpochMetrics.on_train_epoch_end
 
-    def stop_in_the_second(self: EpochMetrics, module: Any) -> dict[str, Tensor]:
+    def stop_in_the_second(self: EpochMetrics, trainer: Any, module: Any) -> None:
         epochs.append(module.current_epoch)
         if len(epochs) == 2:
             raise error
-        return measure(self, module)
+        measure(self, trainer, module)
 
     with monkeypatch.context() as patch:
-        patch.setattr(EpochMetrics, "measure", stop_in_the_second)
+        patch.setattr(EpochMetrics, "on_train_epoch_end", stop_in_the_second)
         with pytest.raises(error):
             run_phase(phase, tmp_path / "stopped")
         torch.rand(3)  # another process has other random numbers
         resumed = run_phase(phase, tmp_path / "stopped")
     assert epochs == [0, 1, 2] and logged(resumed, "epoch") == [0, 2]
-    check_equal(resumed, run_phase(phase, tmp_path / "unbroken"))
+    check_equal(resumed, unbroken := run_phase(phase, tmp_path / "unbroken"))
+    curves = [[point.get("train/loss") for point in load_curve(result.folder)] for result in (resumed, unbroken)]
+    assert curves[0] == curves[1] and len(curves[0]) == logged(unbroken, "step")[-1] + 1
     assert not list(tmp_path.rglob("*.ckpt"))
 
 
 @PHASES
 def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
     epochs, module = [], latent_phase if phase == "phase1" else generator_phase
-    monkeypatch.setattr(EpochMetrics, "measure", lambda self, module: epochs.append(module.current_epoch) or {})
+    monkeypatch.setattr(
+        EpochMetrics, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
+    )
     with monkeypatch.context() as patch:
         patch.setattr(module, "render_frames", Mock(side_effect=KeyboardInterrupt))
         with pytest.raises(KeyboardInterrupt):
@@ -122,6 +127,25 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     }
     same = {key for key, value in keys.items() if value == keys["plain", key[1]] and key[0] != "plain"}
     assert same == {("lambda_r", "phase1"), ("alpha", "phase2"), ("workers", "phase1"), ("workers", "phase2")}
+
+
+def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
+    recipe, edited = (
+        tiny_recipe(mapper="motion", phase1=PhaseSettings(1.0, 1), phase2=PhaseSettings(1e-3, 1)),
+        tiny_edited(),
+    )
+    results = []
+    for context in (small_context(tmp_path), small_context(tmp_path, metrics_every=1, log_gradients=True)):
+        codes = refine_latents(edited, None, recipe, context).codes
+        results.append(tune_generator(edited, codes, None, recipe, context))
+    check_equal(*results)
+    assert ["gradient/photo" in load_curve(result.folder)[0] for result in results] == [False, True]
+
+
+def test_gradient_norms_are_those_of_each_term():
+    a, b = (torch.ones((), requires_grad=True) for _ in range(2))
+    terms = {"both": 3 * a + 4 * b, "one": 2 * a, "skipped": torch.zeros(())}
+    assert gradient_norms(terms, [a, b]) == {"both": 5, "one": 2, "skipped": 0}
 
 
 def test_diverging_fit_raises(tmp_path):

@@ -43,7 +43,7 @@ def tinted(blue: int) -> Frames:
 
 def metrics(place: int) -> VideoMetrics:
     """Of a clip too short for E_long."""
-    summary = {"e_warp": 1e-4 / place, "e_long": None, "distance": 0.1, "sharpness": 1.0, "motion": 0.9}
+    summary = {"e_warp": 1e-4 / place, "e_long": None, "lpips": 0.1, "sharpness": 1.0, "motion": 0.9}
     rows = [{"frame": t, "e_warp": 3e-4 if t == WORST else 1e-4, "distance": 0.1} for t in range(FRAMES)]
     return VideoMetrics(summary, [*rows[:-1], {"frame": FRAMES - 1, "distance": 0.1}])
 

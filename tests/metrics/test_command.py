@@ -58,7 +58,7 @@ def test_against_reference_and_input(clips, tmp_path, capsys):
     ]
     assert exit_code(command.main, [*map(str, arguments)]) == 0
     output = capsys.readouterr().out
-    for column in ("e_warp", "e_long", "distance", "sharpness", "motion", "lai2018"):
+    for column in ("e_warp", "e_long", "lpips", "sharpness", "motion", "lai2018"):
         assert column in output
     summary = json.loads((tmp_path / "out/metrics.json").read_text(encoding="utf-8"))["clean"]
     assert 0 < summary["e_warp"] < 1e-3 and 0 < summary["e_warp_lai2018"] < 1e-3

@@ -4,11 +4,12 @@ import codecs
 from pathlib import Path
 
 import pytest
-from hydra import compose, initialize_config_dir
+from hydra import compose
 from omegaconf import DictConfig
 
 from tempcons.errors import ConfigError
 from tempcons.settings.cli import explain_settings
+from tempcons.settings.hydra_state import private_hydra
 
 TEXT = "# @package _global_\nlambda_r: 200\nname: Zoë\n"
 
@@ -20,7 +21,7 @@ def read(folder: Path, content: bytes, name: str = "saved.yaml") -> DictConfig:
         "defaults: [_self_, {experiment: null}]\nlambda_r: 50\nname: null\n", encoding="utf-8"
     )
     (folder / "experiment" / name).write_bytes(content)
-    with explain_settings(), initialize_config_dir(str(folder), version_base=None):
+    with explain_settings(), private_hydra(folder):
         return compose("program", overrides=["experiment=saved"])
 
 

@@ -11,7 +11,7 @@ def test_the_workspace_shows_a_group_with_all_metrics():
     pytest.importorskip("wandb_workspaces.workspaces", reason="the extra 'dashboard' isn't installed")
     workspace = dashboard.make_workspace("me", "tempcons", "a-sweep")
     model = json.dumps(workspace._to_model().model_dump(), default=str)
-    for part in ("a-sweep", "phase2-e_warp", "side_by_side", "masks_phase1", *dashboard.METRICS):
+    for part in ("a-sweep", "estimate/e_warp", "direct/e_warp", "side_by_side", "masks_phase1", *dashboard.METRICS):
         assert part in model
 
 

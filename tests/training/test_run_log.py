@@ -5,6 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 import wandb
+from composed import parsed
 
 from tempcons.errors import ConfigError
 from tempcons.training.run_log import LoggerConfig, start_wandb
@@ -51,3 +52,13 @@ def test_deleted_run_is_replaced_by_a_resumable_one(monkeypatch):
     deleted.add(first)
     second = start("sweep").id
     assert start("sweep").id == second != first
+
+
+@pytest.mark.parametrize(
+    ("variable", "mode"), [(None, "offline"), ("", "offline"), ("dryrun", "offline"), ("online", "online")]
+)
+def test_logs_stay_on_the_machine_unless_asked(monkeypatch, variable, mode):
+    monkeypatch.delenv("WANDB_MODE")
+    if variable is not None:
+        monkeypatch.setenv("WANDB_MODE", variable)
+    assert parsed().logger.mode == mode

@@ -214,3 +214,36 @@ def test_clip_is_recognised_and_needs_its_package(tmp_path, monkeypatch):
     if find_spec("open_clip") is None:
         with pytest.raises(WeightsError, match=r"tempcons\[clip\]"):
             load_clip(tmp_path / "clip.pt")
+
+
+@pytest.mark.parametrize(
+    "layout",
+    [
+        lambda g: {"g": g.state_dict(), "d": {}, "step": 3},
+        lambda g: {"g": tiny_generator(8).state_dict(), "g_ema": g.state_dict()},
+        lambda g: {"model": prefixed("_orig_mod.module", g)},
+        lambda g: {"state_dict": g.state_dict()},
+        lambda g: {"state_dict": prefixed("generator", g) | {"discriminator.weight": torch.ones(2)}, "epoch": 1},
+    ],
+)
+def test_generators_load_as_training_scripts_save_them(layout, tmp_path):
+    g = tiny_generator(16)
+    torch.save(layout(g), tmp_path / "own.pt")
+    assert torch.equal(load_generator(tmp_path / "own.pt").generator.synthesis(codes(g)), g.synthesis(codes(g)))
+
+
+def test_a_direction_may_have_a_name_in_its_file(tmp_path):
+    direction = torch.randn(1, 18, 8)
+    np.savez_compressed(tmp_path / "w.npz", w=direction.double().numpy(), steps=3, note="smile")
+    torch.save({"boundary": direction, "note": "smile"}, tmp_path / "w.pt")
+    save_file({"w": direction}, tmp_path / "w.safetensors")
+    assert [torch.equal(load_tensor(path), direction) for path in tmp_path.iterdir()] == 3 * [True]
+    np.savez(tmp_path / "two.npz", age=direction, pose=direction)
+    with pytest.raises(WeightsError, match=r"2 arrays \(age, pose\)"):
+        load_tensor(tmp_path / "two.npz")
+
+
+def test_a_users_pickled_network_gets_advice_on_saving_it(tmp_path):
+    torch.save(nn.Linear(2, 2), tmp_path / "own.pt")
+    with pytest.raises(WeightsError, match=r"save only the tensors, with torch\.save"):
+        load_generator(tmp_path / "own.pt")

@@ -6,6 +6,7 @@ header: |
 
   == other commands, each with its own --help ==
   ${program:} train edit=beard                  the same as without a command
+  ${program:} repeat outputs/latest seed=1      repeat a run or a sweep from its folder, with changes
   ${program:} apply beard talk.mp4              apply a ready-made filter, or a run's, to videos and photos
   ${program:} frame talk.mp4                    write a frame to paint on
   ${program:} paint talk.mp4 painted.png        apply a painted frame to the whole video

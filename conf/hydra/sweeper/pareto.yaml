@@ -1,6 +1,6 @@
-# Search for the Pareto front of the warping error and the distance to the direct edit:
+# Search for the Pareto front of the warping error and LPIPS to the direct edit:
 #   train.py -m hydra/sweeper=pareto 'lambda_r=tag(log,interval(20,500))' 'alpha=interval(0.01,0.15)' \
-#     'sweep.objectives=[e_warp,distance]'
+#     'sweep.objectives=[e_warp,lpips]'
 # The seed makes the search repeatable: the same command proposes the same jobs, and skips the finished ones.
 # n_jobs > 1 needs a parallel launcher.
 _target_: hydra_plugins.hydra_optuna_sweeper.optuna_sweeper.OptunaSweeper

@@ -1,0 +1,25 @@
+"""``tempcons repeat``: run again with the settings in the folder of a run or a sweep."""
+
+import argparse
+from collections.abc import Sequence
+from pathlib import Path
+
+from tempcons.commands import train
+from tempcons.settings.cli import report_errors
+from tempcons.sweep.repeat import repeat_arguments
+
+DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
+
+tempcons repeat outputs/latest edit=beard      the same run with another edit
+tempcons repeat outputs/latest -m seed=0,1,2   a sweep around it
+tempcons repeat outputs/sweeps/first seed=1    a whole sweep with another seed"""
+
+
+def main(arguments: Sequence[str]) -> None:
+    formatter = argparse.RawDescriptionHelpFormatter
+    parser = argparse.ArgumentParser("tempcons repeat", description=DESCRIPTION, formatter_class=formatter)
+    parser.add_argument("folder", type=Path, metavar="FOLDER", help="of a run or a sweep")
+    parser.add_argument("changes", nargs=argparse.REMAINDER, metavar="SETTING", help="settings and flags of a run")
+    options = parser.parse_args(arguments)
+    with report_errors():
+        train.main(repeat_arguments(options.folder.expanduser(), options.changes))

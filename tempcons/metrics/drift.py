@@ -1,0 +1,35 @@
+"""How far phase 2 moves the generator on faces near the clip's, which is what L_r (Eq. 7) limits."""
+
+from pathlib import Path
+
+import torch
+
+from tempcons.context import Context
+from tempcons.frames import evenly_spaced
+from tempcons.results import Edited, Rendering
+from tempcons.training.losses import nearby_codes
+
+SAMPLES = 4
+SEED = 2**31 - 1  # the same directions for all runs, and other ones than training samples
+
+
+def generator_drift(edited: Edited, tuned: Rendering, context: Context) -> float:
+    """Return the mean LPIPS between the direct edit's generator and the tuned one at held-out codes W_r. Cached."""
+    family = context.family
+
+    @torch.no_grad()
+    def make(_: Path) -> dict[str, float]:
+        family.to_device()
+        codes = edited.codes[evenly_spaced(len(edited.codes), SAMPLES)].to(family.device)
+        sampled = family.sample_codes(len(codes), torch.Generator().manual_seed(SEED)).to(codes)
+        generators = [rendering.generator.to(family.device) for rendering in (edited, tuned)]
+        distances = [
+            family.perceptual(*(generator.synthesis(code, "none").clamp(-1, 1) for generator in generators))
+            for code in nearby_codes(codes, sampled, family.alpha_interp).split(1)
+        ]
+        for generator in generators:
+            generator.cpu()
+        return {"drift": torch.cat(distances).mean().item()}
+
+    depends = {"edited": edited.key, "tuned": tuned.key, **family.cache_key("perceptual")}
+    return context.cache.info(context.cache.get("metrics", depends, make))["drift"]
