@@ -14,8 +14,9 @@ import numpy as np
 from scipy import stats
 
 from tempcons.cache import Cache, write_json
-from tempcons.errors import ConfigError, check_number
+from tempcons.errors import ConfigError, InputError, check_number
 from tempcons.family import FlowConfig, load_flow, load_lpips
+from tempcons.frames import Frames
 from tempcons.metrics.evaluate import Evaluator, VideoMetrics
 from tempcons.metrics.quality import Distance
 from tempcons.metrics.table import COLUMNS, print_table, write_per_frame
@@ -84,7 +85,7 @@ def measure(
     with tempfile.TemporaryDirectory(prefix="tempcons-metrics-") as scratch:
         cache = Cache(Path(scratch))
         frames, direct, source = (
-            read_clip(ClipConfig(paths[index]), cache).frames if paths else None
+            _read_frames(paths[index], cache) if paths else None
             for paths in (arguments.videos, arguments.reference, arguments.input)
         )
         assert frames is not None
@@ -105,3 +106,10 @@ def interval_of_mean(values: Sequence[float | None]) -> tuple[float, float, floa
         return None
     low, high = stats.bootstrap((valid,), np.mean, method="percentile", rng=0).confidence_interval
     return float(np.mean(valid)), float(low), float(high)
+
+
+def _read_frames(path: str, cache: Cache) -> Frames:
+    frames = read_clip(ClipConfig(path), cache).frames
+    if len(frames) == 1:
+        raise InputError("metrics", f"{path} is a single picture", "give a video, or a folder of frames")
+    return frames
