@@ -2,8 +2,7 @@
 
 import dataclasses
 from dataclasses import dataclass
-from types import NoneType, UnionType
-from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
+from typing import Any
 
 from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
@@ -21,6 +20,7 @@ from tempcons.planning.unused_settings import warn_of_edit_with_people
 from tempcons.settings.cli import CONF
 from tempcons.settings.old_names import nearest_inversion, without_gone
 from tempcons.settings.people import settings_per_person
+from tempcons.settings.typed import build_dataclass
 from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
@@ -115,10 +115,22 @@ class Config:
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
+    @property
+    def is_compared(self) -> bool:
+        """Whether other methods are measured too. They start from the codes of the direct edit."""
+        return bool(self.compare or self.baselines or self.metrics.controls)
+
+    @property
+    def generated_parts(self) -> list[EditConfig]:
+        """The parts of the edit that the generator renders. Retouches replace it where the video is made of layers."""
+        has_layers = (self.phase == "full" or self.draft) and self.stitch.detail and self.edit.domain == "in"
+        return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
+
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""
         family = self.family.name
-        names = self.family.official_weights(self.inversion.encoder) + self.edit.official_weights(family)
+        names = self.family.official_weights(self.inversion.encoder)
+        names += [name for part in self.generated_parts for name in part.official_weights(family)]
         names += [FACE_MESH]
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights(family)]
         names += [name for other in self.others for name in other.official_weights()]
@@ -189,49 +201,3 @@ def choose_values(config: DictConfig) -> None:
         return
     with flag_override(config, ["struct", "readonly"], [False, False]):
         config.update(resolved)
-
-
-def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
-    """Build a nested dataclass from plain values. ``where`` is its dotted path, for error messages.
-
-    Raises:
-        ConfigError: a setting is unknown, missing or of the wrong type.
-    """
-    if not isinstance(values, dict):
-        raise ConfigError("config", f"{where} = {values!r}", "a mapping of settings expected")
-    prefix, hints = where and f"{where}.", get_type_hints(kind)
-    for name in values:
-        if name not in hints:
-            raise ConfigError("config", f"no setting {prefix}{name}", near_names(str(name), hints))
-    for f in dataclasses.fields(kind):
-        if f.name not in values and f.default is f.default_factory is dataclasses.MISSING:
-            raise ConfigError("config", f"{prefix}{f.name} is not set", "set it on the command line")
-    return kind(**{name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
-
-
-def convert_value(hint: Any, value: Any, where: str) -> Any:
-    """Convert a value to the type ``hint`` of a dataclass field, or raise ConfigError."""
-    if hint is Any:
-        return value
-    origin, arguments = get_origin(hint), get_args(hint)
-    if dataclasses.is_dataclass(hint):
-        return value if isinstance(value, hint) else build_dataclass(hint, value, where)  # type: ignore[arg-type]
-    if origin in (UnionType, Union):
-        last = [kind for kind in arguments if kind is not NoneType][-1]
-        return convert_value(next((kind for kind in arguments if type(value) is kind), last), value, where)
-    if origin is dict and isinstance(value, dict):
-        return {name: convert_value(arguments[1], part, f"{where}.{name}") for name, part in value.items()}
-    if origin is list and isinstance(value, list):
-        return [convert_value(arguments[0], part, f"{where}[{index}]") for index, part in enumerate(value)]
-    if origin is Literal:
-        if value not in arguments:
-            raise ConfigError("config", f"{where} = {value!r}", f"known: {', '.join(map(str, arguments))}")
-        return value
-    if hint in (float, str) and type(value) is int:  # str too, since a folder may be called 2024
-        return hint(value)
-    if hint is float and isinstance(value, float):
-        check_number(where, value)
-    kind = origin or hint
-    if isinstance(kind, type) and (not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool)):
-        raise ConfigError("config", f"{where} = {value!r}", f"a value of type {kind.__name__} expected")
-    return value

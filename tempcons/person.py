@@ -69,12 +69,15 @@ class EditedPerson(NamedTuple):
 
     clip: Clip
     layers: list[Layer]  # from the bottom to the top
-    keyframes: Rendered  # of the lowest layer that the user asked for
+    keyframes: Rendered | None  # of the lowest layer that the user asked for; None if all are retouches
     sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
 
 
-def invert_person(config: Config, clip: Clip, context: Context) -> Person:
+def invert_person(config: Config, clip: Clip, context: Context, needs_codes: bool = True) -> Person:
     """Track, align and invert the face that the settings select.
+
+    Args:
+        needs_codes: false skips the inversion, for an edit that renders nothing; all codes are then the mean code.
 
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
@@ -82,7 +85,11 @@ def invert_person(config: Config, clip: Clip, context: Context) -> Person:
     # A single frame has no cuts, and nothing in it moves.
     settings = config.align if len(clip.frames) > 1 else replace(config.align, scene_cuts=False, steady_s=0.0)
     aligned = align(clip, settings, context)
-    latents = invert(aligned, config.inversion, context, config.draft)
+    if needs_codes:
+        latents = invert(aligned, config.inversion, context, config.draft)
+    else:
+        codes = context.family.mean_code.expand(len(aligned.frames), -1, -1)
+        latents = Latents(codes, aligned.frame_ids, context.family.generator, f"mean-{aligned.key}")
     return Person(clip, aligned, latents, context.family, lambda: estimate_geometry(clip, aligned, context.cache))
 
 
@@ -120,9 +127,7 @@ def edit_person(
         layers.append(make_layer(source, stitch, context, quick, memory))
         sources.append(source)
         keyframes += [] if planned.spec.makes_room else [rendered]
-    main = (
-        keyframes[0] if keyframes else render(plan[0])
-    )  # of retouches alone, the report shows the generator's version
+    main = keyframes[0] if keyframes else None
     return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main, sources)
 
 

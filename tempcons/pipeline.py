@@ -28,7 +28,8 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     with open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):
-            person = invert_person(person_config, job.clip, job.context)  # track, align, invert
+            needs_codes = bool(person_config.generated_parts)
+            person = invert_person(person_config, job.clip, job.context, needs_codes)  # track, align, invert
             edits.append(apply_edit(person_config, person, edits, job))  # direct edit, phases 1 and 2, layers
         files = deliver(edits, job)  # video, filter
         report = evaluate(edits, job)  # baselines, metrics

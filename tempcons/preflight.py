@@ -59,7 +59,7 @@ def time_left(config: Config, clip: Clip, source: Clip) -> AbstractContextManage
         clip: the frames that are inverted.
         source: the frames that are written.
     """
-    if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1:
+    if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1 or not config.generated_parts:
         return nullcontext()
     work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
     name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})

@@ -215,6 +215,14 @@ def test_the_evaluation_reuses_the_direct_edit(base):
     assert edit.call_count == 1
 
 
+def test_an_effect_is_delivered_and_measured_without_an_inversion(base):
+    folder = base.run("effect", "edit=freckles and red lipstick")
+    stages = {step["step"] for step in read(folder, "manifest.json")["steps"]}
+    assert "retouch" in stages and not stages & {"codes", "invert", "edit"}
+    assert count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1) and (folder / "filter.safetensors").exists()
+    assert math.isfinite(read(folder, "metrics.json")["direct"]["e_warp"])
+
+
 def test_controls_do_not_change_the_result(base):
     plain = read(base.run("plain", "edit=surprised"), "metrics.json")
     assert plain["conditions"]["frames"] < FRAMES  # rendering all frames would change the video

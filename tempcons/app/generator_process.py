@@ -66,18 +66,18 @@ def draw(frame_id: int, people: Sequence[tuple[Arguments, list[str]]], span: Spa
     return image
 
 
-def files_for_text(text: str, family: str) -> list[str]:
-    """Check that a text can be read, and return the names of the weights that it needs."""
+def files_for_text(texts: Sequence[str], family: str) -> list[str]:
+    """Check that texts can be read, and return the names of the weights that they need."""
     from tempcons.app.editor import parse_stack
     from tempcons.editing.words import check_texts
 
-    check_texts(edit := parse_stack([text]), family)
+    check_texts(edit := parse_stack(texts), family)
     return edit.official_weights(family)
 
 
-def is_renderable_text(text: str) -> bool:
-    """Return whether the generator's faces can show what a text says."""
+def is_renderable_text(texts: Sequence[str]) -> bool:
+    """Return whether the generator's faces can show what the texts say."""
     from tempcons.app.editor import parse_stack
     from tempcons.editing.words import is_renderable
 
-    return all(map(is_renderable, parse_stack([text]).parts))
+    return all(map(is_renderable, parse_stack(texts).parts))

@@ -8,9 +8,10 @@ from typing import NamedTuple
 from tempcons.app.tiles import OWN, Tile, list_tiles
 from tempcons.compositing.accessory import Glasses
 from tempcons.errors import ConfigError
-from tempcons.filters.catalogue import ALIASES, READY_MADE, find_filter
+from tempcons.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import MAX_STRENGTH
+from tempcons.settings.text.parser import parse_text
 
 OWN_PREFIX = "own:"
 CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")
@@ -69,10 +70,7 @@ class Library:
             if choice.name not in self._own:
                 raise ConfigError("page", "This filter is no longer loaded", "load it again")
             return self._own[choice.name]
-        kind = choice.name.partition(":")[0]
-        # Only known names reach the catalogue, which would take any other for a path.
-        is_ready_made = ALIASES.get(kind, kind) in READY_MADE and "." not in choice.name
-        return _ready_made(choice.name) if is_ready_made and choice.strength > 0 else None
+        return _ready_made(choice.name) if choice.strength > 0 else None
 
     def has_run(self, choice: Choice) -> bool:
         """Return whether a run can make a choice for one face."""
@@ -85,5 +83,10 @@ class Library:
 
 
 @lru_cache(maxsize=64)
-def _ready_made(name: str) -> Filter:
-    return find_filter(name)
+def _ready_made(name: str) -> Filter | None:
+    kind = name.partition(":")[0]
+    # Only known names reach the catalogue, which would take any other for a path.
+    if ALIASES.get(kind, kind) in filter_names() and "." not in name:
+        return find_filter(name)
+    requests = parse_text(name)
+    return filter_for_requests(requests) if all(request.filter for request in requests) else None

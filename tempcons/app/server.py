@@ -16,11 +16,12 @@ from tempcons.app.messages import describe_error
 from tempcons.app.options import Options
 from tempcons.app.playback import PlayableCopies, poster
 from tempcons.app.sliders import baked_edits, sliders
-from tempcons.app.tiles import OWN, tiles_for_text
+from tempcons.app.tiles import OWN, edit_names, tiles_for_text
 from tempcons.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.filters.file import load_filter
+from tempcons.settings.text.parser import describe, parse_text
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged
 
@@ -113,16 +114,19 @@ class Server:
         A prompt needs the text model, which is fetched if it is missing. With ``ask``, the answer is its size instead.
         """
         offered = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
-        tiles, family = tiles_for_text(request.query["text"], offered), self.options.family
+        text, family = request.query["text"], self.options.family
+        tiles, requests = tiles_for_text(text, offered), parse_text(text, edit_names(offered))
         answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True}
-        if tiles[0].section != OWN or tiles[0].is_filter:
+        if len(requests) > 1 or requests[0].strength != 1:  # otherwise the tile says it all
+            answer["reading"] = describe(text, requests)
+        if not (prompts := [tile.name for tile in tiles if tile.section == OWN and not tile.is_filter]):
             return web.json_response(answer)
-        names = await self.workspace.generate(generator_process.files_for_text, tiles[0].name, family)
+        names = await self.workspace.generate(generator_process.files_for_text, prompts, family)
         missing = [entry for entry in map(registry.entry, names) if not entry.path.is_file()]
         if "ask" in request.query and (size := sum(entry.first_bytes or 0 for entry in missing)):
             return web.json_response({"download_mb": round(size / 1e6)})
         await asyncio.to_thread(fetch_packaged, names)
-        is_shown = await self.workspace.generate(generator_process.is_renderable_text, tiles[0].name)
+        is_shown = await self.workspace.generate(generator_process.is_renderable_text, prompts)
         return web.json_response(answer | {"shown": is_shown})
 
     async def add_filter(self, request: web.Request) -> web.Response:

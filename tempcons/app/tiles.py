@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from tempcons.app.sliders import sliders, title_and_range
-from tempcons.errors import ConfigError
-from tempcons.filters.catalogue import ALIASES, find_filter
-from tempcons.settings.edit_names import resolve
+from tempcons.filters.catalogue import ALIASES
+from tempcons.settings.effects import DYES
+from tempcons.settings.text.parser import Request, parse_text
 
 OWN = "Your own"  # the section of texts, paint and loaded filters
 MIN_STRENGTH, MAX_STRENGTH = 0.1, 1.5
@@ -55,7 +55,7 @@ GROUPS = {
     **dict.fromkeys(("feminine", "masculine"), "gender"),
     "beard_off": "beard",
 }
-COLOURED = re.compile(r"(?P<colour>.+) (?P<noun>hair|lipstick|lips)")
+DEFAULT_SHADES = {"lipstick:red": "lipstick"}  # tiles whose name leaves out their shade
 
 
 def list_tiles(family: str) -> list[Tile]:
@@ -81,26 +81,28 @@ def _generator_tile(name: str, is_style: bool) -> Tile:
 
 
 def tiles_for_text(text: str, tiles: Sequence[Tile]) -> list[Tile]:
-    """Return the tiles that a text names by title or in everyday words, or else a new tile for it as a prompt."""
-    plain = " ".join(text.lower().split())
+    """Return a tile for each edit that a text asks for: one of ``tiles``, or a new one.
+
+    Raises:
+        ConfigError: the text asks for no change, or for one that can't be made.
+    """
     by_name = {tile.name: tile for tile in tiles}
-    by_words = {words.lower(): tile for tile in tiles for words in (tile.name, tile.label)}
-    if (tile := by_words.get(ALIASES.get(plain, plain)) or _coloured_tile(plain)) is not None:
-        return [tile]
-    requests = resolve(text, by_name) or []
-    names = [ALIASES.get(request.edit, request.edit) for request in requests if request.sign * request.amount == 1]
-    if requests and len(names) == len(requests) and all(name in by_name for name in names):
-        return [by_name[name] for name in names]
-    return [Tile(plain, text, text, OWN, is_filter=False, has_run=True, reshapes=True)]
+    return [_tile_for(request, by_name) for request in parse_text(text, edit_names(tiles))]
 
 
-def _coloured_tile(text: str) -> Tile | None:
-    """Return a new tile for a text such as "green hair", or None if it names no colour of hair or lipstick."""
-    if (match := COLOURED.fullmatch(text)) is None:
-        return None
-    group = "hair" if match["noun"] == "hair" else "lipstick"
-    try:
-        find_filter(name := f"{group}:{match['colour']}")
-    except ConfigError:  # "curly hair"
-        return None
-    return Tile(name, text.capitalize(), text.capitalize(), OWN, group)
+def edit_names(tiles: Sequence[Tile]) -> list[str]:
+    """Return the names of the tiles that are edits of a run."""
+    return [tile.name for tile in tiles if tile.has_run]
+
+
+def _tile_for(request: Request, tiles: dict[str, Tile]) -> Tile:
+    name = DEFAULT_SHADES.get(request.filter, request.filter) or request.edit
+    known, kind = tiles.get(name), name.partition(":")[0]
+    if known is not None and request.strength == 1:
+        return known
+    words = " ".join(re.sub(r"[^\w#' -]", " ", request.text.lower()).split())  # other characters separate choices
+    group = known.group if known else kind if kind in DYES else ""
+    tile = Tile(words, words.capitalize(), words.capitalize(), OWN, group)
+    if not request.filter:
+        return replace(tile, is_filter=False, has_run=True, reshapes=True)
+    return replace(tile, name=name) if request.strength == 1 else tile

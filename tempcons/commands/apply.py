@@ -11,7 +11,7 @@ from pathlib import Path
 
 from tempcons.errors import ConfigError
 from tempcons.filters.batch import Applied, apply_to_all
-from tempcons.filters.catalogue import ALIASES, READY_MADE, find_filter, is_filter_name
+from tempcons.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
 from tempcons.filters.filter import stack
 from tempcons.filters.settings import SETTINGS, parse_settings
 from tempcons.runtime.allocator import keep_freed_memory
@@ -34,7 +34,7 @@ def main(arguments: Sequence[str]) -> None:
         TempconsError: an invalid filter or setting.
     """
     settings_help = "\n".join(f"  {name:22}{expected}" for name, (_, expected) in SETTINGS.items())
-    filters_help = "\n".join(f"  {name:22}{description}" for name, description in READY_MADE.items())
+    filters_help = "\n".join(f"  {name:22}{description}" for name, description in filter_names().items())
     parser = argparse.ArgumentParser(
         "tempcons apply",
         usage="tempcons apply FILTER... CLIP... [NAME=VALUE]...",
@@ -61,7 +61,7 @@ def _check_no_filter_among(settings: Sequence[str]) -> None:
         name, _, value = setting.partition("=")
         if name in ("edit", "filter"):
             meant = [value]
-        elif ALIASES.get(name, name) in READY_MADE:
+        elif ALIASES.get(name, name) in filter_names():
             meant = [name, f"strength={value}"] if re.fullmatch(r"\d?\.?\d+", value) else [f"{name}:{value}"]
         else:
             continue

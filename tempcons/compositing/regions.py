@@ -9,6 +9,7 @@ from tempcons.compositing.image_ops import disc, guided_filter, ramp, smoothstep
 from tempcons.compositing.surface import OCCLUSION_RAMP
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 
@@ -18,7 +19,6 @@ FOREHEAD = 0.2  # eye distances above the mesh, which ends below the hairline
 EYE_BAND = -0.55, 0.7  # vertical extent of the region "eyes", in eye distances
 EAR_OFFSET = np.array([0.55, 0, 0.8])  # offset from that band out and back to the ears, in eye distances
 HAT_BRIM_Y, EAR_Y = -0.65, 0.3  # eye distances below the eyes at which a hat ends, and the jaw begins
-BROWS_Y = -0.45  # the same for the top of the brows
 NOSE_BASE = 2  # index of the mesh point between the nostrils
 JAW_DILATION, LID_DILATION = 0.07, 0.012
 HAIR_SCALE = 1.2, 1.33  # width and height of the head with its hair, relative to the face

@@ -1,57 +1,24 @@
 """Layers of a run that need no generator: dyes, make-up, smoother skin, expressions and face shapes."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import asdict, replace
 from functools import cache, partial
+from pathlib import Path
 
 import numpy as np
 
-from tempcons.cache import make_key
+from tempcons.cache import hash_file, make_key
 from tempcons.cache.code_hash import hash_code
-from tempcons.compositing.expressions import EXPRESSIONS, expression_surface
-from tempcons.compositing.eye_colour import EyeColour
-from tempcons.compositing.eyelids import ClosedEyes
-from tempcons.compositing.hair_colour import HairColour
+from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.keyframes import rank_frames
 from tempcons.compositing.layers import Layer, Painter, paint_mesh_layer
-from tempcons.compositing.lipstick import Lipstick
-from tempcons.compositing.makeup import MAKEUP
 from tempcons.compositing.mesh_layer import MeshLayer
-from tempcons.compositing.scalp import ScalpBackground
-from tempcons.compositing.smooth_skin import SmoothSkin
-from tempcons.compositing.tan import Tan
 from tempcons.compositing.wrinkles import WrinkleRemoval
 from tempcons.faces.geometry import Geometry
 from tempcons.results import Clip
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.retouch import Retouch
 from tempcons.video.buffer import RgbBuffer
-
-PLAIN_LAYERS: dict[str, Callable[[], MeshLayer]] = {
-    "scalp": ScalpBackground,
-    "cover_grey": partial(HairColour, parse_colour("brunette", "hair"), only_grey=True),
-    "tan": Tan,
-    "smooth": SmoothSkin,
-    "wrinkles": WrinkleRemoval,
-    "closed_eyes": ClosedEyes,
-    **MAKEUP,
-}
-
-
-def mesh_layer_for(retouch: Retouch) -> MeshLayer:
-    """Return the layer of a retouch, before it is fitted to a person."""
-    layer: MeshLayer
-    if retouch.kind == "hair":
-        layer = HairColour(parse_colour(retouch.colour, "hair"))
-    elif retouch.kind == "lipstick":
-        layer = Lipstick(parse_colour(retouch.colour, "lipstick"))
-    elif retouch.kind == "eyes":
-        layer = EyeColour(parse_colour(retouch.colour, "eyes"))
-    elif retouch.kind in EXPRESSIONS:
-        layer = expression_surface(retouch.kind)
-    else:
-        layer = PLAIN_LAYERS[retouch.kind]()
-    return layer.scaled(retouch.strength)
 
 
 def make_retouch_layer(retouch: Retouch, clip: Clip, geometry: Geometry) -> Layer:
@@ -70,5 +37,8 @@ def make_retouch_layer(retouch: Retouch, clip: Clip, geometry: Geometry) -> Laye
         for number, scene in enumerate(scenes):
             yield from (partial(paint_mesh_layer, fitted(number), geometry, index) for index in scene if index >= first)
 
-    key = make_key("retouch", {"retouch": asdict(retouch), "geometry": geometry.key, "code": hash_code(__name__)})
+    effect = retouch.effect
+    masks = [hash_file(Path(pigment.mask)) for pigment in effect.pigments if pigment.mask]
+    contents = asdict(effect), retouch.strength, masks, effect.dye and parse_colour(effect.colour, effect.dye).tolist()
+    key = make_key("retouch", {"retouch": contents, "geometry": geometry.key, "code": hash_code(__name__)})
     return Layer(painters, key, baked=fitted)

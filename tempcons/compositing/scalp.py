@@ -12,12 +12,11 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import blur, disc, fill_holes, pixel_grid, ramp
-from tempcons.compositing.regions import BROWS_Y
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
 from tempcons.faces.head_tracking import HeadImage
 from tempcons.faces.parsing import MASK_PX
-from tempcons.faces.pose import Pose
+from tempcons.faces.pose import BROWS_Y, Pose
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer

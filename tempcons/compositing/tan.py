@@ -1,8 +1,8 @@
-"""A tan on the face, ears and neck alike. Lengths are eye distances."""
+"""A tan, or another skin tone, on the face, ears and neck alike. Lengths are eye distances."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 import cv2
 import numpy as np
@@ -14,9 +14,9 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.wide_crop import WideCrop
+from tempcons.settings.effects import Rgb, effect_table
 from tempcons.video.buffer import FrameBuffer
 
-ABSORPTION = np.array([0.17, 0.3, 0.44], np.float32)  # log intensity of red, green and blue that melanin takes
 MATTE_RADIUS, MATTE_EPS = 0.08, 60.0  # of the guided filter; the second in squared intensity
 REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face
 BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
@@ -24,18 +24,20 @@ BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards i
 
 @dataclass(frozen=True)
 class Tan:
-    """Darkens and warms all bare skin near a head."""
+    """Tints all bare skin near a head."""
 
     strength: float = 1.0
     has_colour: bool = True  # false in monochrome video
+    # log intensities of red, green and blue that it takes
+    absorption: Rgb = field(default_factory=lambda: effect_table().effects["tan"].absorption)
 
     def scaled(self, strength: float) -> Tan:
         """Multiply the strength."""
-        return Tan(strength * self.strength, self.has_colour)
+        return replace(self, strength=strength * self.strength)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Tan:
         """Adapt the tan to a scene: in monochrome video it only darkens."""
-        return Tan(self.strength, not is_monochrome(WideCrop.from_frame(head, frame).pixels))
+        return replace(self, has_colour=not is_monochrome(WideCrop.from_frame(head, frame).pixels))
 
     def paint(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Tan the skin around a head in its frame; ``amount`` in [0, 1] fades the tan."""
@@ -60,5 +62,6 @@ class Tan:
         alpha *= view.upsample(
             (1 - blur(openings, 0.015 * unit)) * view.from_crop(np.outer(to_edge, to_edge), crop.quad)
         )
-        absorption = amount * self.strength * (ABSORPTION if self.has_colour else np.full(3, ABSORPTION.mean()))
+        pigment = np.array(self.absorption, np.float32)
+        absorption = amount * self.strength * (pigment if self.has_colour else np.full(3, pigment.mean()))
         frame.write(view.slices, before, cv2.convertScaleAbs(source * np.exp(-alpha[..., None] * absorption)))

@@ -13,11 +13,10 @@ from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.clip import require_package
 from tempcons.results import Domain, Part, Span
 from tempcons.settings.cli import CONF
-from tempcons.settings.edit_names import Request, resolve
 from tempcons.settings.prompts import check_length
-from tempcons.settings.quoting import is_description
-from tempcons.settings.retouch import Retouch, retouches_for_prompt
+from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
+from tempcons.settings.text.parser import parse_text, retouches_for_prompt
 from tempcons.training.settings import Schedule
 from tempcons.weights.registry import entries
 
@@ -99,7 +98,7 @@ class EditConfig:
     threshold: float = 0.1  # style channels that are less relevant to the prompt are left unchanged
     training: TextTrainingConfig | None = None
     stack: list[EditConfig] = field(default_factory=list)  # if set, these edits are applied in order instead
-    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.planning.prompts`). None is an
+    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.settings.text.scope`). None is an
     # accessory if the edit adds glasses, and otherwise a replacement.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     # Overrides ``layer`` when the strength is negative.
@@ -217,7 +216,8 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
     known = [path.stem for path in EDIT_CONF_DIR.glob("*.yaml") if path.stem != "stack"]
     parts = []
-    for edit, is_prompt, sign, amount in resolve(name, known) or [Request(name, is_description(name, known))]:
+    for request in parse_text(name, known):
+        edit, is_prompt = request.edit, request.is_prompt
         if edit not in known and not is_prompt:
             raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
         values = yaml.safe_load((EDIT_CONF_DIR / f"{'words' if is_prompt else edit}.yaml").read_text(encoding="utf-8"))
@@ -225,5 +225,5 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
-        parts.append({**values, "strength": sign * amount * factor})
+        parts.append({**values, "strength": request.strength * factor})
     return parts

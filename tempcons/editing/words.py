@@ -7,7 +7,6 @@ edit is the shortest change of the codes that produces it.
 
 import json
 import logging
-import re
 import shlex
 from collections.abc import Callable
 from functools import cache
@@ -18,8 +17,9 @@ from torch import Tensor
 from tempcons.editing.config import TEXT_MODEL_WEIGHTS, EditConfig
 from tempcons.family import Records
 from tempcons.networks.siglip import LENGTH, UNKNOWN, segment, text_features, tokenize
-from tempcons.settings.edit_names import has_negation
 from tempcons.settings.prompts import check_characters, check_length, unknown_to_tokenizer
+from tempcons.settings.text.clauses import has_negation
+from tempcons.settings.text.scope import scope_of
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 from tempcons.weights.fetch import fetch_packaged
@@ -34,8 +34,6 @@ RIDGE_WEIGHT = 4.5  # weight of the ridge penalty on the change's length, relati
 # Fraction of a prompt's feature change that must lie in the subspace in which faces vary. It is 0.43 to 0.6 for hair,
 # age and moods, and 0.36 to 0.41 for a parrot, a dog or a sketch.
 MIN_FACE_FRACTION = 0.42
-# Such hair is too rare in photographs: the clothes would get its colour instead.
-DYED_HAIR = re.compile(r"\b(blue|green|purple|violet|pink|turquoise|rainbow)[ -](\w+ )?hair")
 
 
 @cache
@@ -76,7 +74,7 @@ def text_change(source: str, target: str) -> Tensor:
 def log_prompts(edit: EditConfig, family: str) -> None:
     """Log which edits are text prompts, and warn about prompts that won't have the intended effect."""
     for part in edit.parts:
-        if part.source_for(family).kind != "words":
+        if part.source_for(family).kind != "words" or part.prompt_retouches:
             continue
         prompts = (part.source, part.target) if part.strength >= 0 else (part.target, part.source)
         log.info("edit: text prompt, from %r to %r", *prompts)
@@ -101,7 +99,7 @@ def is_renderable(part: EditConfig) -> bool:
         return True
     text = text_change(part.source, part.target)
     is_in_face_space = (text @ LinearTextModel().axes).norm() >= MIN_FACE_FRACTION * text.norm()
-    return bool(is_in_face_space) and not DYED_HAIR.search(part.target.lower())
+    return bool(is_in_face_space) and not scope_of(part.target).has_vivid_hair
 
 
 def load_change(source: str, target: str, backwards: bool) -> tuple[Callable[[Tensor], Tensor], Records]:

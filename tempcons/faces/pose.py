@@ -11,6 +11,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+BROWS_Y = -0.45  # the same for the top of the brows
+
 
 @dataclass(frozen=True)
 class Pose:

@@ -1,23 +1,28 @@
 """Look up a filter from the user's argument: the name of a ready-made filter, or a file."""
 
 import difflib
+import logging
 import os
 import re
 import shlex
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
 import yaml
 
-from tempcons.compositing.hair_colour import HairColour
-from tempcons.compositing.lipstick import Lipstick
-from tempcons.compositing.smooth_skin import SmoothSkin
+from tempcons.compositing.effects import mesh_layer_for
 from tempcons.errors import ConfigError, near_names
 from tempcons.faces import parsing
 from tempcons.filters.file import SUFFIX, load_filter
-from tempcons.filters.filter import Filter
-from tempcons.settings.colours import parse_colour
-from tempcons.settings.edit_names import Request, resolve
+from tempcons.filters.filter import Filter, stack
+from tempcons.settings.effects import DYES, effect_table
+from tempcons.settings.retouch import retouches_named
+from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, describe, parse_text
 from tempcons.weights.arrays import asset_licence
+
+log = logging.getLogger(__name__)
 
 FOLDER = Path(__file__).parents[1] / "assets" / "filters"
 # All except the last three are files in FOLDER.
@@ -39,7 +44,7 @@ READY_MADE = {
 }
 ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
 OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
-MISSPELLING_CUTOFF = 0.8  # similarity above which a word that isn't a file counts as a misspelt filter name
+OPEN_LAYERS = ("lipstick", "smooth")  # they work without the trained parser
 
 
 def is_filter_name(text: str) -> bool:
@@ -47,16 +52,23 @@ def is_filter_name(text: str) -> bool:
     if text.endswith(SUFFIX):
         return True
     name = text.partition(":")[0]
-    if os.path.exists(os.path.expanduser(text)) or not re.fullmatch(r"[\w -]+", name):
+    if os.path.exists(os.path.expanduser(text)) or not re.fullmatch(r"[\w ,'-]+", name):
         return False
-    return bool(
-        difflib.get_close_matches(name.lower(), [*READY_MADE, *ALIASES], cutoff=MISSPELLING_CUTOFF)
-        or _resolve_edit(name)
-    )
+    if difflib.get_close_matches(name.lower(), [*filter_names(), *ALIASES], cutoff=MISSPELLING_CUTOFF):
+        return True
+    with suppress(ConfigError):  # then it is reported as a missing clip
+        return all(request.filter or request.edit in _edit_files() for request in parse_text(name, _edit_files()))
+    return False
+
+
+def filter_names() -> dict[str, str]:
+    """Return a description of each ready-made filter and each effect, by name."""
+    effects = {name: phrases[0] for name, phrases in effect_table().phrases.items() if name not in READY_MADE}
+    return READY_MADE | {"eyes": "blue, or any colour: eyes:green"} | effects
 
 
 def find_filter(text: str) -> Filter:
-    """Load a ready-made filter, a filter file, or the filter in a run's folder.
+    """Load a ready-made filter, those that a text asks for, a filter file, or the filter in a run's folder.
 
     Raises:
         TempconsError: no such filter or colour, an edit that has no filter, or a file that can't be used.
@@ -64,32 +76,39 @@ def find_filter(text: str) -> Filter:
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
     name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
-    if name in READY_MADE and not text.endswith(SUFFIX):
+    if name in filter_names() and not text.endswith(SUFFIX):
         return _load_ready_made(name, colour if colon else None)
     if os.path.isdir(path):
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    if (edit := _resolve_edit(text)) is None:
-        raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, READY_MADE))
-    if edit.sign * edit.amount == 1 and (name := ALIASES.get(edit.edit, edit.edit)) in READY_MADE:
-        return _load_ready_made(name, None)
-    raise _needs_run_error(text, edit)
+    requests = parse_text(text, _edit_files())
+    for request in (request for request in requests if not request.filter):
+        if request.edit in _edit_files():
+            raise _needs_run_error(text, request)
+        raise ConfigError("filter", f"no filter or file called {request.text!r}", near_names(name, filter_names()))
+    log.info("filter: %s", describe(text, requests))
+    return filter_for_requests(requests)
+
+
+def filter_for_requests(requests: Sequence[Request]) -> Filter:
+    """Stack the filters of requests that all have one."""
+    filters = [find_filter(request.filter).scaled(request.strength) for request in requests]
+    names = [request.filter if request.strength == 1 else request.text for request in requests]
+    return replace(stack(filters), name="+".join(names))
 
 
 def _load_ready_made(name: str, colour: str | None) -> Filter:
     title = name if colour is None else f"{name}:{colour}"
-    if name == "lipstick":
-        return Filter(title, (Lipstick(parse_colour(colour, "lipstick")),), OPEN_LICENCES, True)
-    if name == "hair":
-        licences = OPEN_LICENCES | {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)}
-        return Filter(title, (HairColour(parse_colour(colour, "hair")),), licences, False)
-    if colour is not None:
-        hint = "only lipstick and hair take a colour; a strength is set as in strength=0.5"
+    if colour is not None and name not in DYES:
+        hint = "only lipstick, hair and eyes take a colour; a strength is set as in strength=0.5"
         raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
-    if name == "smooth":
-        return Filter(name, (SmoothSkin(),), OPEN_LICENCES, True)
-    return load_filter(FOLDER / f"{name}{SUFFIX}")
+    order = list(effect_table().effects)
+    if not (retouches := sorted(retouches_named(title), key=lambda retouch: order.index(retouch.kind))):
+        return load_filter(FOLDER / f"{name}{SUFFIX}")
+    is_open = all(retouch.effect.layer in OPEN_LAYERS for retouch in retouches)
+    licences = OPEN_LICENCES | ({} if is_open else {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)})
+    return Filter(title, tuple(map(mesh_layer_for, retouches)), licences, is_open)
 
 
 def _edit_files() -> dict[str, Path]:
@@ -98,19 +117,12 @@ def _edit_files() -> dict[str, Path]:
     return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
 
 
-def _resolve_edit(text: str) -> Request | None:
-    """Return the edit that a text names, directly or by an everyday synonym; None unless there is exactly one."""
-    names = _edit_files()
-    requests = [Request(text)] if text in names else resolve(text, names) or []
-    return requests[0] if len(requests) == 1 and requests[0].edit in names else None
-
-
 def _needs_run_error(text: str, edit: Request) -> ConfigError:
     """Build the error for an edit that has no ready-made filter."""
     settings = yaml.safe_load(_edit_files()[edit.edit].read_text(encoding="utf-8"))
     layer = settings.get("layer", "replacement")
     run = f"tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
-    if (layer if edit.sign > 0 else settings.get("reversed_layer", layer)) == "replacement":
+    if (layer if edit.strength > 0 else settings.get("reversed_layer", layer)) == "replacement":
         return ConfigError(
             "filter", f"{text!r} can't be a filter: the generator renders it for each clip", f"run {run}"
         )

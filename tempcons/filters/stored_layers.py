@@ -126,6 +126,17 @@ def _decode_strength(cls: Callable[[float], MeshLayer], arrays: Arrays) -> MeshL
     return cls(validate_array(arrays, "strength", (1,), *STRENGTH_RANGE).item())
 
 
+def _encode_tan(tan: Tan) -> Arrays:
+    return {**_encode_strength(tan), "absorption": np.array(tan.absorption)}
+
+
+def _decode_tan(arrays: Arrays) -> MeshLayer:
+    if "absorption" not in arrays:  # a file of an earlier release
+        return _decode_strength(Tan, arrays)
+    red, green, blue = validate_array(arrays, "absorption", (3,), -10, 10).tolist()
+    return _decode_strength(partial(Tan, absorption=(red, green, blue)), arrays)
+
+
 class Codec(NamedTuple):
     """How one class of layer is stored."""
 
@@ -143,7 +154,7 @@ KINDS = {
     "hair_colour": Codec(HairColour, _encode_hair_colour, _decode_hair_colour),
     "smooth_skin": Codec(SmoothSkin, _encode_strength, partial(_decode_strength, SmoothSkin)),
     "wrinkle_removal": Codec(WrinkleRemoval, _encode_strength, partial(_decode_strength, WrinkleRemoval)),
-    "tan": Codec(Tan, _encode_strength, partial(_decode_strength, Tan)),
+    "tan": Codec(Tan, _encode_tan, _decode_tan),
     "closed_eyes": Codec(ClosedEyes, _encode_strength, partial(_decode_strength, ClosedEyes)),
 }
 

@@ -4,7 +4,7 @@ import logging
 from dataclasses import astuple, dataclass, field, replace
 from itertools import groupby
 from math import ceil, copysign
-from typing import NamedTuple, get_args
+from typing import Any, NamedTuple, get_args
 
 import yaml
 
@@ -14,24 +14,20 @@ from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
 from tempcons.planning.eyes import spares_eyes
-from tempcons.planning.prompts import (
-    BALD,
-    EARS_ONLY,
-    EYES_ONLY,
-    MOUTH_ONLY,
-    NEEDS_REPLACEMENT,
-    is_about_hair_only,
-    surface_for_prompt,
-)
 from tempcons.results import Part
-from tempcons.settings.retouch import Retouch, RetouchKind
+from tempcons.settings.effects import effect_table
+from tempcons.settings.retouch import Retouch
+from tempcons.settings.text.scope import scope_of
 
 log = logging.getLogger(__name__)
 
-RETOUCHES = get_args(RetouchKind)
-ABOVE_SURFACES = RETOUCHES.index("freckles")
-# From the bottom to the top.
-LAYER_ORDER = "replacement", *RETOUCHES[:ABOVE_SURFACES], "surface", *RETOUCHES[ABOVE_SURFACES:], "accessory"
+# What a replacement covers and spares if its prompt names only one part of the head.
+ONLY_PART: dict[str | None, dict[str, Any]] = {
+    "hair": {"spares": "face"},
+    "ears": {"spares": "face"},
+    "eyes": {"part": "eyes", "spares": "skin_tone"},
+    "mouth": {"part": "face", "spares": "upper_face"},
+}
 MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
 
 
@@ -75,15 +71,10 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         has_region = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
         spec = _layer_spec(part, "replacement" if has_region else kind, family)
         if spec.kind == "replacement" and not spec.removes_glasses:
-            is_hair = part.layer == "auto" and is_about_hair_only(part.target)
-            spec = replace(spec, spares="face" if is_hair else part.spares, spares_eyes=probe.spares_eyes(part))
-            if part.layer == "auto" and EYES_ONLY.fullmatch(part.target):
-                spec = replace(spec, part="eyes", spares="skin_tone")
-            if part.layer == "auto" and MOUTH_ONLY.fullmatch(part.target):
-                spec = replace(spec, part="face", spares="upper_face")
-            if part.layer == "auto" and EARS_ONLY.fullmatch(part.target):
-                spec = replace(spec, spares="face")
-            if is_hair and part.strength > 0 and BALD.search(part.target):
+            scope = scope_of(part.target if part.layer == "auto" else "")
+            spec = replace(spec, spares=part.spares, spares_eyes=probe.spares_eyes(part))
+            spec = replace(spec, **ONLY_PART.get(scope.only_part, {}))
+            if scope.removes_hair and part.strength > 0:
                 spec = replace(spec, spares="face_and_ears")
                 layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))
@@ -104,7 +95,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
 
     def merge_key(layer: PlannedLayer) -> tuple:
         spec = layer.spec
-        order = LAYER_ORDER.index(spec.retouch.kind if spec.retouch else spec.kind)
+        order = _layer_order().index(spec.retouch.kind if spec.retouch else spec.kind)
         return order, not spec.removes_glasses, astuple(spec.surface), repr(spec.retouch)
 
     merged = [
@@ -122,6 +113,13 @@ def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
             log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
 
 
+def _layer_order() -> list[str]:
+    """List the kinds of layers and retouches from the bottom to the top."""
+    effects = effect_table().effects
+    under = [name for name, effect in effects.items() if effect.under_surfaces]
+    return ["replacement", *under, "surface", *(name for name in effects if name not in under), "accessory"]
+
+
 def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
     strength = min(part.strength * retouch.strength, MAX_RETOUCH_STRENGTH)
     return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
@@ -135,12 +133,12 @@ def _layer_kind(part: EditConfig, family: str) -> LayerKind:
         return "accessory" if adds_glasses else "surface" if source.own_lips else "replacement"
     if requested != "auto":
         return requested
-    return "replacement" if NEEDS_REPLACEMENT.search(part.target) else "surface"
+    return "replacement" if scope_of(part.target).needs_replacement else "surface"
 
 
 def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
     if kind != "replacement":
-        surface = surface_for_prompt(part.target, part.surface) if part.layer == "auto" else part.surface
+        surface = scope_of(part.target).confine(part.surface) if part.layer == "auto" else part.surface
         return LayerSpec(kind, surface=surface, tinted=part.tinted)
     source = part.source_for(family)
     removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part

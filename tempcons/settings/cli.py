@@ -17,7 +17,8 @@ from tempcons.runtime.exit_codes import exit_on_error
 from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.old_names import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
-from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument
+from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument, texts_in
+from tempcons.settings.text.parser import describe, parse_text
 
 # conf/ is inside an installed package, and next to the package in a checkout.
 PACKAGE = Path(__file__).parents[1]
@@ -105,13 +106,14 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
 
     - Synonyms of edits and the names of earlier releases become the current names.
     - A text prompt selects ``edit=words``. ``edit.stack``, or a list of edits, selects ``edit=stack``.
+      How a text was understood is printed on stderr.
     - ``--dry-run`` becomes ``dry_run=true``, plus overrides that keep Hydra from writing files.
     - ``--NAME=VALUE``, as a W&B agent passes it, becomes ``NAME=VALUE``.
     - ``--cfg`` prints resolved values, and ``-m`` may appear anywhere.
 
     Raises:
         ConfigError: a dry run of a sweep, an empty value (as from an unset shell variable), both ``edit`` and
-            ``edit.stack``, or a text prompt that is too long or not in Latin script.
+            ``edit.stack``, or a text that is too long, not in Latin script, or impossible.
     """
     arguments = [_from_agent(argument) for argument in arguments]
     _check_lengths(arguments)
@@ -141,6 +143,9 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         if sweep:
             raise ConfigError("config", "--dry-run of a sweep", "try one of its jobs: leave -m out")
         expanded += DRY_RUN_OVERRIDES
+    for text in [] if has_source else [text for argument in arguments for text in texts_in(argument)]:
+        if list(map(str, requests := parse_text(text, edits))) != [text]:
+            print(f"edit: {describe(text, requests)}", flush=True, file=sys.stderr)
     prints_job = re.search(
         r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(expanded)
     )  # Hydra can't resolve its own part alone

@@ -4,18 +4,19 @@ import os
 import re
 import shlex
 from collections.abc import Collection
-from difflib import get_close_matches
+from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Quote, QuotedString
 from hydra.errors import HydraException
 
-from tempcons.settings.edit_names import Request, resolve
+from tempcons.settings.text.parser import parse_text
 
 # Settings that name a user's file or folder.
 FILES = ("clip.path", "align.landmarks_path", "edit.file")
 TEXTS = ("edit.source", "edit.target")
 STACKS = ("edit", "edit.stack")
+LISTS = (*STACKS, "people")
 
 
 def quoted(value: str) -> str:
@@ -26,7 +27,7 @@ def quoted(value: str) -> str:
 def quote_argument(argument: str, is_sweep: bool = False) -> str:
     """Quote the value of ``NAME=VALUE`` if it is a file name or a text prompt that Hydra would misread."""
     name, _, value = argument.partition("=")
-    if name in STACKS and (listed := re.fullmatch(r"\[([^][]+)\]", value)) and not _is_parsable(argument):
+    if name in LISTS and (listed := re.fullmatch(r"\[([^][]+)\]", value)) and not _is_parsable(argument):
         return f"{name}=[{','.join(quoted(text.strip()) for text in listed[1].split(','))}]"
     if not value or name.lstrip("+") not in FILES + TEXTS:
         return argument
@@ -36,11 +37,6 @@ def quote_argument(argument: str, is_sweep: bool = False) -> str:
         else _prompts_to_quote(argument, value, is_sweep)
     )
     return f"{name}={','.join(map(quoted, values))}" if values else argument
-
-
-def is_description(text: str, edits: Collection[str]) -> bool:
-    """Whether a text is a prompt, as opposed to the name of an edit or a misspelling of one."""
-    return " " in text or (text not in edits and not get_close_matches(text, edits, cutoff=0.8))
 
 
 def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False, has_source: bool = False) -> str:
@@ -56,20 +52,30 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
     texts = [text.strip("\"'") for text in re.split(r",(?!\s)", value)]
     if name != "edit" or re.match(r"\[|\w+\(", value) or (len(texts) > 1 and not is_sweep):
         return argument
-    resolved = [None if has_source else resolve(text, edits) for text in texts]
-    if not any(resolved) and all(is_description(text, edits) for text in texts):
+    if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
-    names = [_single_name(text, requests, edits) for text, requests in zip(texts, resolved, strict=True)]
-    if all(names):
-        return f"edit={','.join(names)}" if any(resolved) else argument
+    readings = [parse_text(text, edits) for text in texts]
+    if all(len(requests) == 1 and requests[0].strength == 1 for requests in readings):
+        meant = [request.edit for [request] in readings]
+        if not any(request.is_prompt for [request] in readings):
+            return argument if meant == texts else f"edit={','.join(meant)}"
+        if all(request.is_prompt for [request] in readings) and meant == texts:
+            return f"edit.target={value}"
     return f"edit.stack={','.join(f'[{quoted(text)}]' for text in texts)}"
 
 
-def _single_name(text: str, requests: list[Request] | None, edits: Collection[str]) -> str:
-    """Return the name, possibly misspelt, of the single edit that a text stands for, or an empty string."""
-    if requests is None:
-        return "" if is_description(text, edits) else text
-    return requests[0].edit if requests == [Request(requests[0].edit)] else ""
+def texts_in(argument: str) -> list[str]:
+    """Return the names and texts in ``edit=...``, ``edit.stack=...`` or ``people=...``, without strength and place."""
+    name, _, value = argument.partition("=")
+    if name not in LISTS or value == "null" or re.match(r"\w+\(", value):
+        return []
+    if not value.startswith("["):
+        return [text.strip("\"'").partition(":")[0] for text in re.split(r",(?!\s)", value)]
+    if not _is_parsable(argument := quote_argument(argument)):
+        return []  # Hydra reports it
+    override = OverridesParser.create().parse_override(argument)
+    items: Any = [] if override.is_sweep_override() else override.value()
+    return [re.split("[:@]", text)[0] for item in items for text in str(item).split("+")]
 
 
 def for_shell(name: str, value: str) -> str:

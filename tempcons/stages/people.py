@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.choice import count_people
@@ -17,6 +18,7 @@ from tempcons.stages.job import Job
 from tempcons.stages.keyframes import keyframe_indices, render_keyframes
 from tempcons.stages.long_clip import for_excerpt
 from tempcons.stages.prompt_check import check_prompts
+from tempcons.stages.retouch_only import retouched_keyframes
 
 log = logging.getLogger(__name__)
 
@@ -58,7 +60,14 @@ def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], jo
     context = job.context.without_logging() if earlier else job.context
     config = check_prompts(config, person, context.without_logging())
     result = composite_person(config, person, composited_clip(earlier, job), context)
-    return PersonEdit(config, person, result.keyframes, result)
+    keyframes = result.keyframes
+    if keyframes is None and config.is_compared:  # the other methods work on the generator's version
+        indices = keyframe_indices(person, LayerSpec("retouch"), config)
+        keyframes = render_keyframes(person, config.edit, indices, replace(config, phase="direct"), context)
+    elif keyframes is None:
+        log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
+        keyframes = retouched_keyframes(person, result.clip, context)
+    return PersonEdit(config, person, keyframes, result)
 
 
 def composited_clip(edits: Sequence[PersonEdit], job: Job) -> Clip:
@@ -75,9 +84,6 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
         is_logged = not has_logged and not layer.spec.makes_room  # a run has one set of training curves
         has_logged |= is_logged
         indices = keyframe_indices(person, layer.spec, config)
-        if layer.spec.retouch is not None:
-            log.info("edit: %s is a retouch, which needs no phases; tempcons apply is faster", layer.edit.name)
-            return render_keyframes(person, layer.edit, indices, replace(config, phase="direct"), context)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
         return render_keyframes(
             person, layer.edit, indices, config, context if is_logged else context.without_logging()

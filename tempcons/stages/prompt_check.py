@@ -22,8 +22,8 @@ from tempcons.frames import to_images
 from tempcons.networks import siglip_image
 from tempcons.person import Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer
-from tempcons.planning.prompts import BALD, NEEDS_REPLACEMENT, is_about_hair_only
 from tempcons.results import Span
+from tempcons.settings.text.scope import scope_of
 from tempcons.stages.keyframes import render_keyframes
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights import registry
@@ -74,7 +74,7 @@ def _check(part: EditConfig, config: Config, person: Person, context: Context) -
         return part
     alignment, gain = measure_change(part, config, person, context)
     # A strength that the user chose stays, and so does a replacement, which would change more than it is asked to.
-    is_adjustable = abs(part.strength) == 1 and not NEEDS_REPLACEMENT.search(part.target)
+    is_adjustable = abs(part.strength) == 1 and not scope_of(part.target).needs_replacement
     if is_adjustable and alignment > WEAK_ALIGNMENT and (gain < WANTED_GAIN or alignment < MIN_ALIGNMENT):
         stronger = replace(part, strength=BOOST * part.strength)
         new_alignment, new_gain = measure_change(stronger, config, person, context)
@@ -88,12 +88,13 @@ def _check(part: EditConfig, config: Config, person: Person, context: Context) -
 
 def _hair_obstacle(part: EditConfig, person: Person) -> str | None:
     """Return why a prompt about the hair can't work on a person, if it can't."""
-    if part.layer != "auto" or not is_about_hair_only(part.target):
+    scope = scope_of(part.target)
+    if part.layer != "auto" or scope.only_part != "hair":
         return None
     head = person.geometry.head(0)
     if person.geometry.wears(0, "hat") or HairCrop.from_frame(head, RgbBuffer(_source_frame(person))).is_covered:
         return "this person wears a hat or a headscarf"
-    if part.strength > 0 and BALD.search(part.target) and hair_below_eyes(head) > MAX_HAIR_BELOW_EYES:
+    if part.strength > 0 and scope.removes_hair and hair_below_eyes(head) > MAX_HAIR_BELOW_EYES:
         return "this person's hair hides the ears or the neck"
     return None
 

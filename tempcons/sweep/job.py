@@ -2,6 +2,7 @@
 
 import json
 import logging
+import os
 import traceback
 from collections.abc import Sequence
 from pathlib import Path
@@ -13,9 +14,10 @@ from omegaconf import DictConfig, OmegaConf
 from tempcons.cache import hash_file, make_key, write_json
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.settings.cli import CONF
+from tempcons.settings.effects import OWN_FILE_VARIABLE
 from tempcons.settings.old_names import ENDS
 from tempcons.sweep.gpu import reserve_gpu
-from tempcons.sweep.names import run_name
+from tempcons.sweep.names import hash_files, run_name
 
 log = logging.getLogger(__name__)
 
@@ -84,11 +86,15 @@ def name_after_settings(config: DictConfig, folder: Path) -> None:
 
 
 def code_key() -> str:
-    """Hash the package's code and weights, and the edit files (``edit.stack`` only names them), to 16 hex digits."""
+    """Hash the package's code and weights, the edit files (``edit.stack`` only names them) and the user's effects."""
     package = Path(__file__).parent.parent
-    files = [path for pattern in ("*.py", "*.yaml", "*.safetensors") for path in sorted(package.rglob(pattern))]
+    files = [
+        path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(package.rglob(pattern))
+    ]
     files += sorted((CONF / "edit").glob("*.yaml"))
-    return make_key("code", {str(path.relative_to(package.parent)): hash_file(path) for path in files})
+    hashes = {str(path.relative_to(package.parent)): hash_file(path) for path in files}
+    own_effects = os.environ.get(OWN_FILE_VARIABLE)
+    return make_key("code", hashes | (hash_files(Path(own_effects)) if own_effects else {}))
 
 
 def read_status(folder: Path) -> dict[str, Any]:

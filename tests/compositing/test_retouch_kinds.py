@@ -1,15 +1,14 @@
 """Wrinkle removal, closed eyes, make-up and face shapes, on a flat face whose parts are known."""
 
 from dataclasses import replace
-from typing import get_args
 
 import cv2
 import numpy as np
 import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
 
+from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.eyelids import ClosedEyes
-from tempcons.compositing.retouch import mesh_layer_for
 from tempcons.compositing.scalp import ScalpBackground
 from tempcons.compositing.wrinkles import WrinkleRemoval
 from tempcons.faces import mesh
@@ -17,11 +16,12 @@ from tempcons.faces.crop import source_to_crop
 from tempcons.faces.parsing import MASK_PX
 from tempcons.faces.raster import fill_polygon
 from tempcons.filters.stored_layers import decode_layer, encode_layer
-from tempcons.settings.retouch import Retouch, RetouchKind
+from tempcons.settings.effects import effect_table
+from tempcons.settings.retouch import Retouch
 
 SKINS = pytest.mark.parametrize("skin", [LIGHT_SKIN, DARK_SKIN], ids=["light", "dark"])
 # The scalp's background goes with a replacement, which is never stored.
-STORED = [kind for kind in get_args(RetouchKind) if kind != "scalp"]
+STORED = [kind for kind in effect_table().effects if kind != "scalp"]
 FOREHEAD = 151  # a mesh point
 
 

@@ -3,9 +3,10 @@
 import pytest
 
 from tempcons.errors import ConfigError
-from tempcons.planning.prompts import NEEDS_REPLACEMENT, is_about_hair_only, surface_for_prompt
-from tempcons.settings.retouch import Retouch, retouches_for_prompt
+from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
+from tempcons.settings.text.parser import retouches_for_prompt
+from tempcons.settings.text.scope import scope_of
 
 
 @pytest.mark.parametrize(
@@ -60,10 +61,12 @@ def test_a_retouch_refuses_an_unknown_colour():
     ],
 )
 def test_a_surface_stays_in_the_region_that_its_prompt_names(text, region, keep_tone):
-    assert not NEEDS_REPLACEMENT.search(text)
-    assert surface_for_prompt(text, SurfaceConfig()) == SurfaceConfig(region=region, keep_tone=keep_tone)
+    assert not scope_of(text).needs_replacement
+    assert scope_of(text).confine(SurfaceConfig()) == SurfaceConfig(region=region, keep_tone=keep_tone)
 
 
 def test_only_a_prompt_about_nothing_but_hair_spares_the_face():
-    assert all(map(is_about_hair_only, ["a bald man", "long curly hair", "a person with a hat"]))
-    assert not any(map(is_about_hair_only, ["an old man with long hair", "a woman", "facial hair"]))
+    assert all(scope_of(text).only_part == "hair" for text in ["a bald man", "long curly hair", "a person with a hat"])
+    assert not any(
+        scope_of(text).only_part == "hair" for text in ["an old man with long hair", "a woman", "facial hair"]
+    )

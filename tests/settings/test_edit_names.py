@@ -16,7 +16,8 @@ from tempcons.settings.cli import expand_arguments
 from tempcons.weights import registry
 
 NAMED = {
-    "eyeglasses": "glasses; Glasses; add glasses; put on a pair of glasses; wearing spectacles; eye glasses",
+    "eyeglasses": "glasses; Glasses; add glasses; put on a pair of glasses; wearing spectacles; eye glasses; "
+    "a person with glasses",
     "glasses_off": "remove glasses; no glasses; take his glasses off; Take off the sunglasses!; without glasses; "
     "a man without glasses; a woman with no glasses; not wearing glasses; no_glasses; remove the man's round glasses",
     "beard_off": "no beard; shave; shave his beard; shave off the beard; clean-shaven; beardless; beard removed; "
@@ -47,7 +48,7 @@ def test_everyday_names_and_negations(name, text):
         ("no glasses and a beard", [("glasses_off", 1), ("beard", 1)]),
         ("remove the glasses and smile", [("glasses_off", 1), ("smile", 1)]),
         ("curly hair, no beard", [("curly hair", 1), ("beard_off", 1)]),
-        ("an old man without glasses", [("an old man", 1), ("glasses_off", 1)]),
+        ("an old man without glasses", [("older", 1), ("glasses_off", 1)]),
     ],
 )
 def test_other_negations_become_a_stack(text, expected):
@@ -64,8 +65,6 @@ def test_years_set_the_strength_of_age(text, part):
 @pytest.mark.parametrize(
     "text",
     [
-        "an old man",
-        "a person with glasses",
         "dark glasses",
         "a big nose",
         "black and white hair",
@@ -115,7 +114,7 @@ def test_known_accents_are_read_and_an_unread_end_is_announced(tokenizer_only, m
     words.check_texts(edit, "mobile")
     words.log_prompts(edit, "mobile")
     assert "first 63 tokens" not in caplog.text
-    words.log_prompts(stacked("very " * 20 + "old"), "mobile")
+    words.log_prompts(stacked("long " * 20 + "hair"), "mobile")
     assert "first 63 tokens" in caplog.text
 
 

@@ -23,6 +23,7 @@ async function submit(text) {
     addTile(tile);
     choose(store.tiles.get(tile.name), where);
   }
+  if (answer.reading) showMessage(answer.reading, { kind: "brief" });
   if (!answer.shown) showMessage(`This program can hardly show “${text}” on a face.`);
 }
 
@@ -36,7 +37,7 @@ async function readAfterDownload(text) {
 
 $("words").addEventListener("submit", (event) => {
   event.preventDefault();
-  const text = $("text").value.replace(/[^\p{L}\p{N}#' -]+/gu, " ").trim(); // other characters separate edits in a request
+  const text = $("text").value.trim();
   $("text").value = "";
   if (text) submit(text);
 });

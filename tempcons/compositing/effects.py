@@ -1,0 +1,35 @@
+"""The layer that renders each entry of the table of effects."""
+
+from collections.abc import Callable
+
+from tempcons.compositing.effect_surface import effect_surface
+from tempcons.compositing.eye_colour import EyeColour
+from tempcons.compositing.eyelids import ClosedEyes
+from tempcons.compositing.hair_colour import HairColour
+from tempcons.compositing.lipstick import Lipstick
+from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.scalp import ScalpBackground
+from tempcons.compositing.smooth_skin import SmoothSkin
+from tempcons.compositing.tan import Tan
+from tempcons.compositing.wrinkles import WrinkleRemoval
+from tempcons.settings.colours import parse_colour
+from tempcons.settings.effects import Effect, EffectLayer
+from tempcons.settings.retouch import Retouch
+
+LAYERS: dict[EffectLayer, Callable[[Effect], MeshLayer]] = {
+    "surface": effect_surface,
+    "skin_tone": lambda effect: Tan(absorption=effect.absorption),
+    "hair": lambda effect: HairColour(parse_colour(effect.colour, "hair")),
+    "grey_hair": lambda effect: HairColour(parse_colour(effect.colour, "hair"), only_grey=True),
+    "lipstick": lambda effect: Lipstick(parse_colour(effect.colour, "lipstick")),
+    "eyes": lambda effect: EyeColour(parse_colour(effect.colour, "eyes")),
+    "smooth": lambda _: SmoothSkin(),
+    "wrinkles": lambda _: WrinkleRemoval(),
+    "closed_eyes": lambda _: ClosedEyes(),
+    "scalp": lambda _: ScalpBackground(),
+}
+
+
+def mesh_layer_for(retouch: Retouch) -> MeshLayer:
+    """Return the layer of a retouch, before it is fitted to a person. Raises ConfigError for an invalid effect."""
+    return LAYERS[retouch.effect.layer](retouch.effect).scaled(retouch.strength)

@@ -1,0 +1,1 @@
+"""How a text becomes edits, for runs, filters and the page. It needs no network."""

@@ -1,0 +1,57 @@
+"""Build dataclasses from the plain values of a YAML file, with one clear error for a wrong name or type."""
+
+import dataclasses
+from types import NoneType, UnionType
+from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
+
+from tempcons.errors import ConfigError, check_number, near_names
+
+
+def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
+    """Build a nested dataclass from plain values. ``where`` is its dotted path, for error messages.
+
+    Raises:
+        ConfigError: a setting is unknown, missing or of the wrong type.
+    """
+    if not isinstance(values, dict):
+        raise ConfigError("config", f"{where} = {values!r}", "a mapping of settings expected")
+    prefix, hints = where and f"{where}.", get_type_hints(kind)
+    for name in values:
+        if name not in hints:
+            raise ConfigError("config", f"no setting {prefix}{name}", near_names(str(name), hints))
+    for f in dataclasses.fields(kind):
+        if f.name not in values and f.default is f.default_factory is dataclasses.MISSING:
+            raise ConfigError("config", f"{prefix}{f.name} is not set", "set it on the command line")
+    return kind(**{name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
+
+
+def convert_value(hint: Any, value: Any, where: str) -> Any:
+    """Convert a value to the type ``hint`` of a dataclass field, or raise ConfigError."""
+    if hint is Any:
+        return value
+    origin, arguments = get_origin(hint), get_args(hint)
+    if dataclasses.is_dataclass(hint):
+        return value if isinstance(value, hint) else build_dataclass(hint, value, where)  # type: ignore[arg-type]
+    if origin in (UnionType, Union):
+        last = [kind for kind in arguments if kind is not NoneType][-1]
+        return convert_value(next((kind for kind in arguments if type(value) is kind), last), value, where)
+    if origin is dict and isinstance(value, dict):
+        return {name: convert_value(arguments[1], part, f"{where}.{name}") for name, part in value.items()}
+    if origin is list and isinstance(value, list):
+        return [convert_value(arguments[0], part, f"{where}[{index}]") for index, part in enumerate(value)]
+    if origin is tuple and ... not in arguments:
+        if not isinstance(value, list) or len(value) != len(arguments):
+            raise ConfigError("config", f"{where} = {value!r}", f"a list of {len(arguments)} values expected")
+        return tuple(convert_value(kind, part, where) for kind, part in zip(arguments, value, strict=True))
+    if origin is Literal:
+        if value not in arguments:
+            raise ConfigError("config", f"{where} = {value!r}", f"known: {', '.join(map(str, arguments))}")
+        return value
+    if hint in (float, str) and type(value) is int:  # str too, since a folder may be called 2024
+        return hint(value)
+    if hint is float and isinstance(value, float):
+        check_number(where, value)
+    kind = origin or hint
+    if isinstance(kind, type) and (not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool)):
+        raise ConfigError("config", f"{where} = {value!r}", f"a value of type {kind.__name__} expected")
+    return value
