@@ -7,14 +7,13 @@ from typing import Any
 from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
-from tempcons.baselines.methods import Baseline, parse_baselines
+from tempcons.baselines.interface import Baseline
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
-from tempcons.family import FamilyConfig
 from tempcons.inversion.settings import InversionConfig
 from tempcons.planning.unused_settings import warn_of_edit_with_people
 from tempcons.settings.cli import CONF
@@ -25,6 +24,7 @@ from tempcons.training.run_log import LoggerConfig
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
+from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
 
@@ -166,7 +166,10 @@ def _parse(composed: dict[str, Any]) -> Config:
     values["recipe"] = build_dataclass(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
     if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
         values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
-    values["baselines"] = parse_baselines(values.get("baselines", {}), build_dataclass)
+    if values.setdefault("baselines", {}):
+        from tempcons.baselines.methods import parse_baselines  # loads PyTorch
+
+        values["baselines"] = parse_baselines(values["baselines"], build_dataclass)
     return build_dataclass(Config, {**values, "composed": composed}, "")
 
 

@@ -3,12 +3,12 @@
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from functools import partial
-from typing import Any, Literal
+from typing import Any
 
 import torch
 from torch import Tensor, nn
 
-from tempcons.errors import ConfigError, WeightsError, check_number
+from tempcons.errors import WeightsError
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
 from tempcons.networks.generator import FaceGenerator
@@ -16,83 +16,19 @@ from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import ThumbnailHead, Thumbnails
 from tempcons.weights import registry
-from tempcons.weights.assets import list_assets, load_asset
+from tempcons.weights.assets import load_asset
 from tempcons.weights.load import load_encoder, load_generator, load_mobile_generator, load_raft, load_state_dict
+from tempcons.weights.settings import ENCODERS, LPIPS, FamilyConfig, FlowConfig
 
-LPIPS = "alexnet"
 ENCODER = "encoder"  # the bundled encoder
 ENCODER_ASSETS = ("directions", "glasses")  # assets that an inversion with the bundled encoder also reads
 PROXY_GENERATOR = "mobilestylegan-ffhq"  # the generator that the low-resolution proxy was trained for
-# The weights of the official encoders, by inversion method (Sections 4.1 and 4.2).
-ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
 ALPHA_INTERP = 30.0  # step length of the local regularisation (Eq. 7); the paper gives none, so this is PTI's
 TRUNCATION = 0.5  # truncation of the codes sampled for that regularisation; also PTI's
-SIZES = {"mobile": (256, 512, 1024), "ffhq": (1024,)}  # supported output resolutions in px
 MIN_FLOW_SIZE = 128  # px
 CPU_SIZE, GPU_SIZE = 256, 512  # default resolutions in px
 
 Records = list[dict[str, str]]
-
-
-@dataclass(frozen=True)
-class FlowConfig:
-    """Settings of an optical flow estimator."""
-
-    # OpenCV's "dis" or "farneback", which need no weights and have no gradient, or a RAFT
-    kind: Literal["dis", "farneback", "raft_small", "raft_large"] = "dis"
-    weights: str | None = None  # RAFT only: the name of a download or of a bundled asset
-    size: int | None = None  # side in px at which training computes flow; None: half the generator's, at least 128
-    updates: int = 12  # RAFT only: number of refinement iterations
-
-    def __post_init__(self) -> None:
-        check_number("family.flow.size", self.size, 1)
-        check_number("family.flow.updates", self.updates, 1)
-        if self.kind.startswith("raft") and self.weights is None:
-            finding = f"family.flow.kind = {self.kind} without weights"
-            raise ConfigError("config", finding, "set family.flow.weights")
-
-    def official_weights(self) -> list[str]:
-        """Return the names of the required downloads."""
-        return [] if self.weights is None or self.weights in list_assets() else [self.weights]
-
-
-@dataclass(frozen=True)
-class Calibration:
-    """Values that conf/recipe/paper.yaml uses instead of the paper's, which were chosen for StyleGAN2 at 1024 px.
-
-    See :class:`~tempcons.consistency.settings.Recipe` for their meaning, and docs/method.md for the ablation.
-    """
-
-    lambda_photo: float
-    lambda_eps: float
-    lambda_m: float
-    last_layer: int | None
-    phase2_lr: float
-    phase2_schedule: str
-
-
-@dataclass(frozen=True)
-class FamilyConfig:
-    """Settings of a family. Both families use the W+ space and the face alignment of StyleGAN2-FFHQ."""
-
-    name: Literal["mobile", "ffhq"]  # "mobile" runs on any machine; "ffhq" has the paper's networks
-    generator: str  # name of the generator's weights
-    size: int | None  # side of the images in px; None: 256 on a CPU, 512 on a GPU. "ffhq" has 1024.
-    flow: FlowConfig  # for the losses; L_eps needs a differentiable one
-    measuring_flow: FlowConfig | None  # for the target and the metrics; None: the same as ``flow``
-    second_flow: FlowConfig | None  # for a second column of warping errors; optional
-    calibration: Calibration | None = None  # None: recipe=paper uses the paper's values
-
-    def __post_init__(self) -> None:
-        if self.size not in (None, *SIZES[self.name]):
-            known = ", ".join(map(str, SIZES[self.name]))
-            raise ConfigError("config", f"family.size = {self.size}", f"family={self.name} renders {known} px")
-
-    def official_weights(self, encoder: str | None) -> list[str]:
-        """Return the names of the required downloads, including the encoder if one is given."""
-        flows = (self.flow, self.measuring_flow, self.second_flow)
-        names = [LPIPS, *(name for flow in flows if flow for name in flow.official_weights()), self.generator]
-        return names + ([ENCODERS[encoder]] if encoder in ENCODERS else [])
 
 
 @dataclass(frozen=True)

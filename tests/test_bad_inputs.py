@@ -162,7 +162,7 @@ EDITS = {
     "edit=direction edit.file=nan.npy": "not finite",
     "edit=direction edit.file=words.npy": "words.npy: damaged",
     "edit=direction edit.file=talk.mp4": r"weights: talk\.mp4: damaged",
-    "edit=direction edit.file=network.pt": r"weights: network\.pt: a dict where a tensor",
+    "edit=direction edit.file=network.pt": r"weights: network\.pt: 2 arrays \(weight, bias\)",
     "edit=direction edit.file=attack.pt": r"weights: attack\.pt: the file names os\.system",
     "edit=nada_text edit.target=photo": "two different texts",
     "edit=nada_text edit.training.steps=0": "steps = 0",
@@ -226,7 +226,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     for name, array in arrays.items():
         np.save(root / f"{name}.npy", array)
     np.savez(root / "several.npz", points)
-    torch.save({"weight": torch.zeros(3)}, root / "network.pt")
+    torch.save({"weight": torch.zeros(3), "bias": torch.zeros(3)}, root / "network.pt")
     (root / "attack.pt").write_bytes(b"cos\nsystem\n(S'touch it_ran'\ntR.")
     with random_weights(root / "weights"):
         yield root

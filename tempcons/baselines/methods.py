@@ -1,7 +1,6 @@
 """Baselines: other methods, shown in the same table as a run's result. A baseline's fields are its settings."""
 
 import re
-from abc import ABC, abstractmethod
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -11,6 +10,7 @@ import torch
 
 from tempcons.baselines.controls import CONTROLS
 from tempcons.baselines.dvp_settings import PriorSettings
+from tempcons.baselines.interface import Baseline
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
@@ -23,22 +23,6 @@ from tempcons.video.render import render_frames
 
 # Names of a run's own videos, which a baseline can't use.
 RESERVED_NAMES = ("input", "direct", "phase1", "phase2", "controls", "side_by_side", *CONTROLS)
-
-
-class Baseline(ABC):
-    """Another method that makes the same edit."""
-
-    def official_weights(self, family: str) -> list[str]:
-        """Return the names of the weights that this baseline needs to download."""
-        return []
-
-    @abstractmethod
-    def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
-        """Return T frames that correspond to those of the direct edit, which was made from ``latents``.
-
-        Raises:
-            KeyboardInterrupt: stopped by the user; training resumes from its last epoch.
-        """
 
 
 @dataclass(frozen=True)

@@ -16,6 +16,7 @@ from pathlib import Path
 
 from tempcons import api
 from tempcons.errors import ConfigError
+from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.video.source_checks import check_limits
 
 SETTING = re.compile(r"((clip|align|output|trainer)\.\w+|metrics\.identity|trainer)=")
@@ -53,6 +54,8 @@ def main(arguments: Sequence[str]) -> None:
     config = api.compose(api.setting("clip.path", source), *defaults, *settings)
     if config.align.face == "all":
         raise ConfigError("compare", "align.face=all", "one face is scored at a time: align.face=0, 1, ...")
+    for path in (path for path in paths if path != DEMO):
+        find_source(ClipConfig(path))
     from tempcons.comparison.run import run
 
     logging.basicConfig(level=logging.INFO, format="%(message)s")

@@ -5,6 +5,7 @@ import logging
 from collections.abc import Sequence
 
 from tempcons import api
+from tempcons.video.clip import ClipConfig, find_source
 from tempcons.video.source_checks import check_limits
 
 STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
@@ -26,5 +27,8 @@ def main(arguments: Sequence[str]) -> None:
     for path in args.videos:
         check_limits(path)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
+    api.compose(*(value for value in args.videos if value.startswith("output.")))  # errors come before PyTorch loads
+    for path in (value for value in args.videos if not value.startswith("output.")):
+        find_source(ClipConfig(path))
     result = api.steady(*args.videos)
     print(f"video: {result.video}\nreport: {result.report}")

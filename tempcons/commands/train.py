@@ -39,7 +39,7 @@ def train(config: DictConfig) -> Objectives | None:
 def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
     """Return the configuration that ``--cfg`` prints, with the recipe resolved for the edit as in a run."""
     sanitized = _get_sanitized_cfg(hydra, config, part)
-    if part == "job":
+    if part == "job" and not {"-h", "--help"} & set(sys.argv):  # the help shows no values
         from tempcons.config import choose_values  # slow to import
 
         choose_values(sanitized)

@@ -10,7 +10,6 @@ from typing import Any, Literal
 import yaml
 
 from tempcons.errors import ConfigError, check_number, near_names
-from tempcons.networks.clip import require_package
 from tempcons.results import Domain, Part, Span
 from tempcons.settings.cli import CONF
 from tempcons.settings.prompts import check_length
@@ -177,6 +176,8 @@ class EditConfig:
         for part in self.parts:
             source = part.source_for(family)
             if source.kind.endswith("_text"):
+                from tempcons.networks.clip import require_package  # loads PyTorch
+
                 require_package()
             names += [source.weights] if source.weights in entries() else []
             names += [STYLE_CLIP] if source.kind == "style_text" else []

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-BROWS_Y = -0.45  # the same for the top of the brows
+BROWS_Y = -0.45  # the top of the brows, in head coordinates
 
 
 @dataclass(frozen=True)

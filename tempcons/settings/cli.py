@@ -5,11 +5,13 @@ import re
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 import hydra
+import yaml
 from hydra.errors import HydraException, MissingConfigException, OverrideParseException
-from omegaconf import DictConfig, OmegaConf
+from omegaconf import DictConfig
 from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
 from tempcons.errors import ConfigError, near_names
@@ -75,10 +77,12 @@ def _explain(error: HydraException) -> ConfigError:
     return ConfigError("config", finding, " ".join(hints))
 
 
+@cache
 def edits() -> str:
     """List the name and description of every edit, one per line."""
-    files = {path.stem: OmegaConf.load(path) for path in sorted((CONF / "edit").glob("*.yaml"))}
-    return "\n".join(f"{name:31}{edit.description}" for name, edit in files.items())
+    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # Hydra resolves the help at every start
+    files = {path.stem: yaml.load(path.read_bytes(), loader) for path in sorted((CONF / "edit").glob("*.yaml"))}
+    return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in files.items())
 
 
 def program() -> str:

@@ -20,7 +20,8 @@ OWN_FILE_VARIABLE = "TEMPCONS_EFFECTS"
 
 Dye = Literal["hair", "lipstick", "eyes"]
 DYES: tuple[Dye, ...] = "hair", "lipstick", "eyes"
-Point, Rgb = tuple[float, float], tuple[float, float, float]
+Point = tuple[float, float]
+Rgb = tuple[float, float, float]
 EffectLayer = Literal["surface", "skin_tone", Dye, "grey_hair", "smooth", "wrinkles", "closed_eyes", "scalp"]
 
 

@@ -1,8 +1,10 @@
 """A tolerant YAML reader for Hydra, with one-line errors for files that can't be parsed."""
 
 import re
+from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
+from typing import Any
 
 import yaml
 from hydra._internal.core_plugins import file_config_source
@@ -61,7 +63,7 @@ def read_settings(path: Path) -> DictConfig:
     content = path.read_bytes()
     try:
         text = content.decode("utf-8-sig").rstrip()  # so that an unclosed bracket is reported on the last line
-        settings = yaml.load(text, Loader=get_yaml_loader())
+        settings = _parse_yaml(text)
     except UnicodeDecodeError as error:
         line = content[: error.start].count(b"\n") + 1
         raise ConfigError("config", f"{path}, line {line}: not UTF-8", "save it with that encoding") from error
@@ -75,3 +77,9 @@ def read_settings(path: Path) -> DictConfig:
     if not isinstance(settings, dict | None):
         raise ConfigError("config", f"{path} holds no settings", "write one NAME: VALUE per line")
     return OmegaConf.create(settings or {})
+
+
+@lru_cache
+def _parse_yaml(text: str) -> Any:
+    """Parse a text once; Hydra reads each file twice at the start, and again for every job of a sweep."""
+    return yaml.load(text, Loader=get_yaml_loader())

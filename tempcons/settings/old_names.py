@@ -115,7 +115,10 @@ RENAMED = {
     "editing.load": {"from_bare_face": "replace_attribute"},
     "faces.crop": {"outside_share": "outside_fraction"},
     "faces.steady": {"head_path": "solve_head_path"},
-    "family": {"hashes": "file_hashes"},
+    "family": {
+        "hashes": "file_hashes",
+        "Calibration": "weights.settings.Calibration",
+    },
     "frames": {"around": "centred_range", "spread": "evenly_spaced"},
     "inversion.glasses": {"settle_glasses": "glasses_prior"},
     "inversion.invert": {"find_codes": "cached_codes"},

@@ -42,11 +42,14 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
 
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Check the configuration, then run the pipeline."""
+    """Check the configuration and that the clip exists, then run the pipeline."""
     # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
     from tempcons.config import parse
+    from tempcons.video.clip import DEMO, find_source
 
     settings = parse(config)
+    if settings.clip.path != DEMO:  # which may have to be downloaded first
+        find_source(settings.clip)
     from tempcons import pipeline
 
     return pipeline.run(settings, folder)

@@ -1,14 +1,14 @@
-"""Trainer settings. This module can be imported without Lightning."""
+"""Trainer settings. This module can be imported without PyTorch."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import Literal
-
-import torch
+from typing import TYPE_CHECKING, Literal
 
 from tempcons.errors import check_number
-from tempcons.training.gpu import gpu_problem
+
+if TYPE_CHECKING:
+    import torch
 
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
@@ -16,6 +16,8 @@ Precision = Literal["32-true", "bf16-mixed"]
 
 def autocast(device: torch.device, precision: Precision) -> torch.autocast:
     """Return an autocast context, to use the trainer's precision outside of training."""
+    import torch
+
     return torch.autocast(device.type, torch.bfloat16, enabled=precision == "bf16-mixed")
 
 
@@ -39,11 +41,15 @@ class TrainerConfig:
 
     @property
     def uses_gpu(self) -> bool:
+        from tempcons.training.gpu import gpu_problem
+
         return self.accelerator != "cpu" and gpu_problem() is None
 
     @property
     def used_precision(self) -> Precision:
         """The precision in effect. "auto" is bfloat16 only on CPUs with native support; others are far slower."""
+        import torch
+
         if self.precision != "auto":
             return self.precision
         return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"

@@ -4,7 +4,7 @@ import torch
 from composed import parsed
 
 from experiments.memory import calculate, without_numbers
-from tempcons.family import SIZES
+from tempcons.weights.settings import SIZES
 
 
 def test_tensors_count_once_and_until_they_are_gone():

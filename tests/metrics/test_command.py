@@ -10,6 +10,7 @@ from command_line import exit_code
 from PIL import Image
 
 from tempcons.commands import metrics as command
+from tempcons.metrics import files
 from tempcons.metrics.table import format_cell
 from tempcons.video.write import VideoSettings, write_video
 
@@ -33,7 +34,7 @@ def write_folder(path: Path, frames: np.ndarray) -> Path:
 
 @pytest.fixture
 def clips(tmp_path, monkeypatch) -> dict[str, Path]:
-    monkeypatch.setattr(command, "load_lpips", lambda: lambda x, y: (x - y).abs().mean((1, 2, 3)))
+    monkeypatch.setattr(files, "load_lpips", lambda: lambda x, y: (x - y).abs().mean((1, 2, 3)))
     return {
         "clean": write_folder(tmp_path / "clean", moving(0)),
         "noisy": write_folder(tmp_path / "noisy", moving(8)),
@@ -102,12 +103,12 @@ def test_bad_input_is_one_line(clips, capsys, arguments, message):
 
 def test_interval_holds_the_mean_and_narrows_with_clips():
     values = [1.0, 2.0, 3.0, 6.0, None]
-    mean, low, high = command.interval_of_mean(values)
+    mean, low, high = files.interval_of_mean(values)
     assert low < mean == 3 < high
-    _, lower, upper = command.interval_of_mean(values * 10)
+    _, lower, upper = files.interval_of_mean(values * 10)
     assert upper - lower < 0.5 * (high - low)
-    assert command.interval_of_mean(values) == (mean, low, high)
-    assert command.interval_of_mean([2.0, None]) is None
+    assert files.interval_of_mean(values) == (mean, low, high)
+    assert files.interval_of_mean([2.0, None]) is None
 
 
 def test_cells_compare_errors_with_the_baseline():

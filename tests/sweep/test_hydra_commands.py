@@ -47,7 +47,7 @@ def run(tmp_path, capsys, monkeypatch) -> Callable[..., list[Config]]:
         ("edit.stack=[smile,beard],[older]", "edit.stack=[older] edit.stack=[smile,beard]"),
         ("phase2={lr:0.1},{lr:0.2}", "phase2={lr:0.1} phase2={lr:0.2}"),
         ("+edit.tinted=true,false ~thumbnails", "edit.tinted=False edit.tinted=True"),
-        ("clip.path='a,b.mp4',c.mp4", "clip.path='a,b.mp4' clip.path=c.mp4"),
+        ("edit.target='a,b',c", "edit.target='a,b' edit.target=c"),
         ("experiment=glob(mine*) --config-dir own", "experiment=mine"),
     ],
 )

@@ -1,0 +1,28 @@
+"""The interface of a baseline. This module can be imported without PyTorch."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from tempcons.consistency.settings import Recipe
+    from tempcons.context import Context
+    from tempcons.frames import Frames
+    from tempcons.results import Edited, Latents
+
+
+class Baseline(ABC):
+    """Another method that makes the same edit."""
+
+    def official_weights(self, family: str) -> list[str]:
+        """Return the names of the weights that this baseline needs to download."""
+        return []
+
+    @abstractmethod
+    def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
+        """Return T frames that correspond to those of the direct edit, which was made from ``latents``.
+
+        Raises:
+            KeyboardInterrupt: stopped by the user; training resumes from its last epoch.
+        """
