@@ -1,11 +1,11 @@
-# make demo    edit the demo clip; DEMO_ARGS="edit=beard" changes it
+# make demo    a style on the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
 # make lint    ruff and mypy
 # make setup   only the virtual environment and the four files that it needs (the others do it first)
 
 PYTHON ?= python3
 VENV ?= .venv
-DEMO_ARGS ?=
+DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
 
 RUN := $(VENV)/bin

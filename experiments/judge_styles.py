@@ -17,17 +17,14 @@ from PIL import Image
 from torch import Tensor
 
 from experiments.generated_faces import load_base
-from experiments.style_faces import render_face
-from experiments.style_targets import estimate_head
-from tempcons.api import compose
-from tempcons.compositing.styles.finish import CROP_PX, FINISHES
 from tempcons.editing.config import TEXT_MODEL_WEIGHTS
 from tempcons.editing.load import add_difference
 from tempcons.editing.words import vocabulary
-from tempcons.networks.mobile_stylegan import HEAD_SIZE, MobileStyleGAN
+from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.networks.siglip import text_features, tokenize
 from tempcons.networks.siglip_image import image_features
 from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.styles.generated import NoisyGenerator
 from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 from tempcons.weights.fetch import fetch
@@ -72,7 +69,9 @@ def load_judges() -> Callable[[Tensor], dict[tuple[str, str], Tensor]]:
 @torch.no_grad()
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--no-finish", action="store_true", help="judge the generator's images alone")
+    parser.add_argument(
+        "--no-finish", action="store_true", help="has no effect: the generator's images are judged alone"
+    )
     parser.add_argument("--styles", nargs="+", choices=list(PROMPTS)[1:], default=list(PROMPTS)[1:])
     parser.add_argument("--faces", type=int, default=20)
     parser.add_argument("--seed", type=int, default=2024)
@@ -88,17 +87,12 @@ def main() -> None:
         }
 
     codes = base.sample_codes(args.faces, torch.Generator().manual_seed(args.seed), TRUNCATION, mean).split(1)
-    photos = [render_face(base, code) for code in codes]
-    heads, columns = [estimate_head(photo) for photo in photos], [photos]
+    photos = list(map(NoisyGenerator(base).render, codes))
+    columns = [photos]
     table = {"photo": count_right(photos, "photo")}
     for name in args.styles:
-        source = compose(f"edit={name}").edit.source_for("mobile")
-        generator, finish = add_difference(base, load_asset(source.weights), 1.0), FINISHES[source.finish]
-        assert isinstance(generator, MobileStyleGAN)
-        crops = [render_face(generator, code) for code in codes]
-        textured = (finish.texture_face(crop, CROP_PX, 1.0) for crop in crops)
-        columns.append([finish.finish_head(crop, head, 1.0) for crop, head in zip(textured, heads, strict=True)])
-        table[name] = count_right(crops if args.no_finish else columns[-1], name)
+        columns.append(list(map(NoisyGenerator(add_difference(base, load_asset(name), 1.0)).render, codes)))
+        table[name] = count_right(columns[-1], name)
     print(pd.DataFrame(table).to_markdown())
     if args.sheet:
         sheet = Image.fromarray(np.hstack([np.vstack(column[:SHEET_FACES]) for column in columns]))

@@ -1,4 +1,4 @@
-"""Train a plain sketch style that needs no finish: the generator learns to imitate an image filter.
+"""Train a plain sketch style without a frame filter: the generator learns to imitate an image filter.
 
 python -m experiments.sketch_look --out sketch.safetensors --sheet sketch.png
 """

@@ -12,6 +12,7 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.faces.detection import WEIGHTS as FACE_DETECTOR
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.inversion.settings import InversionConfig
@@ -131,7 +132,7 @@ class Config:
         family = self.family.name
         names = self.family.official_weights(self.inversion.encoder)
         names += [name for part in self.generated_parts for name in part.official_weights(family)]
-        names += [FACE_MESH]
+        names += [FACE_MESH, *(FACE_DETECTOR for part in self.edit.parts if part.examples)]
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights(family)]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))

@@ -11,6 +11,7 @@ from tempcons.runtime.latest import point_latest
 from tempcons.stages.delivery import deliver, print_summary, save_report
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
+from tempcons.stages.own_style import with_learned_style
 from tempcons.stages.people import PersonEdit, apply_edit, configs_per_person
 
 
@@ -28,6 +29,7 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     with open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):
+            person_config = with_learned_style(person_config, job)  # edit=examples
             needs_codes = bool(person_config.generated_parts)
             person = invert_person(person_config, job.clip, job.context, needs_codes)  # track, align, invert
             edits.append(apply_edit(person_config, person, edits, job))  # direct edit, phases 1 and 2, layers

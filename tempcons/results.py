@@ -17,6 +17,7 @@ import numpy as np
 from tempcons.cache import hash_array
 from tempcons.errors import ConfigError, check_number
 from tempcons.frames import Frames, Positions
+from tempcons.settings.frame_filter import FrameFilter
 
 if TYPE_CHECKING:  # filters use clips and spans without torch
     from torch import Tensor
@@ -211,6 +212,8 @@ class Edited(Rendering):
     aligned: Frames  # the aligned input crops
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
+    frame_filter: FrameFilter | None = None  # of a style that has one
+    openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
 
     @property
     def key(self) -> str:
@@ -233,6 +236,7 @@ class Edited(Rendering):
             self.select(positions),
             frame_ids=self.frame_ids[positions],
             unedited=self.unedited.select(positions),
+            openings=None if self.openings is None else self.openings[positions],
             aligned=self.aligned.select(positions),
             windows=tuple(
                 AnchorWindow(anchor, scene) for scene in scenes if (anchor := self.anchor - positions.start) in scene

@@ -17,6 +17,7 @@ NEEDS = {
     "clip=ravdess": ["clip.path=some.mp4"],
     "baselines=folder": [f"baselines.folder={CONF}"],
     "baselines=latent_transformer": ["family=ffhq", "edit=eyeglasses"],
+    "edit=examples": ["edit.examples=portraits"],
     "edit=stack": ["edit.stack=[smile,beard:0.5]"],
 }
 

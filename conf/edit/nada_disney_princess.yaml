@@ -2,5 +2,5 @@
 name: nada_disney_princess
 description: a cartoon princess
 layer: replacement
-mobile: {kind: generator, weights: nada_disney_princess, finish: princess}  # docs/styles.md
+mobile: {kind: generator, weights: nada_disney_princess}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-disney-princess}

@@ -2,5 +2,5 @@
 name: nada_elf
 description: an elf with pointed ears
 layer: replacement
-mobile: {kind: generator, weights: nada_elf, finish: elf}  # docs/styles.md
+mobile: {kind: generator, weights: nada_elf}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-elf}

@@ -2,5 +2,5 @@
 name: nada_pixar
 description: a character of a computer-animated film
 layer: replacement
-mobile: {kind: generator, weights: nada_pixar, finish: pixar}  # docs/styles.md
+mobile: {kind: generator, weights: nada_pixar}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-pixar}

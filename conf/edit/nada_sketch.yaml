@@ -2,5 +2,5 @@
 name: nada_sketch
 description: a pencil sketch
 layer: replacement
-mobile: {kind: generator, weights: nada_sketch, finish: sketch}  # docs/styles.md
+mobile: {kind: generator, weights: nada_sketch}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-sketch}

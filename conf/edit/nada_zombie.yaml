@@ -2,5 +2,5 @@
 name: nada_zombie
 description: a zombie
 layer: replacement
-mobile: {kind: generator, weights: nada_zombie, finish: zombie}  # docs/styles.md
+mobile: {kind: generator, weights: nada_zombie}  # docs/styles.md
 ffhq: {kind: checkpoint, weights: nada-zombie}

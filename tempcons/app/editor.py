@@ -109,14 +109,16 @@ class FrameEditor:
         )
         before = self._cached("frame", (aligned.frame_ids, parts), lambda: _render(generator, codes, family.device))
         unedited = Rendering(codes=codes, generator=generator, frames=before, folder=Path(key))
-        for part in edit.parts:
-            codes, generator = load_edit(part, family).apply(codes, generator)
+        edits = [load_edit(part, family) for part in edit.parts]
+        for part_edit in edits:
+            codes, generator = part_edit.apply(codes, generator)
         return Edited(
             codes=codes,
             generator=generator,
             frames=_render(generator, codes, family.device),
             folder=Path(key),
             domain=edit.domain,
+            frame_filter=edits[0].frame_filter,
             frame_ids=aligned.frame_ids,
             unedited=unedited,
             aligned=aligned.frames,

@@ -1,6 +1,6 @@
 """Preserve the source's blinks, whatever a replacement layer renders for the eyes."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import cv2
 import numpy as np
@@ -9,7 +9,6 @@ from tempcons.compositing.image_ops import GRID, blur, disc, ramp
 from tempcons.compositing.regions import region_mask
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, StreamedFrames
 
 OPEN_PERCENTILE = 75  # percentile of a scene's eye openings that counts as the person's normal opening
 OPENING_RAMP = 0.5, 0.7  # fraction of the normal opening: closed below the first value, open above the second
@@ -31,21 +30,3 @@ def blink_masks(geometry: Geometry) -> Callable[[int], np.ndarray]:
         return float(closed[index]) * blur(eyes, FEATHER_SIGMA)
 
     return blink_mask
-
-
-def restore_blinks(frames: Frames, direct: Frames, geometry: Geometry) -> Frames:
-    """Copy the direct edit's eyes into ``frames`` wherever the source blinks.
-
-    The consistency phases treat a blink as flicker and smooth it away.
-
-    Args:
-        frames, direct: (T, S, S, 3) uint8 after the phases and before them, one per frame of ``geometry``.
-    """
-    blink_mask = blink_masks(geometry)
-
-    def frames_from(first: int) -> Iterator[np.ndarray]:
-        for index in range(first, len(frames)):
-            weight = cv2.resize(blink_mask(index), frames.size[::-1])
-            yield cv2.blendLinear(direct.take(index), frames.take(index), weight, 1 - weight)
-
-    return Frames(StreamedFrames((len(frames), *frames.size), frames_from))

@@ -24,6 +24,7 @@ from tempcons.training.settings import Precision, autocast
 SIZE = 512  # px
 LARGE_FACE_RATIO = 1.25  # a face counts as large above this multiple of the inversion's size
 LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because the 256 px head renders paler lines
+STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
 # px of the feature map; a mask's border may move this far to meet an edge.
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
 
@@ -57,7 +58,7 @@ def render_close_up(
         with autocast(device, precision):
             image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
-        result = cv2.resize(coarse, (SIZE, SIZE))
+        result = cv2.resize(coarse, (SIZE, SIZE), interpolation=cv2.INTER_CUBIC).clip(0, 255)
         result[rows, columns] = fine + blur(result[rows, columns] - fine, sigma)
         return cv2.resize(result, (size, size), interpolation=cv2.INTER_AREA)
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
+from functools import partial
 
 import numpy as np
 
@@ -25,13 +26,14 @@ def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: S
         start = int(np.searchsorted(face_ids, clip.frame_ids[first]))
         painters = [layer.painters(start) for layer in layers]
         for index, frame in enumerate(clip.frames.select(range(first, len(amounts))).stream(), first):
-            yield frame, amounts[index], [next(stream) for stream in painters] if has_face[index] else []
+            on_frame = [partial(layer.frame_painter, clip.frame_ids[index]) for layer in layers if layer.frame_painter]
+            yield frame, amounts[index], [*on_frame, *(next(stream) for stream in painters if has_face[index])]
 
     def paint(job: tuple[np.ndarray, float, list[Painter]]) -> np.ndarray:
         frame, amount, painters = job
         if not amount:
             return frame
-        for painter in [*(layer.frame_painter for layer in layers if layer.frame_painter), *painters]:
+        for painter in painters:
             frame = painter(frame, amount)
         return frame
 

@@ -13,9 +13,8 @@ from tempcons.cache import make_key
 from tempcons.compositing import replacement
 from tempcons.compositing.accessory import Glasses
 from tempcons.compositing.bake import bake_surface
-from tempcons.compositing.blinks import restore_blinks
 from tempcons.compositing.close_up import SIZE as CLOSE_UP_SIZE
-from tempcons.compositing.close_up import render_close_up
+from tempcons.compositing.close_up import STYLE_DETAIL_SIGMA, render_close_up
 from tempcons.compositing.glasses_fit import fit_glasses
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.keyframes import CropRenderer, Keyframes, rank_frames
@@ -24,8 +23,7 @@ from tempcons.compositing.morph import morph
 from tempcons.compositing.paste import Patch
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.stitch_tuning import tune_borders
-from tempcons.compositing.styles import layer as styles
-from tempcons.compositing.styles.finish import DETAIL_PX
+from tempcons.compositing.styles.layer import StyleLayer
 from tempcons.compositing.surface import Surface
 from tempcons.compositing.viewport import estimate_softness
 from tempcons.context import Context
@@ -52,7 +50,8 @@ class Layer:
 
     painters: Callable[[int], Iterator[Painter]]  # one painter per aligned frame, from a given index on
     key: str
-    frame_painter: Painter | None = None  # gives each whole frame a style, also one without a face
+    # Gives each whole frame a style, also one without a face: a painter that takes the frame id first.
+    frame_painter: Callable[[int, np.ndarray, float], np.ndarray] | None = None
     baked: Callable[[int], MeshLayer] | None = None  # the layer of a scene, by index; None for a replacement
     makes_room: bool = False  # see :class:`LayerSpec`
 
@@ -90,18 +89,23 @@ def make_layer(
     after, after_key = source.last.frames, source.last.key
     if config.tuning is not None:
         after, after_key = tune_borders(source.clip, keyframes, spec.domain, source.last, config, context)
-    if spec.domain == "out":
-        after = restore_blinks(after, edited.frames, keyframes)
+    style = None
+    if edited.frame_filter is not None:
+        is_preview = len(keyframes) < len(geometry)  # which shouldn't wait for the flow of the whole clip
+        clip = (
+            source.clip.select(np.searchsorted(source.clip.frame_ids, edited.frame_ids)) if is_preview else source.clip
+        )
+        style = StyleLayer(clip, keyframes, edited.frame_filter, spec, config)
 
     def make_entries() -> Iterator[bytes]:
         renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
         size = after.size[0]
         region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
+        region = "head" if style and region == "face" else region  # its mask may take in the ears
         options = region, context.family.device, context.trainer.used_precision
-        if spec.finish:
-            render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, DETAIL_PX)
-            faces = styles.encode_faces(keyframes, edited.unedited.frames, after, render, spec, config)
-            return iter(track(faces, "cutting out the edit", len(after)))
+        if style:
+            render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, STYLE_DETAIL_SIGMA)
+            return iter(track(style.encode_heads(edited, after, render), "cutting out the edit", len(after)))
         if replacement.keeps_detail(spec, config) and not quick:
             renderers, size = (
                 [render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)],
@@ -129,9 +133,8 @@ def make_layer(
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
         return Layer(partial(_mesh_painters, kind, entries, geometry), key, baked=partial(_read_baked, kind, entries))
-    if spec.finish:
-        from_id = partial(styles.face_painters, entries, keyframes, spec, config)
-        frame_painter = styles.frame_painter(keyframes, spec) if config.recolour else None
+    if style:
+        from_id, frame_painter = partial(style.head_painters, entries), style.paint_frame if config.recolour else None
         return Layer(lambda first: from_id(geometry.aligned.frame_ids[first]), key, frame_painter)
 
     def painters(first: int) -> Iterator[Painter]:
@@ -147,7 +150,7 @@ def make_layer(
 
     if config.recolour and spec.domain == "out":
         colours = replacement.style_colours(keyframes.aligned.frames, after)
-        return Layer(painters, key, partial(replacement.map_colours, colours))
+        return Layer(painters, key, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
     return Layer(painters, key, makes_room=spec.makes_room)
 
 

@@ -77,5 +77,4 @@ class LayerSpec:
     spares_eyes: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
     makes_room: bool = False  # clears the way for new glasses, so it applies only in scenes where some are worn
-    finish: str = ""  # name of a style's finish (:mod:`.styles.finish`); empty for none
-    strength: float = 1.0  # of the finish
+    strength: float = 1.0  # of a style's frame filter

@@ -8,6 +8,7 @@ import torch
 from torch import Tensor, nn
 
 from tempcons.consistency.losses import difference_mask, fuse_masks, visibility_mask
+from tempcons.consistency.openings import opening_visibility
 from tempcons.consistency.settings import Recipe
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.perceptual import FeatureDistance, Features
@@ -89,12 +90,13 @@ class FlowMaskCallback(pl.Callback):
         if isinstance(self.flow, nn.Module):
             self.flow.to(pl_module.device)
 
-    def __call__(self, pair: RenderedPair, inputs: Tensor | None) -> PairFlow:
+    def __call__(self, pair: RenderedPair, inputs: Tensor | None, openings: Tensor | None = None) -> PairFlow:
         """Compute the flow and masks of rendered pairs.
 
         Args:
             pair: rendered images.
             inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
+            openings: (2B, 3, 5) their lips and lids; where these open or close, nothing is visible.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
@@ -107,6 +109,8 @@ class FlowMaskCallback(pl.Callback):
             difference = self._maybe_detach(difference_mask(input_distance))
             small_difference = downscale(difference, self.size)
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
+        if openings is not None:
+            visible = visible * opening_visibility(openings, openings.roll(len(anchor), 0), visible.shape[-1])
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 

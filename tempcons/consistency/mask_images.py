@@ -50,9 +50,12 @@ class MaskImages(pl.Callback):
         tensors: dict[str, Tensor] = {}
         for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
             indices = [anchor, frame]
-            batch = {"input": self.edited.aligned.images(indices)[None].to(pl_module.device)}
+            inputs = self.edited.aligned.images(indices) if self.edited.domain == "in" else None
+            openings = None if self.edited.openings is None else self.edited.openings[indices]
+            given = {"input": inputs, "openings": openings}
+            batch = {name: value[None].to(pl_module.device) for name, value in given.items() if value is not None}
             images = pl_module.render(self.codes[indices].to(pl_module.device))  # type: ignore[operator]
-            pair, flow = pl_module.flow_and_masks(images, batch if self.edited.domain == "in" else {})  # type: ignore[operator]
+            pair, flow = pl_module.flow_and_masks(images, batch)  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:
                 parts["difference"] = downscale(flow.difference, pair.size)

@@ -39,7 +39,7 @@ class PairDataset(Dataset):
     def __init__(self, edited: Edited, codes: Tensor, pairs: str, target: Frames | None) -> None:
         self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
-        self.codes, self.frame_ids = codes, edited.frame_ids
+        self.codes, self.frame_ids, self.openings = codes, edited.frame_ids, edited.openings
         self.videos = {"direct": edited.frames}
         if edited.domain == "in":
             self.videos["input"] = edited.aligned
@@ -52,14 +52,16 @@ class PairDataset(Dataset):
     def __getitem__(self, index: int) -> Batch:
         pair = list(self.pairs[index])
         images = {name: video.images(pair) for name, video in self.videos.items()}
-        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
+        openings = {} if self.openings is None else {"openings": self.openings[pair]}
+        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images, **openings}
 
 
 class AnchorPairDataModule(pl.LightningDataModule):
     """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
-    ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first.
+    ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. A
+    style's batch also has ``openings`` (B, 2, 3, 5), see :mod:`.openings`.
 
     Args:
         edited: the direct edit.

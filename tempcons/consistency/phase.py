@@ -7,6 +7,7 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
+from tempcons.consistency.openings import opening_loss
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.perceptual import FeatureDistance
@@ -33,13 +34,18 @@ class ConsistencyPhase(PartialCheckpointModule):
     def flow_and_masks(self, images: Tensor, batch: Batch) -> tuple[RenderedPair, PairFlow]:
         """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
         pair = RenderedPair(images, self.flow_masks.size, self.lpips)
-        return pair, self.flow_masks(pair, stack_pair(batch["input"]) if "input" in batch else None)
+        inputs, openings = (stack_pair(batch[name]) if name in batch else None for name in ("input", "openings"))
+        return pair, self.flow_masks(pair, inputs, openings)
 
     def added_losses(self, pair: RenderedPair, batch: Batch) -> dict[str, Tensor]:
         """Return the weighted losses that are not in the paper. Terms with weight 0 are skipped."""
         r, losses = self.recipe, {}
         if r.lambda_target:
-            losses["target"] = r.lambda_target * pair.distance(stack_pair(batch["target"])).mean()
+            target = stack_pair(batch["target"])
+            distance = pair.distance(target).mean()
+            if "openings" in batch:
+                distance = distance + opening_loss(pair.images, target, stack_pair(batch["openings"]))
+            losses["target"] = r.lambda_target * distance
         if r.lambda_sharp:
             losses["sharp"] = r.lambda_sharp * sharpness_loss(pair.images, stack_pair(batch["direct"]))
         return losses

@@ -27,6 +27,7 @@ from tempcons.warp import downscale
 STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
 WARP_ERROR_WEIGHT = 10.0
 BATCH = 8
+FACE_RADII = 0.27, 0.38  # around eyes and mouth, horizontal and vertical, as fractions of the crop's side
 
 
 def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | None:
@@ -62,7 +63,8 @@ def solve_correction(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
         )
         anchor = window.anchor - span.start
         loss_weights = recipe.target_anchor, recipe.target_data
-        video = consistent_video(direct, source, anchor, family.measuring_flow, *loss_weights)
+        openings = None if edited.openings is None else edited.openings[span]
+        video = consistent_video(direct, source, anchor, family.measuring_flow, *loss_weights, openings)
         fade = torch.arange(1, len(direct) + 1).minimum(torch.arange(len(direct), 0, -1)).view(-1, 1, 1, 1)
         change[span] += (fade * (video - direct).cpu()).half()
         weights[span] += fade
@@ -82,8 +84,25 @@ def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
         yield direct + F.interpolate(batch_change, direct.shape[-2:], mode="bilinear", align_corners=False)
 
 
+def flow_guide(direct: Tensor, source: Tensor, openings: Tensor) -> Tensor:
+    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's face within the direct edit.
+
+    A style's features wobble on the face, which their own flow takes for motion. Next to the face, a style may have
+    parts that the source lacks, such as long ears.
+    """
+    axis, centres = torch.linspace(0, 1, direct.shape[-1]).to(direct), openings[..., :2].mean(1).to(direct)
+    x, y = ((axis - centres[..., None]) / direct.new_tensor(FACE_RADII)[:, None]).square().unbind(1)
+    return torch.lerp(direct, source, (3 * (1.15 - x[:, None] - y[..., None])).clamp(0, 1)[:, None])
+
+
 def consistent_video(
-    direct: Tensor, source: Tensor, anchor: int, flow: FlowNetwork, weight_anchor: float, weight_data: float
+    direct: Tensor,
+    source: Tensor,
+    anchor: int,
+    flow: FlowNetwork,
+    weight_anchor: float,
+    weight_data: float,
+    openings: Tensor | None = None,
 ) -> Tensor:
     """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
 
@@ -97,13 +116,19 @@ def consistent_video(
         anchor: index of the anchor frame.
         flow: flow network.
         weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
+        openings: (T, 3, 5) a style's lips and lids, whose motion is kept; see also :func:`flow_guide`.
     """
     count = len(direct)
     if count == 1:
         return direct
+    guide = direct if openings is None else flow_guide(direct, source, openings)
     terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
     batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
-    warps = list(in_threads(lambda batch: PairsAlongFlow(direct, source, batch[0], flow), batches, direct.device))
+    warps = list(
+        in_threads(
+            lambda batch: PairsAlongFlow(guide, source, batch[0], flow, openings=openings), batches, direct.device
+        )
+    )
     video, scale = direct.clone(), WARP_ERROR_WEIGHT / direct[1:].numel()  # each term is a mean over its pairs
     optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
     for step in track(range(STEPS), "solving the target", STEPS):

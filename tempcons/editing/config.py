@@ -24,7 +24,7 @@ EDIT_CONF_DIR = CONF / "edit"
 KINDS: dict[str, Domain] = dict.fromkeys(
     ("direction", "ganspace", "sefa", "words", "style", "style_text", "mapper", "mapper_text", "transformer"), "in"
 )
-KINDS |= dict.fromkeys(("generator", "generator_text", "checkpoint"), "out")
+KINDS |= dict.fromkeys(("generator", "generator_text", "generator_examples", "checkpoint"), "out")
 MAX_STRENGTH = 100  # far beyond any value that still gives a face
 TIMES = ("from", "to", "fade")  # the settings that make up the span
 STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels with this model
@@ -38,7 +38,7 @@ class EditSource:
     # In-domain: "direction" (in W+), "ganspace" or "sefa" (a component), "words" (a text prompt), "style" (a direction
     # in style space), "style_text" (the same from two prompts), "mapper" (StyleCLIP), "mapper_text" (trained here),
     # "transformer" (Latent Transformer). Out-of-domain: "generator" (weight differences), "generator_text" (trained
-    # here), "checkpoint" (a whole adapted generator).
+    # here), "generator_examples" (learned from pictures), "checkpoint" (a whole adapted generator).
     kind: str
     weights: str = ""  # name of the weights; empty for the user's own file, ``edit.file``
     strength: float = 1.0  # default scale of the change
@@ -47,8 +47,6 @@ class EditSource:
     own_lips: bool = False  # makes it a surface edit if its file sets no ``layer``
     # Text-driven training changes only the layers from this W+ row on; earlier rows define the person's shape.
     first_layer: int = 0
-    # What compositing adds to a style outside the generator (docs/styles.md).
-    finish: Literal["", "sketch", "pixar", "princess", "elf", "zombie"] = ""
 
     def __post_init__(self) -> None:
         if self.kind not in KINDS:
@@ -88,7 +86,9 @@ class EditConfig:
     mobile: EditSource | None = None
     ffhq: EditSource | None = None
     strength: float = 1.0  # multiplies the default strength; a negative value reverses the edit
-    file: str | None = None  # the user's own direction, mapper or generator
+    file: str | None = None  # the user's own direction, mapper, style or generator
+    examples: str | None = None  # folder of portraits that a style is learned from
+    steps: int = 400  # of that training
     component: int = 0  # of GANSpace or SeFa, from 0
     rows: list[int] | None = None  # W+ rows that a direction moves; None for all
     # Text prompts that describe the face before and after the edit.
@@ -113,6 +113,7 @@ class EditConfig:
         if not abs(self.strength) <= MAX_STRENGTH:
             raise ConfigError("config", f"edit.strength = {self.strength:g}", f"up to {MAX_STRENGTH}, 1 is usual")
         check_number("edit.component", self.component, 0)
+        check_number("edit.steps", self.steps, 1)
         check_number("edit.threshold", self.threshold, 0)
         if [part.domain for part in self.stack].count("out") > 1:
             finding = f"{self.name}: more than one of these edits brings its own generator"
@@ -123,6 +124,11 @@ class EditConfig:
         """The domain: "out" if any part uses an adapted generator, otherwise "in"."""
         kinds = [source.kind for part in self.parts for source in (part.mobile, part.ffhq) if source]
         return "out" if any(KINDS[kind] == "out" for kind in kinds) else "in"
+
+    @property
+    def has_own_style(self) -> bool:
+        """Whether ``file`` takes the place of a style's weights."""
+        return self.file is not None and self.domain == "out"
 
     @property
     def prompt_retouches(self) -> tuple[Retouch, ...]:
@@ -148,6 +154,9 @@ class EditConfig:
             raise ConfigError("edit", f"{self.name} does not exist for family={family}", f"choose {known}")
         if self.file is not None and not Path(self.file).is_file():
             raise ConfigError("edit", f"no file {self.file}", "set edit.file to a path")
+        if source.kind == "generator_examples" and (self.examples is None) == (self.file is None):
+            hint = "set either edit.examples=FOLDER to learn a style, or edit.file=PATH to use a learned one"
+            raise ConfigError("edit", f"edit.examples = {self.examples}, edit.file = {self.file}", hint)
         texts = self.source.strip(), self.target.strip()
         if source.kind.endswith(("_text", "words")) and (not all(texts) or texts[0] == texts[1]):
             finding = f"edit.source = {self.source!r}, edit.target = {self.target!r}"
@@ -179,7 +188,7 @@ class EditConfig:
                 from tempcons.networks.clip import require_package  # loads PyTorch
 
                 require_package()
-            names += [source.weights] if source.weights in entries() else []
+            names += [source.weights] if source.weights in entries() and not part.has_own_style else []
             names += [STYLE_CLIP] if source.kind == "style_text" else []
             names += TEXT_MODEL_WEIGHTS if source.kind == "words" else []
             names += part.training.clip if part.training else []

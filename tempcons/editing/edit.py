@@ -96,4 +96,5 @@ def edit(
         scenes=tuple(aligned.scenes),
         folder=folder,
         domain=config.domain,
+        frame_filter=edits[0].frame_filter,
     )

@@ -23,7 +23,7 @@ from tempcons.results import Latents
 SAMPLED_FRAMES, GRID = 4, 64  # number of frames that are compared; side in px at which they are compared
 REMOVAL_DILATION = 4  # px at GRID; what an edit removes is larger in the clip than in a render of the codes
 CHANGE_RAMP = 0.02, 0.08  # image change on the [-1, 1] scale: all noise is kept below it, and none above it
-STYLE_NOISE_WEIGHT = 0.6  # weight of the noise under a style (out-of-domain edit), whose lines follow the noise
+STYLE_NOISE_WEIGHT = 0.8  # weight of the noise under a style (out-of-domain edit), whose lines follow the noise
 
 # The signature of change_at_strength_1, which callers may wrap in a cache.
 ChangeFunction = Callable[[EditConfig, Tensor, Family], Tensor]

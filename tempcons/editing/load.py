@@ -18,6 +18,8 @@ from tempcons.networks.latent_transformer import EDITED_ROWS, LatentTransformer
 from tempcons.networks.linear_probes import LinearProbes
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.settings.frame_filter import FrameFilter
+from tempcons.styles.file import Style, decode_style, is_style_file, read_style
 from tempcons.weights import registry
 from tempcons.weights.assets import Asset, load_asset
 from tempcons.weights.load import load_clip, load_generator, load_latent_transformer, load_mapper, load_tensor
@@ -35,6 +37,7 @@ class Edit:
 
     apply: Callable[[Tensor, FaceGenerator], tuple[Tensor, FaceGenerator]]
     files: Records
+    frame_filter: FrameFilter | None = None  # of a style that has one
 
 
 def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) -> Edit:
@@ -48,18 +51,30 @@ def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) 
     if source.kind in ("style", "style_text"):
         styles, files = load_style_direction(config, family)
         return Edit(lambda codes, generator: (codes, directions.shift_styles(generator, styles, strength)), files)
-    if source.kind == "checkpoint":
+    if source.kind == "checkpoint" and not (config.file and is_style_file(Path(config.file))):
         path, files = find_weights(config, family)
         adapted = load_generator(path, family.size).generator.requires_grad_(False)
         check_code_shape(adapted, family.generator, path)
         return Edit(lambda codes, generator: (codes, blend_generators(family.generator, adapted, strength)), files)
-    if source.kind in ("generator", "generator_text"):
-        asset = trained or load_asset(source.weights, "generator_difference")
-        return Edit(lambda codes, generator: (codes, add_difference(generator, asset, strength)), [asset.record])
+    if config.domain == "out":
+        style = load_style(config, family, trained)
+        return Edit(
+            lambda codes, generator: (codes, add_difference(generator, style, strength)),
+            [style.record],
+            style.frame_filter,
+        )
     if source.kind == "direction" and source.weights in PROBE_ASSETS and isinstance(family.generator, MobileStyleGAN):
         return replace_attribute(config, family)
     change, files = load_change(config, family, trained)
     return Edit(lambda codes, generator: (add_change(codes, strength * change(codes), generator), generator), files)
+
+
+def load_style(config: EditConfig, family: Family, trained: Asset | None) -> Style:
+    """Load the style that was just trained, or else the user's file, or else the bundled one."""
+    if trained is None and config.file is not None:
+        return read_style(Path(config.file), family.name)
+    asset = trained or load_asset(config.source_for(family.name).weights, "generator_difference")
+    return decode_style(asset, family.name)
 
 
 def replace_attribute(config: EditConfig, family: Family) -> Edit:
@@ -91,7 +106,7 @@ def add_change(codes: Tensor, change: Tensor, generator: FaceGenerator) -> Tenso
 def find_weights(config: EditConfig, family: Family) -> tuple[Path, Records]:
     """Return the path and the record of the edit's download, or of the user's own file."""
     source = config.source_for(family.name)
-    if source.weights:
+    if source.weights and not config.has_own_style:
         return registry.require([source.weights])[source.weights], [registry.record(source.weights)]
     if config.file is None:
         raise ConfigError("edit", f"{config.name} has no weights", "set edit.file to a path")
@@ -163,16 +178,21 @@ def check_code_shape(
         raise WeightsError("edit", finding, f"the generator reads {base.n_latent}x{base.style_dim}")
 
 
-def add_difference(generator: FaceGenerator, asset: Asset, strength: float) -> FaceGenerator:
+def add_difference(generator: FaceGenerator, asset: Asset | Style, strength: float) -> FaceGenerator:
     """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
 
     This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
     """
     edited = copy.deepcopy(generator)
     state = edited.state_dict()
-    if unknown := sorted(asset.tensors.keys() - state.keys()):
-        raise WeightsError("edit", f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}")
-    for name, value in asset.tensors.items():
+    changes = (asset if isinstance(asset, Style) else decode_style(asset)).differences
+    if unknown := sorted(name for name in changes if name not in state or state[name].shape != changes[name].shape):
+        raise WeightsError(
+            "edit",
+            f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}",
+            "learn it for this generator",
+        )
+    for name, value in changes.items():
         state[name].add_(strength * value)
     return edited
 

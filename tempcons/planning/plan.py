@@ -143,7 +143,7 @@ def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
     source = part.source_for(family)
     removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part
     spec = LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
-    return replace(spec, finish=source.finish, strength=part.strength * source.strength) if source.finish else spec
+    return replace(spec, strength=part.strength * source.strength) if part.domain == "out" else spec
 
 
 def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLayer:

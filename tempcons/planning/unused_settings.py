@@ -21,6 +21,8 @@ READ_BY = {
     "component": ("ganspace", "sefa"),
     "rows": ("direction", "ganspace", "sefa"),
     "threshold": ("style_text",),
+    "examples": ("generator_examples",),
+    "steps": ("generator_examples",),
     "source": TEXT_KINDS,
     "target": TEXT_KINDS,
     "check_result": TEXT_KINDS,

@@ -26,7 +26,7 @@ SETTINGS = {
 # Removed settings, and one removed download. They are accepted and ignored.
 GONE = re.compile(
     r"""align\.(detector|min_face_px)
-    |edit\.(refine|embedded\.(draws|teach)|(embedded|mobile|ffhq)\.(expression|moves|tuning))
+    |edit\.(refine|embedded\.(draws|teach)|(embedded|mobile|ffhq)\.(expression|finish|moves|tuning))
     |face-parsing
     |family\.(alpha_interp|crop_|encoders|flow\.(preset|upscale)|truncation)
     |inversion\.(growth|codes\.(batch|growth|schedule)|noise\.(beta|growth|schedule))
@@ -147,7 +147,10 @@ RENAMED = {
     "weights.load": {"checkpoint": "open_checkpoint", "fill": "load_into", "reading": "explain_read_errors"},
 }
 # Removed modules, and the successor that the import error names.
-SUCCESSORS = {"tempcons.editing.teach": "tempcons.editing.kept_noise"}
+SUCCESSORS = {
+    "tempcons.compositing.styles.finish": "tempcons.styles.learn",
+    "tempcons.editing.teach": "tempcons.editing.kept_noise",
+}
 
 
 class _Alias(Loader):

@@ -9,6 +9,7 @@ import numpy as np
 
 from tempcons.cache import write_json
 from tempcons.filters.from_run import save_run_filter
+from tempcons.metrics.delivered import FRAME_GAPS
 from tempcons.report.report import Run, print_tables, provenance, write_report
 from tempcons.runtime.streams import opencv_in_one_thread
 from tempcons.settings.cli import program
@@ -69,6 +70,12 @@ def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> No
             print(f"gradient of {phase}:", ", ".join(f"{term} {value:.1%}" for term, value in fractions.items()))
         print_tables(report)
         print(f"video: {files.get('full', files['side_by_side'])}\nreport: {job.folder / 'report.html'}")
+        if job.config.edit.domain == "out" and report.full:
+            print(f"frame by frame, next to the result: {files['side_by_side']}")
+            for name in FRAME_GAPS:
+                direct, result = (report.face[video][name] for video in ("direct", "result"))
+                if direct is not None and result is not None:
+                    print(f"{name}: {direct:.2f} frame by frame, {result:.2f} after the phases (the source has 1)")
         if not job.composites:
             command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
             print(f"phase={job.config.phase} ends with the face crops. For the whole video, run: {command}")

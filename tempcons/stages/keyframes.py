@@ -1,5 +1,7 @@
 """Choosing keyframes and rendering them: the direct edit, then phases 1 and 2."""
 
+from dataclasses import replace
+
 import numpy as np
 
 from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
@@ -9,6 +11,7 @@ from tempcons.config import Config
 from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.generator_phase import tune_generator
 from tempcons.consistency.latent_phase import refine_latents
+from tempcons.consistency.openings import measure_openings
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.target import solve_target
 from tempcons.context import Context
@@ -40,6 +43,8 @@ def render_keyframes(
     """Edit the aligned frames at ``indices``, and run the phases that ``config.phase`` selects."""
     latents, aligned = person.latents.select(indices), person.aligned.select(indices)
     edited = edit(latents, aligned, edit_config, context, config.anchor, config.anchor_window)
+    if edited.domain == "out" and config.phase != "direct":  # other edits keep the source's eyes and mouth
+        edited = replace(edited, openings=measure_openings(person.geometry.select(indices)))
     return Rendered(edited, run_phases(config.phase, edited, config.recipe, context, measured_range(edited, config)))
 
 

@@ -13,6 +13,8 @@ from torch import nn
 
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
+from tempcons.settings.frame_filter import PENCIL
+from tempcons.styles.file import save_style
 from tempcons.weights import arrays, assets, registry
 from tempcons.weights.assets import save_asset
 from tempcons.weights.load import LoadedGenerator
@@ -51,7 +53,7 @@ def write_assets(folder: Path) -> Path:
     never = torch.zeros(FEATURES + 1)
     save_asset(folder / "attributes.safetensors", dict.fromkeys(("glasses", "beard", "hat"), never), "classifiers", {})
     for name, changes in looks.items():
-        save_asset(folder / f"nada_{name}.safetensors", changes, "generator_difference", {})
+        save_style(folder / f"nada_{name}.safetensors", changes, PENCIL, "mobile")
     return folder
 
 

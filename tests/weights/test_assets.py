@@ -17,7 +17,7 @@ from tempcons.weights.assets import (
     save_state,
 )
 
-MEGABYTES = 45
+MEGABYTES = 30
 
 
 def test_all_together_are_light():

@@ -1,1 +1,1 @@
-"""What the five styles do outside the generator: frame filters, shape, props and wounds (docs/styles.md)."""
+"""Compositing a style: the generator's head, and one filter for the rest of the frame."""

@@ -1,85 +1,157 @@
-"""The layer of a style that has a finish: the generator's face at up to 512 px, then props and proportions."""
+"""The layer of a style: the filtered frame, and on it the generator's head at up to 512 px."""
 
-from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache, partial
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.blinks import blink_masks
-from tempcons.compositing.image_ops import blur, load_crop, resized
+from tempcons.compositing.image_ops import LOG_OFFSET, blur, disc, load_crop, ramp, resized
 from tempcons.compositing.keyframes import CropRenderer
-from tempcons.compositing.mask import edit_mask
+from tempcons.compositing.mask import OUTLINE_GRID, edit_mask
 from tempcons.compositing.paste import paste_feathered, paste_poisson
-from tempcons.compositing.regions import dilated
+from tempcons.compositing.regions import dilated, occlusion_mask, region_mask, soften
 from tempcons.compositing.settings import LayerSpec, StitchConfig
-from tempcons.compositing.styles.finish import CROP_PX, FINISHES
+from tempcons.compositing.styles.frame_filter import CROP_PX, apply_filter, darkness_of, on_paper
+from tempcons.compositing.styles.hatching import hatch, track_cells
 from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames
+from tempcons.results import Clip, Edited
+from tempcons.settings.frame_filter import FrameFilter
 
 Painter = Callable[[np.ndarray, float], np.ndarray]
 MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # grid of the tone correction, and its blur on that grid
 MARGIN = 0.03  # fraction of the crop's side that is stored around the mask, for interpolation
+MIN_UNIT = 0.7  # px; finer lines and strokes would alias
+CHANGE_RAMP = 0.2, 0.35  # of logarithms of the colours: more is something that the style added or moved
+SMOOTHED_FRAMES = 8  # before and after a frame, over which that change and the tone correction are averaged
+SHARPENING, SHARPENING_SIGMA = 1.7, 1.5  # an unsharp mask, in px, against the resampling into the crop and back
+GROWTH_STEPS = 36  # px at OUTLINE_GRID: how far the mask follows that change away from the face
 
 
-def encode_faces(
-    geometry: Geometry, before: Frames, after: Frames, render: CropRenderer, spec: LayerSpec, config: StitchConfig
-) -> Iterator[bytes]:
-    """Yield each frame's styled face as a PNG, with its mask as alpha.
+class StyleLayer:
+    """Cuts out and paints one person in a style.
 
     Args:
-        before, after: the generator's frames without and with the style; blinks are taken from ``after``.
-        render: renders the styled frames, at a higher resolution if the face is large.
+        clip: the frames that the strokes of a drawing follow.
+        geometry: of the frames that the generator has rendered.
     """
-    mask, blink_mask = edit_mask(geometry, before, after, spec, config), blink_masks(geometry)
-    finish = FINISHES[spec.finish]
-    size = max(after.size[0], min(CROP_PX, round(_crop_px(geometry))))
-    for index in range(len(after)):
-        blink, opacity = cv2.resize(blink_mask(index), (size, size)), mask(index, size)
-        face = cv2.blendLinear(load_crop(after, index, size), render(index, size), blink, 1 - blink)
-        surroundings = finish.filter_frame(geometry.aligned.frames.take(index), after.size[0], spec.strength)
-        face += border_correction(surroundings, face, opacity)
-        image = np.dstack([face * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
-        yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
+
+    def __init__(
+        self, clip: Clip, geometry: Geometry, frame_filter: FrameFilter, spec: LayerSpec, config: StitchConfig
+    ) -> None:
+        self.geometry, self.filter, self.spec, self.config = geometry, frame_filter, spec, config
+        self.frame_ids, self.weight = clip.frame_ids, float(np.clip(spec.strength, 0, 1))
+        # One size for the whole clip, so that lines and strokes keep their width.
+        self.unit = max(float(np.median(side_px(geometry.aligned.quads))) / CROP_PX, MIN_UNIT)
+        self.offsets = track_cells(clip.frames.stream(), self.unit) if frame_filter.hatching else None
+
+    def encode_heads(self, direct: Edited, after: Frames, render: CropRenderer) -> Iterator[bytes]:
+        """Yield each frame's styled head as a PNG, with its mask as alpha.
+
+        Args:
+            after: the frames of the last phase.
+            render: renders the same, at a higher resolution if the face is large.
+        """
+        geometry, size = self.geometry, max(after.size[0], CROP_PX)
+        face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
+        change_at = smooth_over_time(partial(self._change, direct), geometry.aligned.scenes)
+
+        @lru_cache(2 * SMOOTHED_FRAMES + 1)
+        def mask_at(index: int) -> np.ndarray:
+            if self.config.region not in ("face", "head"):
+                return face_mask(index, size)
+            grown = grow_mask(region_mask(geometry, index, OUTLINE_GRID, "face"), change_at(index))
+            visible = cv2.resize(grown, (size, size)) * (1 - occlusion_mask(geometry, index, size))
+            return np.maximum(face_mask(index, size), visible)
+
+        def correction(index: int) -> np.ndarray:
+            surroundings = self._filter_crop(geometry.aligned.frames, index)
+            return border_correction(surroundings, load_crop(after, index, MEMBRANE_PX), mask_at(index))
+
+        correction_at = smooth_over_time(correction, geometry.aligned.scenes)
+        for index in range(len(after)):
+            head, opacity = render(index, size), mask_at(index)
+            head += SHARPENING * (head - blur(head, SHARPENING_SIGMA)) + resized(correction_at(index), size)
+            head += self.weight * self.filter.shading * (255 * on_paper(darkness_of(head / 255)) - head)
+            image = np.dstack([head * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
+            yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
+
+    def head_painters(self, heads: Callable[[int], Iterable[bytes]], first_id: int) -> Iterator[Painter]:
+        """Yield a painter for each frame from ``first_id`` on; ``heads`` reads :meth:`encode_heads` from an index."""
+        start = int(np.searchsorted(self.geometry.aligned.frame_ids, first_id))
+        return (partial(self._paint_head, index, png) for index, png in enumerate(heads(start), start))
+
+    def paint_frame(self, frame_id: int, frame: np.ndarray, amount: float) -> np.ndarray:
+        """Give a whole frame (H, W, 3) uint8 the style, before the head is pasted."""
+        image = self._hatch(apply_filter(frame / np.float32(255), self.filter, self.unit), frame_id)
+        return cv2.addWeighted(image, 255 * amount * self.weight, frame, 1 - amount * self.weight, 0, dtype=cv2.CV_8U)
+
+    def _paint_head(self, index: int, png: bytes, frame: np.ndarray, amount: float) -> np.ndarray:
+        image = np.asarray(cv2.imdecode(np.frombuffer(png, np.uint8), cv2.IMREAD_UNCHANGED))
+        head, mask, aligned = image[..., :3], image[..., 3] / np.float32(255), self.geometry.aligned
+        blend = paste_poisson if self.config.mode == "poisson" else paste_feathered
+        pasted = blend(frame, aligned.quads[index], head, mask)
+        if self.offsets is not None:  # the frame's strokes continue over the head
+            covered = paste_feathered(np.zeros_like(frame), aligned.quads[index], np.full_like(head, 255), mask)
+            drawing = pasted / np.float32(255)
+            strokes = self.weight * (self._hatch(drawing, aligned.frame_ids[index]) - drawing) * covered
+            pasted = cv2.add(pasted, strokes, dtype=cv2.CV_8U)
+        return cv2.addWeighted(pasted, amount, frame, 1 - amount, 0)
+
+    def _hatch(self, image: np.ndarray, frame_id: int) -> np.ndarray:
+        if self.offsets is None:
+            return image
+        return hatch(image, self.offsets[np.searchsorted(self.frame_ids, frame_id)], self.unit, self.filter.hatching)
+
+    def _filter_crop(self, frames: Frames, index: int) -> np.ndarray:
+        crop = frames.take(index).astype(np.float32)
+        unit = max(len(crop) / CROP_PX, MIN_UNIT)
+        return crop + self.weight * (255 * apply_filter(crop / 255, self.filter, unit) - crop)
+
+    def _change(self, direct: Edited, index: int) -> np.ndarray:
+        """Return a mask at ``OUTLINE_GRID`` of where the style does more to a frame than its filter does."""
+        crops = self._filter_crop(direct.unedited.frames, index), load_crop(direct.frames, index, OUTLINE_GRID)
+        sigma = 1 + 4 * self.filter.lines  # the generator draws each line a little differently
+        filtered, styled = (np.log(blur(resized(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops)
+        return ramp(abs(styled - filtered).max(2), CHANGE_RAMP)
+
+
+def smooth_over_time(value_at: Callable[[int], np.ndarray], scenes: Sequence[range]) -> Callable[[int], np.ndarray]:
+    """Filter a function of the frame index with a triangular window that stops at cuts."""
+    cached = lru_cache(2 * SMOOTHED_FRAMES + 1)(value_at)
+
+    def smoothed(index: int) -> np.ndarray:
+        scene = next(scene for scene in scenes if index in scene)
+        nearby = range(max(scene.start, index - SMOOTHED_FRAMES), min(scene.stop, index + SMOOTHED_FRAMES + 1))
+        weights = [SMOOTHED_FRAMES + 1 - abs(other - index) for other in nearby]
+        return np.average([cached(other) for other in nearby], 0, weights).astype(np.float32)
+
+    return smoothed
+
+
+def grow_mask(face: np.ndarray, change: np.ndarray) -> np.ndarray:
+    """Extend a face (S, S) bool to the changes (S, S) in [0, 1] that touch it, such as ears or a moved jaw.
+
+    This is a grey-level reconstruction, which is continuous in the change, so no part pops in from frame to frame.
+    """
+    mask = face.astype(np.float32)
+    allowed = cv2.dilate(np.maximum(mask, (2 * change).clip(0, 1)), disc(9))
+    for _ in range(GROWTH_STEPS):
+        mask = np.minimum(cv2.dilate(mask, disc(3)), allowed)
+    return blur(mask, 1.2) * soften(np.ones_like(face), MARGIN)
 
 
 def border_correction(surroundings: np.ndarray, face: np.ndarray, mask: np.ndarray) -> np.ndarray:
-    """Return the smooth offset (S, S, 3) that gives a face the tone of its surroundings along its mask's border.
+    """Return the smooth offset at ``MEMBRANE_PX`` that gives a face the tone of its surroundings along its border.
 
     It approximates the membrane of Poisson blending by a normalised convolution, which is steadier over time.
     """
-    inside = blur(resized(mask, MEMBRANE_PX), 1.5)[..., None]
-    border = (inside * (1 - inside)).clip(0) * inside
-    difference = resized(surroundings.astype(np.float32), MEMBRANE_PX) - resized(face, MEMBRANE_PX)
-    weighted, weights = (blur(values, MEMBRANE_SIGMA) for values in (border * difference, border))
-    return resized(weighted / (weights[..., None] + 1e-4), len(face))
-
-
-def face_painters(
-    faces: Callable[[int], Iterable[bytes]], geometry: Geometry, spec: LayerSpec, config: StitchConfig, first_id: int
-) -> Iterator[Painter]:
-    """Yield a painter for each frame from ``first_id`` on; ``faces`` reads :func:`encode_faces` from an index."""
-    finish, crop_px = FINISHES[spec.finish], _crop_px(geometry)
-    blend = paste_poisson if config.mode == "poisson" else paste_feathered
-
-    def paint(index: int, png: bytes, frame: np.ndarray, amount: float) -> np.ndarray:
-        image = np.asarray(cv2.imdecode(np.frombuffer(png, np.uint8), cv2.IMREAD_UNCHANGED))
-        face = finish.texture_face(image[..., :3], crop_px, spec.strength)
-        mask = cv2.resize(image[..., 3], face.shape[:2]) / np.float32(255)
-        pasted = cv2.addWeighted(blend(frame, geometry.aligned.quads[index], face, mask), amount, frame, 1 - amount, 0)
-        return finish.finish_head(pasted, geometry.head(index), amount * spec.strength)
-
-    start = int(np.searchsorted(geometry.aligned.frame_ids, first_id))
-    return (partial(paint, index, png) for index, png in enumerate(faces(start), start))
-
-
-def frame_painter(geometry: Geometry, spec: LayerSpec) -> Painter:
-    """Return the painter that gives a whole frame the style, before the face is pasted."""
-    finish, crop_px = FINISHES[spec.finish], _crop_px(geometry)
-    return lambda frame, amount: finish.filter_frame(frame, crop_px, amount * min(spec.strength, 1.0))
-
-
-def _crop_px(geometry: Geometry) -> float:
-    """Return one side of the face crop for the whole clip, so that lines and strokes keep their width."""
-    return float(np.median(side_px(geometry.aligned.quads)))
+    inside = resized(mask, MEMBRANE_PX)
+    border = (inside * (1 - inside)).clip(0)
+    difference = resized(surroundings, MEMBRANE_PX) - resized(face, MEMBRANE_PX)
+    offset = np.zeros_like(difference) + (border * difference).sum((0, 1)) / (border.sum() + 1e-6)
+    for sigma, floor in (MEMBRANE_SIGMA, 1e-4), (1.5, 1e-2):  # the second pass only reaches the border's vicinity
+        offset += blur(border * (difference - offset), sigma) / (blur(border, sigma)[..., None] + floor)
+    return offset

@@ -1,0 +1,1 @@
+"""Learning a style from example portraits, and the file that stores it."""

@@ -1,0 +1,43 @@
+"""Choose the frame filter that gives photos the texture and the saturation of a style's examples."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, resized
+from tempcons.compositing.styles.frame_filter import BLACK_LEVEL, CROP_PX, apply_filter, luma
+from tempcons.settings.frame_filter import PENCIL, FrameFilter
+from tempcons.styles.portrait import Portrait
+
+SIZE = 256  # px; many examples are no sharper
+CANDIDATES = *(FrameFilter(smoothing) for smoothing in (0.0, 0.06, 0.12, 0.2)), FrameFilter(smoothing=0.2, lines=0.8)
+FACE = slice(SIZE * 3 // 10, SIZE * 17 // 20), slice(SIZE * 3 // 10, SIZE * 7 // 10)  # of an aligned portrait
+MAX_SATURATION = 1.15  # more would change a person's skin tone
+PAPER_SATURATION, PAPER_BRIGHTNESS = 0.3, 0.65  # examples that are less colourful and brighter are drawings on paper
+
+
+def fit_frame_filter(examples: Iterable[Portrait], photos: Sequence[Portrait]) -> FrameFilter:
+    """Return the filter whose results on photos have statistics closest to those of the examples."""
+    saturation = float(np.median([_saturation(p) for p in examples]) / np.median([_saturation(p) for p in photos]))
+    if saturation < PAPER_SATURATION and np.median([np.median(luma(p.image)) for p in examples]) > PAPER_BRIGHTNESS:
+        return PENCIL
+    wanted = np.mean([_contrasts(resized(example.image, SIZE)) for example in examples], axis=0)
+    images = [resized(photo.image, SIZE) for photo in photos]
+
+    def distance(candidate: FrameFilter) -> float:
+        reached = np.mean([_contrasts(apply_filter(image, candidate, SIZE / CROP_PX)) for image in images], axis=0)
+        return float(np.var(reached - wanted))  # the overall contrast is a matter of light
+
+    return replace(min(CANDIDATES, key=distance), saturation=round(min(saturation, MAX_SATURATION), 2))
+
+
+def _saturation(portrait: Portrait) -> float:
+    face = resized(portrait.image, SIZE)[FACE]
+    return float(np.median((np.ptp(face, axis=2) + 1e-3) / (face.max(2) + BLACK_LEVEL)))
+
+
+def _contrasts(image: np.ndarray) -> np.ndarray:
+    """Return log quantiles of the fine contrast: the low ones measure texture, the high ones edges and lines."""
+    brightness = np.log(luma(image) + BLACK_LEVEL)
+    return np.log(np.quantile(abs(brightness - blur(brightness, 1.0))[FACE], (0.1, 0.3, 0.5, 0.95)) + 1e-3)

@@ -1,0 +1,142 @@
+"""Fine-tune a generator until it renders generated people as their targets in a style."""
+
+from typing import Any
+
+import numpy as np
+import torch
+import torch.nn.functional as F
+from kornia.filters import gaussian_blur2d
+from pytorch_lightning.utilities.types import OptimizerLRScheduler
+from torch import Tensor, nn
+
+from tempcons.compositing.close_up import STYLE_DETAIL_SIGMA
+from tempcons.compositing.image_ops import resized
+from tempcons.compositing.styles.frame_filter import CROP_PX
+from tempcons.faces import mesh
+from tempcons.frames import to_images
+from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.perceptual import FeatureDistance
+from tempcons.styles.generated import NoisyGenerator, has_two_outputs
+from tempcons.styles.portrait import Portrait, PortraitFolder
+from tempcons.training.module import PartialCheckpointModule, scheduled
+from tempcons.training.muon import Muon, is_kernel
+
+FIRST_LAYER = 3  # of 16 px, which can still add ears; training earlier layers loses the person's lips and likeness
+# Learning rates relative to the mean magnitude of each tensor, which varies a hundredfold: Adam's and Muon's.
+RATE, KERNEL_RATE, MOMENTUM = 4e-3, 8e-3, 0.9
+WINDOW, DETAIL_WINDOW = (0.5, 0.94), (0.25, 0.25)  # height and width that a step renders, as fractions of the side
+WINDOW_SPREAD = 0.12  # standard deviation of its distance from the nose, in the same unit
+DETAIL_EVERY = 2  # steps
+FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.INNER_LIPS
+LAMBDA_L1, LAMBDA_DETAIL, FEATURE_WEIGHT = 1.5, 4.0, 4.0  # relative to LPIPS; extra weight of eyes and lips
+
+
+def trained_weights(generator: FaceGenerator) -> dict[str, nn.Parameter]:
+    """Return the kernels and biases from ``FIRST_LAYER`` on. How the codes modulate them stays."""
+    frozen = {id(p) for layer in generator.convolutions()[:FIRST_LAYER] for p in layer.parameters()}
+    return {
+        name: parameter
+        for name, parameter in generator.named_parameters()
+        if id(parameter) not in frozen and not any(part in name for part in ("style.", "input.", "modulation", "noise"))
+    }
+
+
+class StyleTraining(PartialCheckpointModule):
+    """Minimises LPIPS and L1 between a window of one person's image and of their target, per step.
+
+    The data depend only on the seed and the step, so a resumed run sees the same. As the window lies anywhere, the
+    stride of the perceptual network prints no grid into the skin.
+
+    Args:
+        generator: a copy of it is trained.
+        codes: (N, L, D) of the generated people.
+        targets: the same people in the style.
+    """
+
+    trained = ("weights",)
+
+    def __init__(
+        self,
+        generator: FaceGenerator,
+        codes: Tensor,
+        targets: PortraitFolder,
+        lpips: FeatureDistance,
+        steps: int,
+        seed: int = 0,
+    ) -> None:
+        super().__init__()
+        self.generator, self.lpips = NoisyGenerator(generator), lpips
+        self.codes, self.targets, self.steps, self.seed = codes, targets, steps, seed
+        weights = trained_weights(self.generator.network)
+        self.base = {name: weight.clone() for name, weight in weights.items()}
+        self.weights = nn.ParameterList(weights.values()).requires_grad_(True)
+
+    def training_step(self, batch: Any, batch_idx: int) -> Tensor:
+        random, person = np.random.default_rng([self.seed, self.global_step]), self.global_step % len(self.codes)
+        network, code, portrait = self.generator.network, self.codes[[person]].to(self.device), self.targets[person]
+        self.generator.select(person)
+        places = portrait.points[:, :2] / CROP_PX
+        centre = random.normal(places[mesh.NOSE_TIP] - [0, 0.04], WINDOW_SPREAD)
+        image, target, weight = self.render_pair(code, portrait, centre, WINDOW, network.size)
+        loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
+        loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
+        self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
+        if has_two_outputs(network) and random.integers(DETAIL_EVERY) == 0:
+            centre = random.normal(random.choice(places), WINDOW_SPREAD / 2)
+            image, target, weight = self.render_pair(code, portrait, centre, DETAIL_WINDOW, CROP_PX)
+            error = image - target
+            detail = error - gaussian_blur2d(error, 11, (STYLE_DETAIL_SIGMA, STYLE_DETAIL_SIGMA))
+            loss = loss + (weight * (LAMBDA_DETAIL * detail.abs() + 0.3 * error.abs())).mean() / 2
+        return loss
+
+    def render_pair(
+        self, code: Tensor, portrait: Portrait, centre: np.ndarray, extent: tuple[float, float], size: int
+    ) -> tuple[Tensor, Tensor, Tensor]:
+        """Return a window (1, 3, h, w) of the image at ``size`` px, the same of its target, and its pixels' weights."""
+        network = self.generator.network
+        if isinstance(network, MobileStyleGAN) and has_two_outputs(network):
+            rows, columns = _window(centre, extent, size)
+            image = network.render_window(code, rows, columns, size)
+        else:  # this network renders the whole image anyway
+            size = CROP_PX
+            rows, columns = _window(centre, (0.97, 0.97), size)
+            image = F.interpolate(network.synthesis(code), size, mode="area")[..., rows, columns]
+        target = F.avg_pool2d(to_images(portrait.pixels[None]), CROP_PX // size)[..., rows, columns]
+        return image, target.to(image), _pixel_weights(portrait, size)[rows, columns].to(image)
+
+    def configure_optimizers(self) -> OptimizerLRScheduler:
+        groups = []
+        for weight, base in zip(self.weights, self.base.values(), strict=True):
+            rate, extra = (KERNEL_RATE, {"momentum": MOMENTUM}) if is_kernel(weight) else (RATE, {})
+            groups.append({"params": [weight], "lr": rate * base.abs().mean().item(), **extra})
+        return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+
+    def add_differences(self, differences: dict[str, Tensor]) -> None:
+        """Add the result of an earlier training to the weights."""
+        for name, weight in zip(self.base, self.weights, strict=True):
+            weight.data += differences.get(name, 0)
+
+    def differences(self) -> dict[str, Tensor]:
+        """Return the trained weights minus the generator's own."""
+        pairs = zip(self.base.items(), self.weights, strict=True)
+        return {name: weight.detach().cpu() - base for (name, base), weight in pairs}
+
+
+def _window(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:
+    """Return rows and columns around a point (x, y), reflected into the image. Both are fractions of its side."""
+    sides = np.rint(size * np.array(extent))
+    room = size - sides
+    top, left = (room - abs(room - (size * centre[::-1] - sides / 2) % (2 * room))).astype(int).tolist()
+    return slice(top, top + int(sides[0])), slice(left, left + int(sides[1]))
+
+
+def _pixel_weights(portrait: Portrait, size: int) -> Tensor:
+    """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
+    added = 0 if portrait.added is None else torch.from_numpy(resized(portrait.added, size)[..., 0])
+    weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size
+    for contour in FEATURES:
+        x, y = portrait.points[contour, :2].mean(0) / CROP_PX
+        down, across = (-(((axis - y) / 0.04) ** 2)).exp(), (-(((axis - x) / 0.07) ** 2)).exp()
+        weights += FEATURE_WEIGHT * torch.outer(down, across)
+    return weights

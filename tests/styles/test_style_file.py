@@ -1,0 +1,71 @@
+"""Style files: what is written comes back, edit.file takes it, and other files get a clear error."""
+
+import pytest
+import torch
+from composed import parsed
+from small_family import one_edit, small_family
+
+from tempcons.editing.load import load_edit
+from tempcons.errors import ConfigError, TempconsError, WeightsError
+from tempcons.settings.cli import expand_arguments
+from tempcons.settings.frame_filter import PENCIL
+from tempcons.styles.file import KIND, read_style, save_style
+from tempcons.weights.assets import save_asset
+
+BIAS = "to_rgb1.bias"
+
+
+def test_weights_come_back_from_a_byte_each(tmp_path):
+    path = tmp_path / "mine.safetensors"
+    kernel = torch.randn(128, 256, 1, 1) * torch.logspace(-2, 1, 128).view(-1, 1, 1, 1)
+    save_style(path, {"kernel": kernel}, PENCIL, "mobile")
+    style = read_style(path, "mobile")
+    assert style.frame_filter == PENCIL and path.stat().st_size < 1.1 * kernel.numel()
+    assert ((style.differences["kernel"] - kernel).std(1) < 0.015 * kernel.std(1)).all()
+
+
+@pytest.mark.parametrize(
+    ("kind", "weights"), [("generator", "nada_sketch"), ("checkpoint", "nada-sketch"), ("generator_examples", "")]
+)
+def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
+    path, family = tmp_path / "mine.safetensors", small_family()
+    save_style(path, {BIAS: torch.ones(1, 3, 1, 1)}, PENCIL, "mobile")
+    config = one_edit(kind, weights, file=str(path), strength=0.5)
+    edit = load_edit(config, family)
+    generator = edit.apply(torch.zeros(1), family.generator)[1]
+    torch.testing.assert_close(generator.state_dict()[BIAS], family.generator.state_dict()[BIAS] + 0.5)
+    assert [record["name"] for record in edit.files] == ["mine"] and edit.frame_filter == PENCIL
+    assert config.official_weights("mobile") == []
+
+
+@pytest.mark.parametrize(
+    ("kind", "header", "message"),
+    [
+        ("directions", {}, "is no style file"),
+        (KIND, {"format": 2}, "update tempcons"),
+        (KIND, {"family": "ffhq"}, "set family=ffhq"),
+        (KIND, {"frame_filter": {"sparkles": 1}}, "is damaged"),
+        (KIND, {"frame_filter": {"lines": "many"}}, "from 0 to 2"),
+    ],
+)
+def test_other_files_are_refused(tmp_path, kind, header, message):
+    save_asset(tmp_path / "x.safetensors", {BIAS: torch.ones(1)}, kind, header)
+    with pytest.raises(TempconsError, match=message):
+        read_style(tmp_path / "x.safetensors", "mobile")
+
+
+def test_a_style_of_another_generator_is_refused(tmp_path):
+    path, family = tmp_path / "mine.safetensors", small_family()
+    save_style(path, {BIAS: torch.ones(7)}, PENCIL, "mobile")
+    with pytest.raises(WeightsError, match=BIAS):
+        load_edit(one_edit("generator", file=str(path)), family).apply(torch.zeros(1), family.generator)
+
+
+def test_examples_or_a_file_must_be_given():
+    with pytest.raises(ConfigError, match=r"edit\.examples=FOLDER"):
+        parsed("edit=examples")
+
+
+def test_the_setting_of_the_former_finish_is_accepted():
+    arguments = expand_arguments(["edit=nada_elf", "edit.mobile.finish=zombie"])
+    assert parsed(*arguments).edit == parsed("edit=nada_elf").edit
