@@ -21,7 +21,7 @@ from tempcons.training.run_log import CURVES_FILE
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
 # Kinds of edits that are out-of-domain, repeated from tempcons.editing.config.KINDS to avoid importing torch.
-OUT_OF_DOMAIN_KINDS = {"generator", "generator_text", "checkpoint"}
+OUT_OF_DOMAIN_KINDS = {"generator", "generator_examples", "generator_text", "checkpoint"}
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 
