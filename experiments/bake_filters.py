@@ -17,13 +17,14 @@ import torch
 
 from experiments.generated_faces import LICENCE
 from experiments.generated_views import People, View
-from tempcons.compositing.accessory import Glasses
-from tempcons.compositing.displacement import Displacement, fit_displacement
-from tempcons.compositing.glasses_model import LensShape
 from tempcons.compositing.image_ops import blur, disc, gray, ramp
-from tempcons.compositing.smooth_skin import ABOVE_BEARD, BROWS, LIDS
-from tempcons.compositing.surface import CHART, Surface, chart_points
-from tempcons.faces import mesh, parsing
+from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.layers.displacement import Displacement, fit_displacement
+from tempcons.compositing.layers.glasses_model import LensShape
+from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, LIDS
+from tempcons.compositing.layers.surface import CHART, Surface, chart_points
+from tempcons.faces import mesh
+from tempcons.faces.masks import parsing
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
 from tempcons.filters.file import SUFFIX, save_filter

@@ -17,7 +17,7 @@ from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.editing.load import add_difference
-from tempcons.faces import detection
+from tempcons.faces.tracking import detection
 from tempcons.family import Family, load_family
 from tempcons.preflight import prepare_run
 from tempcons.settings.frame_filter import PENCIL

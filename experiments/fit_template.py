@@ -17,11 +17,11 @@ from scipy.spatial import Delaunay
 from scipy.spatial.distance import cdist
 
 from tempcons.faces import mesh
-from tempcons.faces.detection import detect
-from tempcons.faces.head_tracking import find_mesh
 from tempcons.faces.pose import fit_pose
 from tempcons.faces.raster import signed_areas
 from tempcons.faces.template import append_rings
+from tempcons.faces.tracking.detection import detect
+from tempcons.faces.tracking.head_tracking import find_mesh
 from tempcons.frames import evenly_spaced
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip

@@ -10,13 +10,13 @@ from torch import Tensor
 
 from experiments.generated_faces import load_base
 from tempcons.compositing.image_ops import blur, resized
-from tempcons.compositing.surface import CHART, DARK, chart_points, visible_skin
+from tempcons.compositing.layers.surface import CHART, DARK, chart_points, visible_skin
 from tempcons.faces.crop import source_to_crop
-from tempcons.faces.head_tracking import find_mesh
-from tempcons.faces.mesh_tracking import head_crop, head_quad, map_mesh
-from tempcons.faces.parsing import MASK_PX, Masks, load_parser, parse
+from tempcons.faces.masks.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
+from tempcons.faces.tracking.head_tracking import find_mesh
+from tempcons.faces.tracking.mesh_tracking import head_crop, head_quad, map_mesh
 from tempcons.networks.linear_probes import LinearProbes
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights.assets import load_asset

@@ -24,10 +24,10 @@ from tempcons.compositing.image_ops import disc
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.crop import crop_to_source
-from tempcons.faces.mesh_tracking import CROP_PX
+from tempcons.faces.masks.wide_crop import WideCrop
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.wide_crop import WideCrop
+from tempcons.faces.tracking.mesh_tracking import CROP_PX
 from tempcons.family import load_family
 from tempcons.frames import to_images
 from tempcons.networks.clip import TextImageModel

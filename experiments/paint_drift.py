@@ -15,11 +15,11 @@ import cv2
 import numpy as np
 
 from tempcons.commands.apply import split_settings
-from tempcons.compositing.paint import Paint
+from tempcons.compositing.layers.paint import Paint
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
-from tempcons.faces.head_tracking import HeadImage
-from tempcons.faces.mesh_tracking import CROP_PX, head_quad
+from tempcons.faces.tracking.head_tracking import HeadImage
+from tempcons.faces.tracking.mesh_tracking import CROP_PX, head_quad
 from tempcons.filters.settings import parse_settings
 from tempcons.painting.bake import bake_paint
 from tempcons.painting.canvas import best_frames
@@ -44,7 +44,7 @@ def bake_dots(frame: np.ndarray, head: Head) -> Paint:
 def find_dots(paint: Paint, size: tuple[int, int], head: Head) -> np.ndarray:
     """Return the positions (5, 2) in px of the rendered dots; NaN where a dot is occluded."""
     canvas = RgbBuffer(np.full((*size, 3), 255, np.uint8))
-    paint.paint(head, canvas)
+    paint.render(head, canvas)
     rows, columns = np.nonzero(canvas.pixels[..., 0] < 255)
     pixels, opacity = np.column_stack([columns, rows]), 1 - canvas.pixels[rows, columns, 0] / 255
     nearest = np.linalg.norm(pixels[:, None] - head.points[DOT_POINTS, :2], axis=2).argmin(1)

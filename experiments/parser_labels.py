@@ -14,10 +14,10 @@ from scipy.special import expit
 
 from experiments.judge import in_batches, read_faces
 from tempcons.compositing.image_ops import blur, disc, is_monochrome, ramp
-from tempcons.compositing.scalp import SKULL
+from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features
-from tempcons.faces.open_parser import PERSON_SIZE, PERSON_WEIGHTS
+from tempcons.faces.masks.open_parser import PERSON_SIZE, PERSON_WEIGHTS
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.family import load_own_encoder

@@ -19,7 +19,7 @@ SHIFT = 4  # bits of sub-pixel precision in OpenCV's drawing
 CHEEKS = [50, 280, 151]  # mesh points on plain skin
 NEAR_FACE = np.ones((17, 17), np.uint8)  # farther from the face, an object can't be told from the background
 
-WIDE_ZOOMS = 0.55, 0.7  # of the portrait in a wide crop (:mod:`tempcons.faces.wide_crop`)
+WIDE_ZOOMS = 0.55, 0.7  # of the portrait in a wide crop (:mod:`tempcons.faces.masks.wide_crop`)
 FACE, HAIR, OCCLUDER, GLASSES, SKIN, HEADWEAR, BACKGROUND = range(len(CLASSES))
 
 

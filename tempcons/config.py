@@ -12,9 +12,9 @@ from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
-from tempcons.faces.detection import WEIGHTS as FACE_DETECTOR
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
+from tempcons.faces.tracking.detection import WEIGHTS as FACE_DETECTOR
 from tempcons.inversion.settings import InversionConfig
 from tempcons.planning.unused_settings import warn_of_edit_with_people
 from tempcons.settings.cli import CONF

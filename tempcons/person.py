@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 import numpy as np
 
+from tempcons.compositing.baking.build import LayerSource, RunLayer, make_layer
+from tempcons.compositing.baking.retouch import make_retouch_layer
 from tempcons.compositing.composite import composite
-from tempcons.compositing.layers import Layer, LayerSource, make_layer
-from tempcons.compositing.retouch import make_retouch_layer
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
@@ -68,7 +68,7 @@ class EditedPerson(NamedTuple):
     """The result of :func:`edit_person`."""
 
     clip: Clip
-    layers: list[Layer]  # from the bottom to the top
+    layers: list[RunLayer]  # from the bottom to the top
     keyframes: Rendered | None  # of the lowest layer that the user asked for; None if all are retouches
     sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
 
@@ -108,7 +108,7 @@ def edit_person(
     Args:
         render: renders the keyframes of a layer.
         background: the person's clip or a part of it, which may already show the edits of other people.
-        quick: see :func:`~tempcons.compositing.layers.make_layer`.
+        quick: see :func:`~tempcons.compositing.baking.build.make_layer`.
         memory: if given, layers are stored here instead of in the cache.
 
     Raises:
@@ -126,7 +126,7 @@ def edit_person(
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick, memory))
         sources.append(source)
-        keyframes += [] if planned.spec.makes_room else [rendered]
+        keyframes += [] if planned.spec.precedes_new_glasses else [rendered]
     main = keyframes[0] if keyframes else None
     return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main, sources)
 

@@ -2,7 +2,7 @@
 name: surprised
 description: wide eyes and an open mouth
 layer: replacement  # it opens a closed mouth, whose inside the source lacks
-spares: upper_face  # brows and lids move on the mesh, and stay the person's own
+protected_region: upper_face  # brows and lids move on the mesh, and stay the person's own
 retouch: [{kind: surprised}]
 mobile: {kind: direction, weights: surprised, strength: 0.8}
 ffhq: {kind: mapper, weights: styleclip-surprised, strength: 0.1}

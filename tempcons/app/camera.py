@@ -20,11 +20,12 @@ from tempcons.app.painter import Painter, Weighted, decode_jpeg, encode_jpeg, po
 from tempcons.app.transfers import download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
-from tempcons.faces import detection, mesh
-from tempcons.faces.following import Follower
+from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.faces.head_tracking import trained_parser
-from tempcons.faces.selection import PersonChoice
+from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.tracking import detection
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import Tracker
 from tempcons.painting.canvas import frontal_cost
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
@@ -47,7 +48,7 @@ class LiveEditor:
         self.candidates: list[tuple[float, Head, RgbBuffer]] = []
         self.notes: dict[str, list[str]] = {}
         self._arrived, self._painter = deque[RgbBuffer](), Painter()
-        self._tracked = Follower(PersonChoice("all"), trained_parser, FPS, lag=0)(iter(self._arrived.popleft, None))
+        self._tracked = Tracker(PersonChoice("all"), trained_parser, FPS, lag=0)(iter(self._arrived.popleft, None))
 
     def edit(self, image: str, filters: Sequence[Weighted]) -> bytes:
         """Edit a JPEG in a data URL, and return a JPEG."""

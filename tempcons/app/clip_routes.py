@@ -23,8 +23,8 @@ from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.faces.following import LAG
-from tempcons.faces.selection import PersonChoice
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import LAG
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import ApplySettings
 from tempcons.painting.canvas import encode_frame, frame_id_in

@@ -12,7 +12,7 @@ import torch
 from torch import Tensor
 
 from tempcons.cache import Cache, make_key
-from tempcons.compositing.keyframes import select_keyframes
+from tempcons.compositing.baking.keyframes import select_keyframes
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config, build_dataclass
 from tempcons.context import Context

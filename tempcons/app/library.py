@@ -6,7 +6,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from tempcons.app.tiles import OWN, Tile, list_tiles
-from tempcons.compositing.accessory import Glasses
+from tempcons.compositing.layers.accessory import Glasses
 from tempcons.errors import ConfigError
 from tempcons.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
 from tempcons.filters.filter import Filter

@@ -8,12 +8,13 @@ import numpy as np
 
 from tempcons.app.tracking import PreviewFrames, face_box
 from tempcons.errors import ConfigError, NoFaceError
-from tempcons.faces import detection, mesh
-from tempcons.faces.following import Follower
-from tempcons.faces.head_tracking import trained_parser
-from tempcons.faces.selection import MIN_RIVAL_SIZE, PersonChoice
-from tempcons.faces.stillness import deformations, without_portraits
+from tempcons.faces import mesh
+from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.track import Detection, choose
+from tempcons.faces.tracking import detection
+from tempcons.faces.tracking.selection import MIN_RIVAL_SIZE, PersonChoice
+from tempcons.faces.tracking.stillness import deformations, without_portraits
+from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.settings import ApplySettings
 from tempcons.frames import evenly_spaced
 from tempcons.video.buffer import RgbBuffer
@@ -75,7 +76,7 @@ def _find_faces(frames: PreviewFrames, index: int) -> tuple[list[Detection], lis
     Returns:
         All of them, and those that aren't portraits on the wall.
     """
-    [(_, heads)] = Follower(PersonChoice("all"), trained_parser, frames.clip.fps)([RgbBuffer(frames.take(index))])
+    [(_, heads)] = Tracker(PersonChoice("all"), trained_parser, frames.clip.fps)([RgbBuffer(frames.take(index))])
     faces = [Detection(face_box(head) / frames.scale, 1.0, head.points[:, :2] / frames.scale) for head, _ in heads]
     alive = faces = sorted(faces, key=lambda face: float(face.box[0]))
     if len(faces) > 1:

@@ -8,9 +8,9 @@ import cv2
 import numpy as np
 
 from tempcons.app.notes import forward_warnings
-from tempcons.compositing.accessory import Glasses
-from tempcons.compositing.lipstick import Lipstick
-from tempcons.compositing.surface import Surface
+from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.layers.lipstick import Lipstick
+from tempcons.compositing.layers.surface import Surface
 from tempcons.errors import ConfigError
 from tempcons.faces.head import Head
 from tempcons.filters.file import MAX_LAYERS
@@ -69,7 +69,7 @@ class Painter:
             return {}
         fits = [self._fit(weighted, track, first_seen) for weighted in filters]
         for layer in stack([fitted for fitted, _ in fits]).layers:
-            layer.paint(head, frame, amount)
+            layer.render(head, frame, amount)
         return {weighted.tile: notes for weighted, (_, notes) in zip(filters, fits, strict=True) if notes}
 
     def _fit(

@@ -39,7 +39,7 @@ class Slider:
     minus_title: str
     low: float
     high: float
-    is_look: bool  # whether it is a style
+    is_style: bool  # whether it is a style
 
 
 def sliders(family: str) -> list[Slider]:

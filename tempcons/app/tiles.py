@@ -66,7 +66,7 @@ def list_tiles(family: str) -> list[Tile]:
             if (known := tiles.get(ALIASES.get(name, name))) is not None:
                 tiles[known.name] = replace(known, has_run=known.group != "glasses")  # a run would fit another pair
             else:
-                tiles[name] = _generator_tile(name, slider.is_look)
+                tiles[name] = _generator_tile(name, slider.is_style)
     return list(tiles.values())
 
 

@@ -14,11 +14,11 @@ import cv2
 import numpy as np
 
 from tempcons.app.painter import decode_jpeg, encode_jpeg
-from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
-from tempcons.faces.head_tracking import trained_parser
-from tempcons.faces.selection import PersonChoice
+from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import Tracker
 from tempcons.results import Clip
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
@@ -112,7 +112,7 @@ class PersonTracker:
         return self._tracked[index]
 
     def _track_from(self, start: int) -> Iterator[None]:
-        follower = Follower(self._choice_at(start), trained_parser, self._frames.clip.fps)
+        follower = Tracker(self._choice_at(start), trained_parser, self._frames.clip.fps)
         starts: dict[int, tuple[int, HeadSequence]] = {}
         for index, (_, heads) in enumerate(follower(map(RgbBuffer, self._frames.stream(start))), start):
             tracked = None

@@ -7,13 +7,13 @@ from functools import partial
 import numpy as np
 
 from tempcons.cache import make_key
-from tempcons.compositing.layers import Layer, Painter
+from tempcons.compositing.baking.build import Painter, RunLayer
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.results import Clip, Span
 from tempcons.runtime.threads import in_threads
 
 
-def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[Layer], span: Span) -> Clip:
+def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[RunLayer], span: Span) -> Clip:
     """Return the clip with the layers applied, the first at the bottom. Frames are painted lazily, as they are read.
 
     Args:

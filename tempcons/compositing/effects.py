@@ -2,21 +2,21 @@
 
 from collections.abc import Callable
 
-from tempcons.compositing.effect_surface import effect_surface
-from tempcons.compositing.eye_colour import EyeColour
-from tempcons.compositing.eyelids import ClosedEyes
-from tempcons.compositing.hair_colour import HairColour
-from tempcons.compositing.lipstick import Lipstick
-from tempcons.compositing.mesh_layer import MeshLayer
-from tempcons.compositing.scalp import ScalpBackground
-from tempcons.compositing.smooth_skin import SmoothSkin
-from tempcons.compositing.tan import Tan
-from tempcons.compositing.wrinkles import WrinkleRemoval
+from tempcons.compositing.baking.effect_surface import effect_surface
+from tempcons.compositing.layer import Layer
+from tempcons.compositing.layers.eye_colour import EyeColour
+from tempcons.compositing.layers.eyelids import ClosedEyes
+from tempcons.compositing.layers.hair_colour import HairColour
+from tempcons.compositing.layers.lipstick import Lipstick
+from tempcons.compositing.layers.scalp import ScalpBackground
+from tempcons.compositing.layers.smooth_skin import SmoothSkin
+from tempcons.compositing.layers.tan import Tan
+from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import Effect, EffectLayer
 from tempcons.settings.retouch import Retouch
 
-LAYERS: dict[EffectLayer, Callable[[Effect], MeshLayer]] = {
+LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
     "surface": effect_surface,
     "skin_tone": lambda effect: Tan(absorption=effect.absorption),
     "hair": lambda effect: HairColour(parse_colour(effect.colour, "hair")),
@@ -30,6 +30,6 @@ LAYERS: dict[EffectLayer, Callable[[Effect], MeshLayer]] = {
 }
 
 
-def mesh_layer_for(retouch: Retouch) -> MeshLayer:
+def mesh_layer_for(retouch: Retouch) -> Layer:
     """Return the layer of a retouch, before it is fitted to a person. Raises ConfigError for an invalid effect."""
     return LAYERS[retouch.effect.layer](retouch.effect).scaled(retouch.strength)

@@ -38,7 +38,7 @@ class TuningConfig:
 class StitchConfig:
     """Settings for compositing the edited face back into the frame."""
 
-    detail: bool  # in-domain edits keep the source's detail (:mod:`tempcons.compositing.detail`)
+    detail: bool  # in-domain edits keep the source's detail (:mod:`tempcons.compositing.replacement.detail`)
     recolour: bool  # styles (out-of-domain edits) also apply their colours to the rest of the frame
     # Blending for styles, and for any edit without ``detail``. "feather" fades out over a soft border; "poisson" keeps
     # the edit's gradients and matches the source's colours at the border.
@@ -73,8 +73,8 @@ class LayerSpec:
     # Only for a replacement:
     part: Literal["eyes", "face", "head"] = "face"  # the part of the head that it changes
     # What stays the source's, within that part.
-    spares: Literal["face", "face_and_ears", "upper_face", "skin_tone"] | None = None
-    spares_eyes: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
+    protected_region: Literal["face", "face_and_ears", "upper_face", "skin_tone"] | None = None
+    leaves_eyes_unchanged: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
-    makes_room: bool = False  # clears the way for new glasses, so it applies only in scenes where some are worn
+    precedes_new_glasses: bool = False  # it applies only in scenes where glasses are worn
     strength: float = 1.0  # of a style's frame filter

@@ -6,7 +6,7 @@ from functools import lru_cache, partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.smoothing import estimate_motion, warp_image
+from tempcons.compositing.replacement.smoothing import estimate_motion, warp_image
 from tempcons.consistency.along_flow import CHANGE_THRESHOLD
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair

@@ -12,7 +12,7 @@ import numpy as np
 from scipy.ndimage import gaussian_filter1d, median_filter
 from scipy.signal import savgol_filter
 
-from tempcons.compositing.smoothing import DIS, warp_image
+from tempcons.compositing.replacement.smoothing import DIS, warp_image
 from tempcons.deflicker.pair import Pair, normalise_contrast, resized
 from tempcons.deflicker.signatures import crop_small, split_at
 from tempcons.video.bars import Area

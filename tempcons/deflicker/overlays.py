@@ -12,7 +12,7 @@ import numpy as np
 from scipy.ndimage import binary_fill_holes
 
 from tempcons.compositing.image_ops import disc, gray
-from tempcons.compositing.smoothing import DIS, channel_max, warp_image
+from tempcons.compositing.replacement.smoothing import DIS, channel_max, warp_image
 from tempcons.deflicker.pair import Pair, resized
 from tempcons.metrics.evaluate import reduced_size
 

@@ -12,6 +12,7 @@ import yaml
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.results import Domain, Part, Span
 from tempcons.settings.cli import CONF
+from tempcons.settings.old_names import without_gone
 from tempcons.settings.prompts import check_length
 from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
@@ -44,7 +45,7 @@ class EditSource:
     strength: float = 1.0  # default scale of the change
     # The part that it changes: the band around the "eyes" (glasses), the "face", or the "head" with its hair.
     part: Part = "face"
-    own_lips: bool = False  # makes it a surface edit if its file sets no ``layer``
+    is_surface: bool = False  # makes it a surface edit if its file sets no ``layer``
     # Text-driven training changes only the layers from this W+ row on; earlier rows define the person's shape.
     first_layer: int = 0
 
@@ -105,7 +106,7 @@ class EditConfig:
     tinted: bool = False  # force dark lenses, since the generator's can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     check_result: bool = False  # test on one frame whether ``target`` shows, and adapt the strength
-    spares: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is
+    protected_region: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is
     retouch: list[Retouch] = field(default_factory=list)  # added to the generator's edit, at a positive strength
     span: Span = field(default_factory=Span)  # when the edit is visible in the video; a stack has one span
 
@@ -235,5 +236,5 @@ def _parse_stack_item(item: str, shared: dict[str, Any]) -> list[dict[str, Any]]
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
-        parts.append({**values, "strength": request.strength * factor})
+        parts.append({**without_gone(values, "edit."), "strength": request.strength * factor})
     return parts

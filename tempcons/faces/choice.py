@@ -13,9 +13,9 @@ from tempcons.errors import FaceChoiceError, NoFaceError
 from tempcons.faces.landmarks import MtcnnDetector, detect_faces
 from tempcons.faces.people import FaceEmbedder, check_unambiguous, group_by_identity
 from tempcons.faces.settings import AlignConfig
-from tempcons.faces.stillness import LEFT_OUT, deformations, without_portraits
 from tempcons.faces.swaps import FaceThumbnails, find_swaps
 from tempcons.faces.track import Detection, Track, choose, format_box, link, prominence
+from tempcons.faces.tracking.stillness import LEFT_OUT, deformations, without_portraits
 from tempcons.family import Family
 from tempcons.results import Clip
 from tempcons.runtime.progress import track

@@ -14,13 +14,15 @@ from safetensors.numpy import load_file, save
 
 from tempcons.cache import Cache
 from tempcons.errors import id_ranges
-from tempcons.faces import attributes, mesh, parsing
+from tempcons.faces import attributes, mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
-from tempcons.faces.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh, trained_parser
-from tempcons.faces.mesh_tracking import map_mesh
-from tempcons.faces.parsing import MASK_PX
+from tempcons.faces.masks import parsing
+from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh
+from tempcons.faces.tracking.mesh_tracking import map_mesh
 from tempcons.frames import Positions
 from tempcons.results import Aligned, Clip, subset_key
 from tempcons.runtime.progress import track

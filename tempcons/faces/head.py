@@ -2,15 +2,16 @@
 
 from dataclasses import dataclass
 from functools import cached_property
+from typing import NamedTuple
 
 import numpy as np
 
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.masks.parsing import MASK_PX, Masks
 from tempcons.faces.mesh import OUTER_LIPS
-from tempcons.faces.mesh_tracking import map_mesh
-from tempcons.faces.parsing import MASK_PX, Masks
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.mesh_tracking import map_mesh
 
 MIN_VISIBLE_LIPS = 0.1
 
@@ -25,6 +26,7 @@ class Head:
     quad: np.ndarray  # (4, 2) corners of the head crop, which the masks cover
     light: np.ndarray  # (3,) mean colour of the visible face, above 0
     masks: Masks
+    frame_id: int = 0  # set by the renderer, for layers that belong to one clip
 
     @cached_property
     def pose(self) -> Pose:
@@ -41,3 +43,10 @@ class Head:
         """Whether something hides nearly all of the lips."""
         x, y = self.in_masks[OUTER_LIPS, :2].astype(int).clip(0, MASK_PX - 1).T
         return bool(self.masks.face[y, x].mean() < MIN_VISIBLE_LIPS)
+
+
+class TrackedHead(NamedTuple):
+    """A head in one frame."""
+
+    head: Head
+    track: int  # track id; it changes at a cut, and when the face is lost

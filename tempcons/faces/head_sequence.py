@@ -10,10 +10,10 @@ import numpy as np
 
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import Head
-from tempcons.faces.mesh_tracking import map_mesh
-from tempcons.faces.parsing import MASK_PX, Masks
+from tempcons.faces.masks.parsing import MASK_PX, Masks
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.mesh_tracking import map_mesh
 from tempcons.frames import Positions
 
 

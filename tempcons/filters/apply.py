@@ -7,12 +7,16 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.compositing.accessory import Glasses
+from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.renderer import Renderer
 from tempcons.errors import NoFaceError, id_ranges
-from tempcons.faces import detection, mesh, open_parser
-from tempcons.faces.following import Follower, TrackedHead
-from tempcons.faces.head_tracking import Parser, trained_parser
-from tempcons.filters.filter import Filter, Frame, paint_frames
+from tempcons.faces import mesh
+from tempcons.faces.masks import open_parser
+from tempcons.faces.masks.trained_parser import trained_parser
+from tempcons.faces.tracking import detection
+from tempcons.faces.tracking.head_tracking import Parser
+from tempcons.faces.tracking.tracker import Tracker
+from tempcons.filters.filter import Filter, Frame
 from tempcons.filters.settings import ApplySettings
 from tempcons.results import Clip
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
@@ -56,27 +60,25 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     layers = filter_.scaled(settings.strength).layers
     has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
 
-    followers: list[Follower] = []  # one for each pass
+    trackers: list[Tracker] = []  # one for each pass
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
-        followers.append(follower := Follower(settings.person, parser, clip.fps))
-
-        def tracked_frames() -> Iterator[tuple[Frame, list[TrackedHead]]]:
-            for index, (frame, heads) in enumerate(follower(prefetch(frames))):
-                has_face[index] = bool(heads)
-                has_glasses[index] = any(head.masks.shows_glasses for head, _ in heads)
-                is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
-                if index == len(has_face) - 1:  # before the last frame is written, so that an error leaves no file
-                    _check_has_face(has_face, clip, settings)
-                yield frame, heads
-
-        return paint_frames(layers, prefetch(tracked_frames()), amounts)
+        trackers.append(tracker := Tracker(settings.person, parser, clip.fps))
+        renderer = Renderer(layers)
+        for index, (frame, heads) in enumerate(prefetch(tracker(prefetch(frames)))):
+            has_face[index] = bool(heads)
+            has_glasses[index] = any(head.masks.shows_glasses for head, _ in heads)
+            is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
+            if index == len(has_face) - 1:  # before the last frame is written, so that an error leaves no file
+                _check_has_face(has_face, clip, settings)
+            renderer.render(int(clip.frame_ids[index]), frame, heads, amounts[index])
+            yield frame
 
     with opencv_in_one_thread():
         files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
     if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
-        if followers[0].selector.passed_over and settings.person.face == "auto" and not settings.person.is_named:
+        if trackers[0].selector.passed_over and settings.person.face == "auto" and not settings.person.is_named:
             log.warning("apply: they seem to show somebody else; align.face=largest edits the main face of each scene")
     if is_covered.sum() > has_face.sum() / 2:
         covered = id_ranges(clip.frame_ids[is_covered].tolist())

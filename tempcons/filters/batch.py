@@ -13,13 +13,12 @@ from pathlib import Path
 from filelock import FileLock
 
 from tempcons.cache import write_json
-from tempcons.compositing.surface import Surface
+from tempcons.compositing.stack import encode_layer
 from tempcons.errors import InputError, TempconsError, WeightsError
 from tempcons.filters.apply import apply_filter
 from tempcons.filters.filter import Filter
 from tempcons.filters.folders import list_sources
 from tempcons.filters.settings import ApplySettings
-from tempcons.filters.stored_layers import encode_layer
 from tempcons.video.images import image_paths
 from tempcons.video.output import Targets
 from tempcons.video.read import check_source
@@ -120,10 +119,6 @@ def truncate_name(text: str, length: int) -> str:
 def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:
     """Return the SHA-256 of everything that a result depends on, except its source."""
     digest = hashlib.sha256(repr((replace(settings, root=Path()), filter_.commercial_use)).encode())
-    for layer in filter_.layers:
-        if isinstance(layer, Surface):  # compressing its textures would take longer than the first frame
-            digest.update(layer.to_bytes())
-        else:
-            kind, arrays = encode_layer(layer)
-            digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
+    for kind, arrays in map(encode_layer, filter_.layers):
+        digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
     return digest.hexdigest()

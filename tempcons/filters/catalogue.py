@@ -13,8 +13,9 @@ from pathlib import Path
 import yaml
 
 from tempcons.compositing.effects import mesh_layer_for
+from tempcons.compositing.stack import in_stack_order
 from tempcons.errors import ConfigError, near_names
-from tempcons.faces import parsing
+from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
 from tempcons.settings.effects import DYES, effect_table
@@ -103,12 +104,11 @@ def _load_ready_made(name: str, colour: str | None) -> Filter:
     if colour is not None and name not in DYES:
         hint = "only lipstick, hair and eyes take a colour; a strength is set as in strength=0.5"
         raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
-    order = list(effect_table().effects)
-    if not (retouches := sorted(retouches_named(title), key=lambda retouch: order.index(retouch.kind))):
+    if not (retouches := retouches_named(title)):
         return load_filter(FOLDER / f"{name}{SUFFIX}")
     is_open = all(retouch.effect.layer in OPEN_LAYERS for retouch in retouches)
     licences = OPEN_LICENCES | ({} if is_open else {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)})
-    return Filter(title, tuple(map(mesh_layer_for, retouches)), licences, is_open)
+    return Filter(title, in_stack_order(map(mesh_layer_for, retouches)), licences, is_open)
 
 
 def _edit_files() -> dict[str, Path]:

@@ -10,9 +10,9 @@ import numpy as np
 from safetensors import SafetensorError, safe_open
 from safetensors.numpy import save
 
+from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import InputError
 from tempcons.filters.filter import Filter
-from tempcons.filters.stored_layers import decode_layer, encode_layer
 from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
 from tempcons.video.write import atomic_file
 

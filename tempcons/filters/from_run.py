@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from tempcons.compositing.layers import Layer
+from tempcons.compositing.baking.build import RunLayer
 from tempcons.filters.file import MAX_LAYERS, SUFFIX, save_filter
 from tempcons.filters.filter import Filter
 
@@ -13,7 +13,7 @@ log = logging.getLogger(__name__)
 
 
 def save_run_filter(
-    folder: Path, name: str, layers: Sequence[Layer], scene: int, weights: Iterable[Mapping[str, Any]]
+    folder: Path, name: str, layers: Sequence[RunLayer], scene: int, weights: Iterable[Mapping[str, Any]]
 ) -> dict[str, Path]:
     """Write the layers of one scene as a filter, or log why they can't be one.
 
@@ -23,7 +23,7 @@ def save_run_filter(
     Returns:
         ``{"filter": path}``, or an empty dict if no filter was written.
     """
-    edit_layers = [layer for layer in layers if not layer.makes_room]
+    edit_layers = [layer for layer in layers if not layer.precedes_new_glasses]
     baked = tuple(layer.baked(scene) for layer in edit_layers if layer.baked)
     if len(baked) < len(edit_layers):
         log.info("filter: %s can't be saved as a filter, as it needs the generator's pixels for each video", name)

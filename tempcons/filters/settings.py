@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from tempcons.errors import ConfigError, check_number, near_names
-from tempcons.faces.selection import PersonChoice
+from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.results import Span
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig

@@ -13,8 +13,8 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, source_to_crop
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.mesh_tracking import CROP_PX, head_crop, map_mesh
 from tempcons.faces.raster import silhouette
+from tempcons.faces.tracking.mesh_tracking import CROP_PX, head_crop, map_mesh
 from tempcons.networks.flow import DISFlow
 
 COLUMNS = ("flicker_1", "flicker_8", "change", "weakest", "lip_sync", "lip_motion", "shape")

@@ -6,10 +6,10 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.compositing.displacement import Displacement
 from tempcons.compositing.image_ops import blur, disc, ramp
-from tempcons.compositing.paint import Paint, estimate_white
-from tempcons.compositing.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
+from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.layers.paint import Paint, estimate_white
+from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
 from tempcons.faces.raster import Raster, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 from tempcons.painting.keyframe import Keyframe

@@ -8,9 +8,9 @@ from typing import Self
 import numpy as np
 
 from tempcons.errors import InputError
-from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
-from tempcons.faces.open_parser import OpenParser
+from tempcons.faces.masks.open_parser import OpenParser
+from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.apply import OPEN_WEIGHTS
 from tempcons.filters.batch import STEM_BYTES, truncate_name
 from tempcons.filters.settings import ApplySettings
@@ -46,9 +46,9 @@ class Footage:
         """Stream the frames in the pixel format that filters are applied in, so that the meshes are bit-identical."""
         return prefetch(editable_planes(self.clip, self.settings.render) or map(RgbBuffer, self.clip.frames.stream()))
 
-    def follower(self) -> Follower:
+    def follower(self) -> Tracker:
         """Return a new tracker. Any scene may be painted on, so it doesn't keep to the person of the first."""
-        return Follower(self.settings.person, OpenParser, self.clip.fps, each_scene=True)
+        return Tracker(self.settings.person, OpenParser, self.clip.fps, each_scene=True)
 
     def heads(self) -> Iterator[list[Head]]:
         """Yield the heads of the selected people in each frame."""

@@ -8,7 +8,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import disc
-from tempcons.compositing.surface import project_chart
+from tempcons.compositing.layers.surface import project_chart
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

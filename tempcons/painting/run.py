@@ -8,14 +8,14 @@ from pathlib import Path
 
 from filelock import FileLock
 
+from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import ConfigError, InputError
-from tempcons.faces.following import Follower
 from tempcons.faces.head import Head
-from tempcons.faces.selection import PersonChoice
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.apply import OPEN_WEIGHTS, apply_filter
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
-from tempcons.filters.stored_layers import decode_layer, encode_layer
 from tempcons.painting.bake import bake_paint
 from tempcons.painting.canvas import best_frames, frame_id_in
 from tempcons.painting.footage import Footage
@@ -99,7 +99,7 @@ def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettin
     return Baked(filter_, tuple(footage.clip.frame_ids[positions].tolist()), tuple(left_out), person)
 
 
-def _painted_person(follower: Follower, tracks: list[int]) -> PersonChoice:
+def _painted_person(follower: Tracker, tracks: list[int]) -> PersonChoice:
     """Return a choice of the people in the painted tracks, unless the user has made another choice."""
     if follower.choice.face != "auto" or follower.choice.is_named:
         return follower.choice

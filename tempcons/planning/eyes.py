@@ -21,7 +21,7 @@ MAX_PROBED_STRENGTH = 2.0  # above this strength, the effect at strength 1 is a 
 
 
 @torch.no_grad()
-def spares_eyes(part: EditConfig, family: Family) -> bool:
+def leaves_eyes_unchanged(part: EditConfig, family: Family) -> bool:
     """Return whether a single edit at its default strength hardly changes the eyes; False for trained edits."""
     if part.domain == "out" or part.training or abs(part.strength) > MAX_PROBED_STRENGTH:
         return False

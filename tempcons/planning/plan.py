@@ -2,7 +2,6 @@
 
 import logging
 from dataclasses import astuple, dataclass, field, replace
-from itertools import groupby
 from math import ceil, copysign
 from typing import Any, NamedTuple, get_args
 
@@ -13,20 +12,19 @@ from tempcons.editing.config import EDIT_CONF_DIR, EditConfig, EditSource
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
-from tempcons.planning.eyes import spares_eyes
+from tempcons.planning.eyes import leaves_eyes_unchanged
 from tempcons.results import Part
-from tempcons.settings.effects import effect_table
 from tempcons.settings.retouch import Retouch
 from tempcons.settings.text.scope import scope_of
 
 log = logging.getLogger(__name__)
 
-# What a replacement covers and spares if its prompt names only one part of the head.
+# What a replacement covers and protects if its prompt names only one part of the head.
 ONLY_PART: dict[str | None, dict[str, Any]] = {
-    "hair": {"spares": "face"},
-    "ears": {"spares": "face"},
-    "eyes": {"part": "eyes", "spares": "skin_tone"},
-    "mouth": {"part": "face", "spares": "upper_face"},
+    "hair": {"protected_region": "face"},
+    "ears": {"protected_region": "face"},
+    "eyes": {"part": "eyes", "protected_region": "skin_tone"},
+    "mouth": {"part": "face", "protected_region": "upper_face"},
 }
 MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
 
@@ -46,16 +44,16 @@ class EditProbe:
     family: Family
     _results: dict[str, bool] = field(default_factory=dict)
 
-    def spares_eyes(self, part: EditConfig) -> bool:
-        """See :func:`~tempcons.planning.eyes.spares_eyes`."""
+    def leaves_eyes_unchanged(self, part: EditConfig) -> bool:
+        """See :func:`~tempcons.planning.eyes.leaves_eyes_unchanged`."""
         rounded = replace(part, strength=copysign(ceil(abs(part.strength)), part.strength))
         if (key := repr(rounded)) not in self._results:
-            self._results[key] = spares_eyes(rounded, self.family)
+            self._results[key] = leaves_eyes_unchanged(rounded, self.family)
         return self._results[key]
 
 
 def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> list[PlannedLayer]:
-    """Plan the layers of an edit on one person, bottom to top. Compatible edits of a stack share a layer."""
+    """Plan the layers of an edit on one person. Compatible edits of a stack share a layer."""
     geometry, family = probe.geometry, probe.family.name
     if edit.domain == "out" or not stitch.detail:  # the generator's image is pasted whole, with all edits in it
         return [
@@ -72,10 +70,12 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         spec = _layer_spec(part, "replacement" if has_region else kind, family)
         if spec.kind == "replacement" and not spec.removes_glasses:
             scope = scope_of(part.target if part.layer == "auto" else "")
-            spec = replace(spec, spares=part.spares, spares_eyes=probe.spares_eyes(part))
+            spec = replace(
+                spec, protected_region=part.protected_region, leaves_eyes_unchanged=probe.leaves_eyes_unchanged(part)
+            )
             spec = replace(spec, **ONLY_PART.get(scope.only_part, {}))
             if scope.removes_hair and part.strength > 0:
-                spec = replace(spec, spares="face_and_ears")
+                spec = replace(spec, protected_region="face_and_ears")
                 layers.append(_plan_retouch(part, Retouch("scalp")))
         layers.append(PlannedLayer(part, spec))
     if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
@@ -89,18 +89,16 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     if wears_glasses and adds and not removes:
         layers.append(
             PlannedLayer(
-                _load_glasses_off(), LayerSpec("replacement", part="eyes", removes_glasses=True, makes_room=True)
+                _load_glasses_off(),
+                LayerSpec("replacement", part="eyes", removes_glasses=True, precedes_new_glasses=True),
             )
         )
 
-    def merge_key(layer: PlannedLayer) -> tuple:
-        spec = layer.spec
-        order = _layer_order().index(spec.retouch.kind if spec.retouch else spec.kind)
-        return order, not spec.removes_glasses, astuple(spec.surface), repr(spec.retouch)
-
-    merged = [
-        _merge_layers(list(compatible), edit) for _, compatible in groupby(sorted(layers, key=merge_key), merge_key)
-    ]
+    compatible: dict[tuple, list[PlannedLayer]] = {}
+    for layer in sorted(layers, key=lambda layer: (layer.spec.kind != "replacement", not layer.spec.removes_glasses)):
+        key = layer.spec.kind, layer.spec.removes_glasses, astuple(layer.spec.surface), repr(layer.spec.retouch)
+        compatible.setdefault(key, []).append(layer)
+    merged = [_merge_layers(group, edit) for group in compatible.values()]
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
@@ -113,13 +111,6 @@ def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
             log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
 
 
-def _layer_order() -> list[str]:
-    """List the kinds of layers and retouches from the bottom to the top."""
-    effects = effect_table().effects
-    under = [name for name, effect in effects.items() if effect.under_surfaces]
-    return ["replacement", *under, "surface", *(name for name in effects if name not in under), "accessory"]
-
-
 def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
     strength = min(part.strength * retouch.strength, MAX_RETOUCH_STRENGTH)
     return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
@@ -130,7 +121,7 @@ def _layer_kind(part: EditConfig, family: str) -> LayerKind:
     requested = (part.reversed_layer if part.strength < 0 else None) or part.layer
     if requested is None:
         adds_glasses = source.part == "eyes" and part.strength * source.strength > 0
-        return "accessory" if adds_glasses else "surface" if source.own_lips else "replacement"
+        return "accessory" if adds_glasses else "surface" if source.is_surface else "replacement"
     if requested != "auto":
         return requested
     return "replacement" if scope_of(part.target).needs_replacement else "surface"
@@ -151,8 +142,10 @@ def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLaye
     spec = replace(
         specs[0],
         part=max((spec.part for spec in specs), key=get_args(Part).index),
-        spares=specs[0].spares if all(spec.spares == specs[0].spares for spec in specs) else None,
-        spares_eyes=all(spec.spares_eyes for spec in specs),
+        protected_region=specs[0].protected_region
+        if all(spec.protected_region == specs[0].protected_region for spec in specs)
+        else None,
+        leaves_eyes_unchanged=all(spec.leaves_eyes_unchanged for spec in specs),
         removes_glasses=all(spec.removes_glasses for spec in specs),
     )
     return PlannedLayer(

@@ -31,7 +31,7 @@ READ_BY = {
     **{f"{family}.first_layer": ("generator_text",) for family in FAMILIES},
 }
 # Settings that only one kind of layer reads.
-LAYER_OF = {"surface": "surface", "tinted": "accessory", "spares": "replacement"}
+LAYER_OF = {"surface": "surface", "tinted": "accessory", "protected_region": "replacement"}
 LAYER_SETTINGS = ("layer", "reversed_layer", "retouch", *LAYER_OF)
 
 

@@ -16,9 +16,9 @@ from PIL import Image
 
 from tempcons import __version__
 from tempcons.metrics.evaluate import reduced_size
+from tempcons.video.display import VideoInfo
 from tempcons.video.encode import VideoSettings
 from tempcons.video.read import probe, read_pyav
-from tempcons.video.shown import VideoInfo
 from tempcons.video.write import even_size, write_video
 
 TITLES = {

@@ -91,7 +91,6 @@ class Effect:
 
     layer: EffectLayer = "surface"
     phrases: list[str] = field(default_factory=list)  # that ask for it; without any, it is only a part of edits
-    under_surfaces: bool = False  # it is painted before the generator's surfaces
     colour: str | None = None  # of a dye; None for the default shade
     absorption: Rgb = 0.0, 0.0, 0.0  # log intensities that a skin tone takes
     # Of a surface.
@@ -147,7 +146,7 @@ class EffectTable:
 
 
 def effect_table() -> EffectTable:
-    """Return the bundled table with the user's entries. The effects are in the order in which they are painted.
+    """Return the bundled table with the user's entries.
 
     Raises:
         ConfigError: the user's file is missing or invalid.
@@ -164,9 +163,8 @@ def _merged_table(own_file: str | None) -> EffectTable:
         return bundled | {name: replace(item, phrases=item.phrases or defaults[name]) for name, item in added.items()}
 
     effects = merge(table.effects, own.effects)
-    order = sorted(effects, key=lambda name: (not effects[name].under_surfaces, effects[name].displaces))
     shades = {dye: colours | own.shades.get(dye, {}) for dye, colours in table.shades.items()}
-    return EffectTable(shades, {name: effects[name] for name in order}, merge(table.combinations, own.combinations))
+    return EffectTable(shades, effects, merge(table.combinations, own.combinations))
 
 
 def _read(path: Path) -> EffectTable:

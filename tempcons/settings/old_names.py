@@ -19,10 +19,13 @@ SETTINGS = {
     r"edit\.embedded\.strength": "edit.strength",
     r"edit\.embedded\.": "edit.mobile.",
     r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no file in conf/edit defines it now
+    r"(?<!\+)edit\.spares": "++edit.spares",
     r"family\.flow\.asset": "family.flow.weights",
     "hardware": "trainer",
     r"inversion\.pivotal\.lambda_perceptual": "inversion.pivotal.lambda_lpips",
 }
+# Renamed keys, which users' YAML files may have too.
+KEYS = {"edit.spares": "protected_region", "edit.mobile.own_lips": "is_surface", "edit.ffhq.own_lips": "is_surface"}
 # Removed settings, and one removed download. They are accepted and ignored.
 GONE = re.compile(
     r"""align\.(detector|min_face_px)
@@ -64,17 +67,19 @@ MODULES = ("tempcons.schema", "tempcons.sweep.folder", "tempcons.sweep.pareto", 
 MOVED = {
     "allocator": "runtime.allocator",
     "cli": "settings.cli",
-    "compositing.arms": "compositing.glasses_model",
-    "compositing.between": "compositing.propagation",
-    "compositing.expressions": "compositing.effect_surface",
-    "compositing.full_frames": "compositing.layers",
-    "compositing.in_front": "faces.parsing",
-    "compositing.lips": "compositing.displacement",
-    "compositing.one_pair": "compositing.accessory",
-    "compositing.placement": "compositing.glasses_fit",
-    "compositing.temples": "compositing.glasses_removal",
-    "faces.detail": "compositing.detail",
-    "faces.full_frames": "compositing.layers",
+    "compositing.arms": "compositing.layers.glasses_model",
+    "compositing.between": "compositing.replacement.propagation",
+    "compositing.expressions": "compositing.baking.effect_surface",
+    "compositing.full_frames": "compositing.baking.build",
+    "compositing.in_front": "faces.masks.parsing",
+    "compositing.lips": "compositing.layers.displacement",
+    "compositing.one_pair": "compositing.layers.accessory",
+    "compositing.placement": "compositing.baking.glasses_fit",
+    "compositing.temples": "compositing.replacement.glasses_removal",
+    "faces.detail": "compositing.replacement.detail",
+    "faces.following": "faces.tracking.tracker",
+    "faces.full_frames": "compositing.baking.build",
+    "filters.stored_layers": "compositing.stack",
     "muon": "training.muon",
     "networks.readouts": "networks.linear_probes",
     "old_names": "settings.old_names",
@@ -87,17 +92,32 @@ MOVED = {
     "step_code": "cache.code_hash",
     "threads": "runtime.threads",
     "time_left": "runtime.time_left",
+    "video.shown": "video.display",
     "weights_command": "commands.weights",
 }
+# Modules that moved from a package into this folder of it.
+SUBFOLDERS = {
+    "compositing.baking": "bake close_up effect_surface glasses_fit keyframes retouch",
+    "compositing.layers": """accessory displacement eye_colour eyelids glasses_model hair_colour lipstick paint
+        scalp smooth_skin strands surface tan wrinkles""",
+    "compositing.replacement": """blinks detail glasses_removal mask morph paste propagation regions smoothing
+        stitch_tuning""",
+    "faces.masks": "covering hair hands open_parser parsing skin_model wide_crop",
+    "faces.tracking": "appearance detection frame_edge head_tracking mesh_tracking search selection stillness survey",
+}
+MOVED |= {f"{new.split('.')[0]}.{name}": f"{new}.{name}" for new, names in SUBFOLDERS.items() for name in names.split()}
 # Renamed functions and classes of the modules that released docs name, by current module. A name with dots is in
 # another module.
 RENAMED = {
-    "compositing.detail": {
+    "compositing.replacement.detail": {
         "share_kept": "detail_weight",
         "stubble_that_goes": "removed_stubble_mask",
         "without_noise": "denoise_change",
     },
-    "compositing.propagation": {"changes_over_time": "frame_differences", "frames_to_draw": "dense_keyframes"},
+    "compositing.replacement.propagation": {
+        "changes_over_time": "frame_differences",
+        "frames_to_draw": "dense_keyframes",
+    },
     "config": {"convert_value": "settings.typed.convert_value"},
     "consistency.flow_masks": {"colour_map": "colour_difference"},
     "consistency.latent_phase": {"new_mapper": "build_mapper"},
@@ -115,6 +135,7 @@ RENAMED = {
     "editing.load": {"from_bare_face": "replace_attribute"},
     "faces.crop": {"outside_share": "outside_fraction"},
     "faces.steady": {"head_path": "solve_head_path"},
+    "faces.tracking.tracker": {"Follower": "Tracker"},
     "family": {
         "hashes": "file_hashes",
         "Calibration": "weights.settings.Calibration",
@@ -204,12 +225,13 @@ def is_gone(argument: str) -> bool:
 
 
 def without_gone(settings: dict[str, Any], group: str = "") -> dict[str, Any]:
-    """Drop removed settings, which old YAML files may still contain, and name each on stderr."""
+    """Drop removed settings, which old YAML files may still contain, and name each on stderr; rename ``KEYS``."""
     kept = {}
     for name, value in settings.items():
         if is_gone(f"{group}{name}"):
             print(f"{group}{name} is ignored now", file=sys.stderr)
         else:
+            name = KEYS.get(f"{group}{name}", name)
             kept[name] = without_gone(value, f"{group}{name}.") if isinstance(value, dict) else value
     return kept
 

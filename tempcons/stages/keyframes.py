@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import numpy as np
 
-from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
-from tempcons.compositing.propagation import dense_keyframes
+from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.replacement.propagation import dense_keyframes
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
 from tempcons.consistency.curves import replay_curve

@@ -10,16 +10,16 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from tempcons.compositing.keyframes import rank_frames
-from tempcons.compositing.layers import Layer
-from tempcons.compositing.mesh_layer import MeshLayer
+from tempcons.compositing.baking.build import RunLayer
+from tempcons.compositing.baking.keyframes import rank_frames
+from tempcons.compositing.layer import Layer
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.errors import id_ranges
 from tempcons.faces.align import MIN_FRAMES, align
 from tempcons.faces.geometry import estimate_geometry
 from tempcons.faces.head import Head
-from tempcons.faces.survey import Survey, survey_clip
+from tempcons.faces.tracking.survey import Survey, survey_clip
 from tempcons.filters.filter import Frame
 from tempcons.planning.plan import EditProbe, plan_layers
 from tempcons.results import Aligned, Clip, Span
@@ -46,12 +46,12 @@ class Excerpt:
         ids = self.survey.frame_ids[sorted(index for window in self.windows.values() for index in window)]
         return self.whole.select(np.searchsorted(self.whole.frame_ids, ids))
 
-    def edit_for_whole_clip(self, layers: Sequence[Layer], aligned: Aligned, span: Span) -> Edit:
+    def edit_for_whole_clip(self, layers: Sequence[RunLayer], aligned: Aligned, span: Span) -> Edit:
         """Return a function that edits the whole clip with layers baked on the excerpt's ``aligned`` frames."""
         survey, weights = self.survey, span.weights(self.whole.timestamps_s).tolist()
         indices = {frame_id: index for index, frame_id in enumerate(survey.frame_ids.tolist())}
 
-        def layers_for(index: int, head: Head, frame: Frame) -> list[MeshLayer]:
+        def layers_for(index: int, head: Head, frame: Frame) -> list[Layer]:
             window = self.windows[int(survey.appearances[index])]
             middle = np.searchsorted(aligned.frame_ids, survey.frame_ids[window[len(window) // 2]])
             scene = next(number for number, scene in enumerate(aligned.scenes) if middle < scene.stop)
@@ -67,7 +67,7 @@ class Excerpt:
                     if survey.tracks[index] != track:
                         track, fitted = survey.tracks[index], layers_for(index, head, frame)
                     for layer in fitted:
-                        layer.paint(head, frame, weight)
+                        layer.render(head, frame, weight)
                 yield frame
 
         return edit

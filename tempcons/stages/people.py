@@ -81,7 +81,7 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
 
     def render(layer: PlannedLayer) -> Rendered:
         nonlocal has_logged
-        is_logged = not has_logged and not layer.spec.makes_room  # a run has one set of training curves
+        is_logged = not has_logged and not layer.spec.precedes_new_glasses  # a run has one set of training curves
         has_logged |= is_logged
         indices = keyframe_indices(person, layer.spec, config)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))

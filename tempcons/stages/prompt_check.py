@@ -10,14 +10,14 @@ import cv2
 import numpy as np
 import torch.nn.functional as F
 
-from tempcons.compositing.keyframes import rank_frames
+from tempcons.compositing.baking.keyframes import rank_frames
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.words import LinearTextModel, text_change
 from tempcons.errors import WeightsError
-from tempcons.faces.hair import HairCrop, hair_below_eyes
-from tempcons.faces.mesh_tracking import head_crop
+from tempcons.faces.masks.hair import HairCrop, hair_below_eyes
+from tempcons.faces.tracking.mesh_tracking import head_crop
 from tempcons.frames import to_images
 from tempcons.networks import siglip_image
 from tempcons.person import Person, Rendered, edit_person

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
 from tempcons.context import Context
 from tempcons.faces.crop import crop_face
 from tempcons.frames import Frames, write_frames

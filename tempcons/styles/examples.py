@@ -13,10 +13,10 @@ from tempcons.cache import Cache, hash_file
 from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.errors import InputError
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, source_to_crop
-from tempcons.faces.detection import detect_small
-from tempcons.faces.head_tracking import find_mesh
-from tempcons.faces.mesh_tracking import LOST, map_mesh
 from tempcons.faces.template import FIVE_POINTS
+from tempcons.faces.tracking.detection import detect_small
+from tempcons.faces.tracking.head_tracking import find_mesh
+from tempcons.faces.tracking.mesh_tracking import LOST, map_mesh
 from tempcons.runtime.progress import track
 from tempcons.styles.portrait import ALIGNED_LANDMARKS, Portrait, PortraitFolder
 from tempcons.video.buffer import RgbBuffer

@@ -12,7 +12,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.compositing.close_up import STYLE_DETAIL_SIGMA
+from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA
 from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.context import Context

@@ -13,7 +13,7 @@ from tempcons.cache import Cache
 from tempcons.compositing.image_ops import blur, ramp, resized
 from tempcons.compositing.styles.frame_filter import apply_filter
 from tempcons.context import Context
-from tempcons.faces.parsing import MASK_PX
+from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.frames import evenly_spaced
 from tempcons.runtime.progress import track
 from tempcons.settings.frame_filter import FrameFilter

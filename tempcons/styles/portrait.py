@@ -11,9 +11,9 @@ import numpy as np
 
 from tempcons.compositing.image_ops import resized
 from tempcons.compositing.styles.frame_filter import CROP_PX
-from tempcons.faces.head_tracking import find_mesh
-from tempcons.faces.parsing import MASK_PX, WideMasks, load_parser, parse
+from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.head_tracking import find_mesh
 from tempcons.video.buffer import RgbBuffer
 
 GRID = CROP_PX, CROP_PX

@@ -9,7 +9,7 @@ from kornia.filters import gaussian_blur2d
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
-from tempcons.compositing.close_up import STYLE_DETAIL_SIGMA
+from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA
 from tempcons.compositing.image_ops import resized
 from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.faces import mesh

@@ -8,11 +8,11 @@ import numpy as np
 from PIL import Image
 
 from tempcons.video.colour import HD, HD_HEIGHT, SD
+from tempcons.video.display import UPRIGHT, VideoInfo
 from tempcons.video.image_file import DECODER_ERRORS, open_header, open_image
 from tempcons.video.limits import check_frame_size
 from tempcons.video.profiles import to_rgb
 from tempcons.video.scan import is_constant_rate, mean_rate
-from tempcons.video.shown import UPRIGHT, VideoInfo
 
 FORMATS = ("WEBP", "PNG", "AVIF")
 DEFAULT_DURATION_MS = 100  # browsers show a frame without a duration for this long

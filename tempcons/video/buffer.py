@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.video.colour import LUMA_WEIGHTS, Colour
-from tempcons.video.shown import UPRIGHT, Orientation, VideoInfo
+from tempcons.video.display import UPRIGHT, Orientation, VideoInfo
 
 Window = tuple[slice, slice]
 """Rows and columns within a frame, with start and stop."""

@@ -28,10 +28,10 @@ from tempcons.runtime.progress import track
 from tempcons.video.animation import is_animation
 from tempcons.video.companions import check_subtitles
 from tempcons.video.decord_reader import read_decord, why_not_decord
+from tempcons.video.display import VideoInfo, frame_converter
 from tempcons.video.image_file import image_size
 from tempcons.video.images import check_format, check_sequence, is_photo, list_images, missing_numbers, read_images
 from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
-from tempcons.video.shown import VideoInfo, frame_converter
 from tempcons.video.sound import check_sound
 from tempcons.video.source_checks import warn_about_conversions
 from tempcons.video.tracks import check_video_tracks

@@ -10,8 +10,8 @@ import numpy as np
 
 from tempcons.errors import InputError
 from tempcons.video.colour import LUMA_WEIGHTS, Colour
+from tempcons.video.display import UPRIGHT, VideoInfo, frame_converter
 from tempcons.video.read import decode_frames, open_video
-from tempcons.video.shown import UPRIGHT, VideoInfo, frame_converter
 from tempcons.video.tracks import colour_tagger, video_track
 
 DECORD_MAX_MB = 256  # limit on the size of all decoded frames

@@ -14,9 +14,9 @@ from PIL import ExifTags, Image, ImageOps, UnidentifiedImageError
 
 from tempcons.errors import InputError, UnreadableFileError
 from tempcons.video.colour import HDR
+from tempcons.video.display import UPRIGHT, Orientation
 from tempcons.video.limits import MAX_PHOTO_PIXELS, check_photo_size
 from tempcons.video.profiles import deep_grey_to_srgb, rgb_profile, to_rgb
-from tempcons.video.shown import UPRIGHT, Orientation
 from tempcons.video.tone_map import tone_map
 
 log = logging.getLogger(__name__)

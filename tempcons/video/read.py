@@ -19,9 +19,9 @@ from av.video.stream import VideoStream
 from tempcons.errors import InputError, NoVideoTrackError, UnreadableFileError
 from tempcons.video.animation import is_animation, probe_animation, read_animation
 from tempcons.video.colour import detect_colour
+from tempcons.video.display import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
 from tempcons.video.limits import MAX_FRAME_PIXELS, check_frame_size
 from tempcons.video.scan import Ticks, is_constant_rate, mean_rate, scan, ticks_to_seconds
-from tempcons.video.shown import VideoInfo, display_orientation, frame_converter, is_spherical, stereo_mode
 from tempcons.video.timecode import start_timecode
 from tempcons.video.tracks import clean_aperture, colour_tagger, decode_track, needs_alpha_decoder, video_track
 

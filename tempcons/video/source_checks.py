@@ -5,11 +5,11 @@ import os
 from pathlib import Path
 
 from tempcons.video.animation import is_animation
+from tempcons.video.display import VideoInfo
 from tempcons.video.image_file import image_size
 from tempcons.video.images import check_format, image_paths, is_photo
 from tempcons.video.limits import check_frame_size
 from tempcons.video.read import open_video
-from tempcons.video.shown import VideoInfo
 
 log = logging.getLogger(__name__)
 

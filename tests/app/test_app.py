@@ -21,7 +21,7 @@ def test_every_edit_without_further_settings_has_a_slider():
     by_name = {slider.plus: slider for slider in sliders("mobile")}
     assert by_name.keys() >= {"smile", "beard", "eyeglasses", "sunglasses", "angry", "surprised", "nada_sketch"}
     assert by_name["older"].minus == "younger" and by_name["older"].low < 0 and "younger" not in by_name
-    assert {name for name, slider in by_name.items() if slider.is_look} >= {"nada_pixar", "nada_sketch"}
+    assert {name for name, slider in by_name.items() if slider.is_style} >= {"nada_pixar", "nada_sketch"}
     assert by_name["eyeglasses"].low == by_name["beard"].low == 0, "nobody takes off what isn't there"
 
 

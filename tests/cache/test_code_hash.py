@@ -53,7 +53,7 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
         ("report/report.py", "inversion.invert", False),
         (LOSSES, "inversion.invert", False),
         ("errors.py", "inversion.invert", False),
-        ("compositing/detail.py", "consistency.generator_phase", False),
+        ("compositing/replacement/detail.py", "consistency.generator_phase", False),
     ],
 )
 def test_a_step_depends_on_what_it_imports(package, file, step, counts):

@@ -7,8 +7,8 @@ import torch
 from template_face import geometry_of
 from tiny import tiny_codes, tiny_generator
 
-from tempcons.compositing.close_up import SIZE, render_close_up
-from tempcons.compositing.regions import region_mask
+from tempcons.compositing.baking.close_up import SIZE, render_close_up
+from tempcons.compositing.replacement.regions import region_mask
 from tempcons.frames import Frames, to_frames
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
 from tempcons.results import Aligned, Rendering

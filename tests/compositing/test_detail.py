@@ -7,10 +7,10 @@ import numpy as np
 import pytest
 from template_face import geometry_of
 
-from tempcons.compositing.detail import detail_patches, preserves_eyes, removed_stubble_mask
 from tempcons.compositing.image_ops import GRID, load_crop
-from tempcons.compositing.paste import paste
-from tempcons.compositing.regions import soften
+from tempcons.compositing.replacement.detail import detail_patches, preserves_eyes, removed_stubble_mask
+from tempcons.compositing.replacement.paste import paste
+from tempcons.compositing.replacement.regions import soften
 from tempcons.faces.crop import corners
 from tempcons.frames import Frames
 from tempcons.results import Aligned

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from tempcons.compositing.bake import _region_weights
+from tempcons.compositing.baking.bake import _region_weights
 from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.image_ops import fill_holes
 from tempcons.faces import mesh

@@ -7,14 +7,14 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.hair_colour import HairColour
 from tempcons.compositing.image_ops import guided_filter
-from tempcons.compositing.strands import straightness
-from tempcons.compositing.tan import Tan
-from tempcons.faces.following import Follower, PersonChoice
-from tempcons.faces.hair import HairCrop
-from tempcons.faces.head_tracking import trained_parser
+from tempcons.compositing.layers.hair_colour import HairColour
+from tempcons.compositing.layers.strands import straightness
+from tempcons.compositing.layers.tan import Tan
+from tempcons.faces.masks.hair import HairCrop
+from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.raster import silhouette
+from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.settings.colours import find_colour, parse_colour
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
@@ -26,13 +26,13 @@ BLUE = HairColour(parse_colour("blue", "hair"))
 @pytest.fixture(scope="module")
 def tracked():
     frames = read_pyav(probe(registry.require(["demo-clip"])["demo-clip"]), range(4))
-    follower = Follower(PersonChoice(), trained_parser, 25)
+    follower = Tracker(PersonChoice(), trained_parser, 25)
     return [(frame.pixels, heads[0].head) for frame, heads in follower(map(RgbBuffer, frames))]
 
 
 def change(layer, frame, head, amount=1.0):
     buffer = RgbBuffer(frame)
-    layer.paint(head, buffer, amount)
+    layer.render(head, buffer, amount)
     return buffer.pixels.astype(np.float32) - frame
 
 

@@ -7,12 +7,12 @@ import pytest
 from scipy.spatial.transform import Rotation
 from template_face import geometry_of
 
-from tempcons.compositing.accessory import NOSE, Glasses
-from tempcons.compositing.displacement import fit_displacement
-from tempcons.compositing.glasses_fit import X, Y, fit_lens
-from tempcons.compositing.glasses_model import GlassesModel, LensShape
-from tempcons.compositing.keyframes import MAX_PER_SCENE, select_keyframes
-from tempcons.compositing.surface import CHART, Surface
+from tempcons.compositing.baking.glasses_fit import X, Y, fit_lens
+from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.layers.accessory import NOSE, Glasses
+from tempcons.compositing.layers.displacement import fit_displacement
+from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
+from tempcons.compositing.layers.surface import CHART, Surface
 from tempcons.faces import mesh
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
@@ -36,7 +36,7 @@ def geometry_at_yaws(*degrees, **options):
 
 def painted(layer, geometry, pixels):
     frame = RgbBuffer(pixels)
-    layer.paint(geometry.head(0), frame)
+    layer.render(geometry.head(0), frame)
     return frame.pixels
 
 
@@ -48,13 +48,13 @@ def intensity_at(image, point):
 def dark():
     still = fit_displacement(SHAPE[None], SHAPE[None], SHAPE[None], np.ones(1))
     surface = Surface(np.full((CHART, CHART, 3), -0.5, np.float32), np.zeros((CHART, CHART, 3), np.float32), still)
-    return Surface.from_bytes(surface.to_bytes())
+    return Surface.from_arrays(surface.to_arrays())
 
 
 @pytest.fixture(scope="module")
 def glasses():
     model, colours = GlassesModel(LensShape(), -0.37, (1.16, -0.04, 1.17)), np.outer([0.1, 0.95, 1, 0], np.ones(3))
-    return Glasses.from_bytes(Glasses(model, SHAPE[NOSE].mean(0), *colours, 0.5).to_bytes())
+    return Glasses.from_arrays(Glasses(model, SHAPE[NOSE].mean(0), *colours, 0.5).to_arrays())
 
 
 def test_a_surface_scales_with_the_light_and_spares_eyes_and_background(dark):

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.morph import morph
+from tempcons.compositing.replacement.morph import morph
 
 
 def lips(row):

@@ -6,8 +6,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from scipy.ndimage import gaussian_filter
 
-from tempcons.compositing.paste import Patch, paste, paste_feathered, paste_poisson, unalign
-from tempcons.compositing.regions import soften
+from tempcons.compositing.replacement.paste import Patch, paste, paste_feathered, paste_poisson, unalign
+from tempcons.compositing.replacement.regions import soften
 from tempcons.faces.crop import corners, crop_face
 
 

@@ -4,8 +4,8 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.paste import Patch
-from tempcons.compositing.propagation import dense_keyframes, propagate
+from tempcons.compositing.replacement.paste import Patch
+from tempcons.compositing.replacement.propagation import dense_keyframes, propagate
 from tempcons.faces.region import MOUTH, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned

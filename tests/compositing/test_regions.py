@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from template_face import geometry_of
 
-from tempcons.compositing.regions import dilated, region_mask, snap_to_edges, soften
+from tempcons.compositing.replacement.regions import dilated, region_mask, snap_to_edges, soften
 from tempcons.faces.crop import corners, source_to_crop, transform
 from tempcons.frames import Frames
 from tempcons.results import Aligned

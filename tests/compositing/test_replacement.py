@@ -12,10 +12,10 @@ from tiny import tiny_edited
 from tiny_family import FACE, quad_from_landmarks
 from videos import moving_square
 
+from tempcons.compositing.baking.build import LayerSource, make_layer
 from tempcons.compositing.composite import composite
-from tempcons.compositing.layers import LayerSource, make_layer
-from tempcons.compositing.mask import blend_mask, jaw_reference_frames, recolours_long_hair
-from tempcons.compositing.regions import region_mask
+from tempcons.compositing.replacement.mask import blend_mask, jaw_reference_frames, recolours_long_hair
+from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames
@@ -64,7 +64,7 @@ def composited_frames(*arguments, **options):
 
 
 def test_glasses_are_removed_for_new_ones_only_where_some_are_worn(clip, aligned) -> None:
-    frames = composited_frames(clip, aligned, edit_of(aligned, [200] * 4), DETAIL, makes_room=True)
+    frames = composited_frames(clip, aligned, edit_of(aligned, [200] * 4), DETAIL, precedes_new_glasses=True)
     np.testing.assert_array_equal(list(frames), clip.frames.array)
 
 

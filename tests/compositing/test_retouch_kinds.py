@@ -8,14 +8,14 @@ import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
 
 from tempcons.compositing.effects import mesh_layer_for
-from tempcons.compositing.eyelids import ClosedEyes
-from tempcons.compositing.scalp import ScalpBackground
-from tempcons.compositing.wrinkles import WrinkleRemoval
+from tempcons.compositing.layers.eyelids import ClosedEyes
+from tempcons.compositing.layers.scalp import ScalpBackground
+from tempcons.compositing.layers.wrinkles import WrinkleRemoval
+from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
-from tempcons.faces.parsing import MASK_PX
+from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.raster import fill_polygon
-from tempcons.filters.stored_layers import decode_layer, encode_layer
 from tempcons.settings.effects import effect_table
 from tempcons.settings.retouch import Retouch
 

@@ -4,7 +4,7 @@ import cv2
 import numpy as np
 import pytest
 
-from tempcons.compositing.smoothing import CropValues, estimate_motion, smooth_along_motion, warp_image
+from tempcons.compositing.replacement.smoothing import CropValues, estimate_motion, smooth_along_motion, warp_image
 
 SIDE, TOTAL, STEP = 64, 16, 1
 

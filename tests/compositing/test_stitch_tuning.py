@@ -13,8 +13,14 @@ from small_family import small_context
 from template_face import geometry_of
 from tiny import CPU, SIZE, tiny_codes, tiny_edited, tiny_generator
 
+from tempcons.compositing.replacement.stitch_tuning import (
+    Batch,
+    border_masks,
+    masked_squared_error,
+    tune_borders,
+    tune_scenes,
+)
 from tempcons.compositing.settings import TuningConfig
-from tempcons.compositing.stitch_tuning import Batch, border_masks, masked_squared_error, tune_borders, tune_scenes
 from tempcons.errors import ConfigError
 from tempcons.faces.crop import corners
 from tempcons.frames import Frames

@@ -12,8 +12,8 @@ from template_face import geometry_of
 from tiny import tiny_edited
 from tiny_family import quad_from_landmarks
 
+from tempcons.compositing.baking.build import LayerSource, make_layer
 from tempcons.compositing.composite import composite
-from tempcons.compositing.layers import LayerSource, make_layer
 from tempcons.compositing.settings import LayerSpec
 from tempcons.compositing.styles.frame_filter import apply_filter
 from tempcons.compositing.styles.hatching import hatch, track_cells

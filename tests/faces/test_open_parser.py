@@ -6,9 +6,9 @@ import pytest
 from brushes import CHIN, FOREHEAD, LEFT_CHEEK, RIGHT_CHEEK, colour_at, shared_clip
 from videos import demo_clip
 
-from tempcons.compositing.surface import visible_skin
-from tempcons.faces.following import Follower, PersonChoice
-from tempcons.faces.open_parser import OpenParser
+from tempcons.compositing.layers.surface import visible_skin
+from tempcons.faces.masks.open_parser import OpenParser
+from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -16,7 +16,7 @@ PLACES = [FOREHEAD, LEFT_CHEEK, RIGHT_CHEEK, CHIN]
 
 
 def heads_of(frames):
-    return [heads[0].head for _, heads in Follower(PersonChoice(), OpenParser, 30)(map(RgbBuffer, frames))]
+    return [heads[0].head for _, heads in Tracker(PersonChoice(), OpenParser, 30)(map(RgbBuffer, frames))]
 
 
 def visibility(heads):

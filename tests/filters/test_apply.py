@@ -15,8 +15,8 @@ from videos import demo_clip, encode, read_all
 
 import tempcons
 from tempcons.commands.apply import clip_path
-from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.surface import CHART, Surface
+from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.layers.surface import CHART, Surface
 from tempcons.errors import ConfigError
 from tempcons.filters.file import save_filter
 from tempcons.filters.filter import Filter

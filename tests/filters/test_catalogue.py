@@ -10,12 +10,12 @@ from PIL import Image
 from videos import demo_clip
 
 from tempcons.commands.apply import main
-from tempcons.compositing.surface import CHART, chart_points
+from tempcons.compositing.layers.surface import CHART, chart_points
 from tempcons.errors import ConfigError
 from tempcons.faces import mesh
-from tempcons.faces.following import Follower, PersonChoice
-from tempcons.faces.head_tracking import trained_parser
+from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.raster import fill_polygon
+from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name
 from tempcons.filters.filter import stack
 from tempcons.settings.colours import parse_colour
@@ -30,7 +30,7 @@ CHIN, JAW, UPPER_LIP, FOREHEAD, LENS = 199, 135, 167, 151, 230  # mesh points
 @pytest.fixture(scope="module")
 def demo():
     [pixels] = read_pyav(probe(demo_clip()), range(1))
-    [(_, [(head, _)])] = Follower(PersonChoice(), trained_parser, 25)([RgbBuffer(pixels)])
+    [(_, [(head, _)])] = Tracker(PersonChoice(), trained_parser, 25)([RgbBuffer(pixels)])
     return pixels, head
 
 
@@ -56,7 +56,7 @@ def test_each_filter_changes_only_the_head(name, demo):
     pixels, head = demo
     frame = RgbBuffer(pixels)
     for layer in find_filter(name).layers:
-        layer.fitted_to(head, frame).paint(head, frame)
+        layer.fitted_to(head, frame).render(head, frame)
     changed = np.argwhere(np.abs(frame.pixels - pixels.astype(int)).max(2) > 3)[:, ::-1]
     assert len(changed) > 0.03 * head.pose.scale**2
     reach = 2.8 if name == "hair" else 2.2  # eye distances to the crown, and to the edge of the face

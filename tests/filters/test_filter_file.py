@@ -10,10 +10,10 @@ import pytest
 from safetensors import safe_open
 from safetensors.numpy import load_file, save_file
 
-from tempcons.compositing.accessory import Glasses
-from tempcons.compositing.displacement import Displacement
-from tempcons.compositing.glasses_model import LensShape
-from tempcons.compositing.surface import CHART, Surface
+from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.layers.glasses_model import LensShape
+from tempcons.compositing.layers.surface import CHART, Surface
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.template import load_template
 from tempcons.filters.file import FORMAT, MAX_BYTES, load_filter, save_filter

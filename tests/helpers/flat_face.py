@@ -4,10 +4,10 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.faces.mesh_tracking import head_quad
-from tempcons.faces.parsing import MASK_PX, Masks
+from tempcons.faces.masks.parsing import MASK_PX, Masks
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.mesh_tracking import head_quad
 from tempcons.video.buffer import RgbBuffer
 
 SIZE, SCALE = (400, 320), 100
@@ -31,7 +31,7 @@ def face(skin=LIGHT_SKIN, lips_off_by=0):
 
 def painted(layer, head, image, amount=1.0):
     frame = RgbBuffer(image.round().clip(0, 255).astype(np.uint8))
-    layer.fitted_to(head, frame).paint(head, frame, amount)
+    layer.fitted_to(head, frame).render(head, frame, amount)
     return frame.pixels.astype(float)
 
 

@@ -10,7 +10,7 @@ from tiny import SIZE, STYLE_DIM, ZeroFlow, tiny_codes, tiny_generator
 from torch import Tensor, nn
 from videos import encode
 
-from tempcons.compositing.paste import paste_feathered
+from tempcons.compositing.replacement.paste import paste_feathered
 from tempcons.faces.crop import centre_and_axis, corners
 from tempcons.family import Family
 from tempcons.frames import to_frames

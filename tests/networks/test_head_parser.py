@@ -5,7 +5,7 @@ import numpy as np
 import torch
 from videos import demo_clip
 
-from tempcons.faces.parsing import MASK_PX, WideMasks, load_parser, parse
+from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
 from tempcons.frames import to_images
 from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.video.read import probe, read_pyav

@@ -17,7 +17,7 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from tempcons.compositing.surface import Surface
+from tempcons.compositing.layers.surface import Surface
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.head import Head
 from tempcons.filters.file import load_filter

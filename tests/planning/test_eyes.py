@@ -4,11 +4,11 @@ import torch
 
 from tempcons.api import compose
 from tempcons.family import load_family
-from tempcons.planning.eyes import spares_eyes
+from tempcons.planning.eyes import leaves_eyes_unchanged
 
 
 def test_only_edits_about_the_eyes_replace_them():
     family = load_family(compose().family, torch.device("cpu"))
     edits = ["beard", "smile", "younger", "angry", "surprised", "sunglasses", "nada_sketch"]
-    assert [name for name in edits if spares_eyes(compose(f"edit={name}").edit, family)] == edits[:4]
-    assert not spares_eyes(compose("edit=smile", "edit.strength=5").edit, family)
+    assert [name for name in edits if leaves_eyes_unchanged(compose(f"edit={name}").edit, family)] == edits[:4]
+    assert not leaves_eyes_unchanged(compose("edit=smile", "edit.strength=5").edit, family)

@@ -17,7 +17,7 @@ def planned(*settings, worn=(False, False, False)):
     family, config = small_family(), parsed(*settings)
     aligned = small_clip(family)[1]
     geometry = geometry_of(replace(aligned, landmarks=np.stack([FACE] * len(aligned.frame_ids))), worn=worn)
-    probe = SimpleNamespace(geometry=geometry, family=family, spares_eyes=lambda _: True)
+    probe = SimpleNamespace(geometry=geometry, family=family, leaves_eyes_unchanged=lambda _: True)
     return plan_layers(config.edit, config.stitch, probe)
 
 
@@ -48,9 +48,11 @@ def test_skin_is_retouched_under_a_surface_and_what_moves_it_comes_last():
     assert kinds == ["cover_grey", "wrinkles", "surface", "freckles", "lift", "sad"]
 
 
-@pytest.mark.parametrize(("text", "spares"), [("an open mouth", "upper_face"), ("earrings", "face"), ("bangs", "face")])
-def test_a_replacement_spares_what_its_prompt_does_not_name(text, spares):
-    assert [layer.spec.spares for layer in planned("edit=words", f"edit.target={text}")] == [spares]
+@pytest.mark.parametrize(
+    ("text", "protected_region"), [("an open mouth", "upper_face"), ("earrings", "face"), ("bangs", "face")]
+)
+def test_a_replacement_spares_what_its_prompt_does_not_name(text, protected_region):
+    assert [layer.spec.protected_region for layer in planned("edit=words", f"edit.target={text}")] == [protected_region]
 
 
 def test_worn_glasses_are_removed_before_new_ones_are_added():

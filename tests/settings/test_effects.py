@@ -8,9 +8,9 @@ from command_line import ROOT
 from flat_face import CHEEK, face, near, painted
 from PIL import Image
 
+from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import ConfigError
 from tempcons.filters.catalogue import find_filter
-from tempcons.filters.stored_layers import decode_layer, encode_layer
 from tempcons.settings.retouch import Retouch
 from tempcons.settings.text.parser import retouches_for_prompt
 

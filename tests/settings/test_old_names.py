@@ -141,7 +141,7 @@ def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
 
 
 def test_own_lips_is_still_accepted():
-    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.source_for("mobile").own_lips
+    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.source_for("mobile").is_surface
 
 
 @pytest.mark.parametrize(("old", "new"), MOVED.items())

@@ -7,7 +7,7 @@ import pytest
 
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, full_window
 from tempcons.video.colour import ACCURATE, BT601, BT709, Colour
-from tempcons.video.shown import Orientation
+from tempcons.video.display import Orientation
 
 PIXELS = cv2.resize(np.random.default_rng(0).integers(40, 215, (4, 6, 3), np.uint8), (192, 128))
 WINDOW = slice(31, 90), slice(41, 120)  # its edges don't align with the chroma samples

@@ -37,20 +37,18 @@ shades:
     amber: "#9c641c"
     brown: "#48280f"
 
-# In the order in which they are painted.
 effects:
-  scalp: {layer: scalp, under_surfaces: true}
-  hair: {layer: hair, under_surfaces: true}
-  cover_grey: {layer: grey_hair, colour: brunette, under_surfaces: true}
-  wrinkles: {layer: wrinkles, under_surfaces: true}
-  smooth: {layer: smooth, under_surfaces: true, phrases: [smooth skin, smoother skin]}
+  scalp: {layer: scalp}
+  hair: {layer: hair}
+  cover_grey: {layer: grey_hair, colour: brunette}
+  wrinkles: {layer: wrinkles}
+  smooth: {layer: smooth, phrases: [smooth skin, smoother skin]}
   tan:
     layer: skin_tone
-    under_surfaces: true
     phrases: [tan, tanned, tanned skin, suntan, suntanned]
     absorption: [0.17, 0.3, 0.44]  # melanin
-  eyes: {layer: eyes, under_surfaces: true}
-  lipstick: {layer: lipstick, under_surfaces: true}
+  eyes: {layer: eyes}
+  lipstick: {layer: lipstick}
   freckles:
     phrases: [freckles, freckled]
     pigments:

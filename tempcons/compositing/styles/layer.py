@@ -6,11 +6,11 @@ from functools import lru_cache, partial
 import cv2
 import numpy as np
 
+from tempcons.compositing.baking.keyframes import CropRenderer
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, disc, load_crop, ramp, resized
-from tempcons.compositing.keyframes import CropRenderer
-from tempcons.compositing.mask import OUTLINE_GRID, edit_mask
-from tempcons.compositing.paste import paste_feathered, paste_poisson
-from tempcons.compositing.regions import dilated, occlusion_mask, region_mask, soften
+from tempcons.compositing.replacement.mask import OUTLINE_GRID, edit_mask
+from tempcons.compositing.replacement.paste import paste_feathered, paste_poisson
+from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask, soften
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.compositing.styles.frame_filter import CROP_PX, apply_filter, darkness_of, on_paper
 from tempcons.compositing.styles.hatching import hatch, track_cells

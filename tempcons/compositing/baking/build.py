@@ -1,0 +1,229 @@
+"""Build layers from the generator's keyframes, store them, and paint them onto each frame of a person."""
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import asdict, dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+from zipfile import ZipFile
+
+import numpy as np
+from safetensors.numpy import load, save
+
+from tempcons.cache import make_key
+from tempcons.compositing.baking.bake import bake_surface
+from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
+from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, render_close_up
+from tempcons.compositing.baking.glasses_fit import fit_glasses
+from tempcons.compositing.baking.keyframes import CropRenderer, Keyframes, rank_frames
+from tempcons.compositing.image_ops import GRID, load_crop
+from tempcons.compositing.layer import Layer
+from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.layers.surface import Surface
+from tempcons.compositing.replacement import patches as replacement
+from tempcons.compositing.replacement.morph import morph
+from tempcons.compositing.replacement.paste import Patch
+from tempcons.compositing.replacement.stitch_tuning import tune_borders
+from tempcons.compositing.settings import LayerSpec, StitchConfig
+from tempcons.compositing.styles.layer import StyleLayer
+from tempcons.compositing.viewport import estimate_softness
+from tempcons.context import Context
+from tempcons.faces.crop import side_px
+from tempcons.faces.geometry import Geometry
+from tempcons.results import Clip, Edited, Rendering
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.runtime.threads import read_ahead
+from tempcons.video.buffer import RgbBuffer
+
+MAX_BAKED_KEYFRAMES = 6  # maximum number of a scene's keyframes that go into a surface or an accessory
+LAYER_FILE = "layer.zip"
+
+Painter = Callable[[np.ndarray, float], np.ndarray]
+"""Maps a frame (H, W, 3) uint8 and an opacity in (0, 1] to the edited frame."""
+EntryReader = Callable[[int], Iterator[bytes]]
+"""Yields a layer's stored entries from a given index on: one per scene, or one per keyframe for a replacement."""
+
+
+@dataclass(frozen=True)
+class RunLayer:
+    """One edit of one person, ready to be painted."""
+
+    painters: Callable[[int], Iterator[Painter]]  # one painter per aligned frame, from a given index on
+    key: str
+    # Gives each whole frame a style, also one without a face: a painter that takes the frame id first.
+    frame_painter: Callable[[int, np.ndarray, float], np.ndarray] | None = None
+    baked: Callable[[int], Layer] | None = None  # the layer of a scene, by index; None for a replacement
+    precedes_new_glasses: bool = False  # see :class:`LayerSpec`
+
+
+@dataclass(frozen=True)
+class LayerSource:
+    """The inputs that a layer is built from."""
+
+    clip: Clip
+    geometry: Geometry  # of all aligned frames
+    edited: Edited  # the direct edit of the keyframes
+    last: Rendering  # the keyframes after the last phase, or ``edited`` if no phase runs
+    spec: LayerSpec
+
+
+def make_layer(
+    source: LayerSource,
+    config: StitchConfig,
+    context: Context,
+    quick: bool = False,
+    memory: dict[str, list[bytes]] | None = None,
+) -> RunLayer:
+    """Build a surface, accessory or replacement layer, or read it from the cache.
+
+    Args:
+        quick: render large faces only at the inversion's resolution.
+        memory: a dictionary that stores the layer by its key; None stores it in the cache on disk.
+
+    Raises:
+        ConfigError: stitch tuning was requested for a style.
+        KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
+    """
+    geometry, spec, edited = source.geometry, source.spec, source.edited
+    keyframes = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
+    after, after_key = source.last.frames, source.last.key
+    if config.tuning is not None:
+        after, after_key = tune_borders(source.clip, keyframes, spec.domain, source.last, config, context)
+    style = None
+    if edited.frame_filter is not None:
+        is_preview = len(keyframes) < len(geometry)  # which shouldn't wait for the flow of the whole clip
+        clip = (
+            source.clip.select(np.searchsorted(source.clip.frame_ids, edited.frame_ids)) if is_preview else source.clip
+        )
+        style = StyleLayer(clip, keyframes, edited.frame_filter, spec, config)
+
+    def make_entries() -> Iterator[bytes]:
+        renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
+        size = after.size[0]
+        region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
+        region = "head" if style and region == "face" else region  # its mask may take in the ears
+        options = region, context.family.device, context.trainer.used_precision
+        if style:
+            render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, STYLE_DETAIL_SIGMA)
+            return iter(track(style.encode_heads(edited, after, render), "cutting out the edit", len(after)))
+        if replacement.keeps_detail(spec, config) and not quick:
+            renderers, size = (
+                [render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)],
+                max(size, CLOSE_UP_SIZE),
+            )
+        size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # at most the face's own size
+        if spec.kind != "replacement":
+            return (_bake_scene(source, keyframes, scene, renderers, size) for scene in keyframes.aligned.scenes)
+        frames, is_every_frame = (edited.unedited.frames, after), len(keyframes) == len(geometry)
+        patches = replacement.keyframe_patches(keyframes, frames, renderers, size, spec, config, is_every_frame)
+        return (patch.to_bytes() for patch in track(read_ahead(patches), "cutting out the edit", len(after)))
+
+    depends: dict[str, Any] = {
+        "stitch": asdict(config),
+        "spec": asdict(spec),
+        "precision": context.trainer.used_precision,
+        "quick": quick,
+    }
+    depends |= {"geometry": geometry.key, "before": edited.key, "after": after_key}
+    entries, key = (
+        _store_in_cache(make_entries, depends, context)
+        if memory is None
+        else _store_in_memory(make_entries, depends, memory)
+    )
+    if spec.kind != "replacement":
+        kind = Surface if spec.kind == "surface" else Glasses
+        return RunLayer(
+            partial(_mesh_painters, kind, entries, geometry), key, baked=partial(_read_baked, kind, entries)
+        )
+    if style:
+        from_id, frame_painter = partial(style.head_painters, entries), style.paint_frame if config.recolour else None
+        return RunLayer(lambda first: from_id(geometry.aligned.frame_ids[first]), key, frame_painter)
+
+    def painters(first: int) -> Iterator[Painter]:
+        aligned = geometry.aligned
+        start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
+        rest, origin = (range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start])))
+        frames = (keyframes.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
+        for index, paste in enumerate(
+            replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config), origin
+        ):
+            if index >= first:
+                yield partial(_paste_faded, paste)
+
+    if config.recolour and spec.domain == "out":
+        colours = replacement.style_colours(keyframes.aligned.frames, after)
+        return RunLayer(painters, key, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
+    return RunLayer(painters, key, precedes_new_glasses=spec.precedes_new_glasses)
+
+
+def _bake_scene(
+    source: LayerSource, keyframes: Geometry, scene: range, renderers: list[CropRenderer], size: int
+) -> bytes:
+    """Bake and serialise the surface or the glasses of one scene."""
+    ranked = [scene[index] for index in rank_frames(keyframes.select(scene), MAX_BAKED_KEYFRAMES)]
+    before, after = (partial(_render_reordered, render, ranked) for render in renderers)
+    best = Keyframes(keyframes.select(ranked), before, after, size)
+    if source.spec.kind == "surface":
+        return _to_bytes(bake_surface(best, source.spec.surface))
+    frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))
+    return _to_bytes(
+        fit_glasses(best, estimate_softness(RgbBuffer(frame), best.geometry.points[0]), source.spec.tinted)
+    )
+
+
+def _to_bytes(layer: Layer) -> bytes:
+    return save({name: np.ascontiguousarray(array) for name, array in layer.to_arrays().items()})
+
+
+def _render_reordered(render: CropRenderer, order: list[int], index: int, size: int) -> np.ndarray:
+    return render(order[index], size)
+
+
+def _mesh_painters(
+    kind: type[Surface] | type[Glasses], entries: EntryReader, geometry: Geometry, first: int
+) -> Iterator[Painter]:
+    scenes = geometry.aligned.scenes
+    start = next(number for number, scene in enumerate(scenes) if first in scene)
+    for scene, data in zip(scenes[start:], entries(start), strict=True):
+        baked = kind.from_arrays(load(data))
+        yield from (partial(paint_mesh_layer, baked, geometry, index) for index in scene if index >= first)
+
+
+def _read_baked(kind: type[Surface] | type[Glasses], entries: EntryReader, scene: int) -> Layer:
+    return kind.from_arrays(load(next(entries(scene))))
+
+
+def paint_mesh_layer(layer: Layer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:
+    """Return a frame (H, W, 3) uint8 with a layer on the head of the aligned frame ``index``."""
+    buffer = RgbBuffer(frame)
+    layer.render(geometry.head(index), buffer, amount)
+    return buffer.pixels
+
+
+def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:
+    return paste(frame) if amount == 1 else morph(frame, paste(frame), amount)
+
+
+def _store_in_memory(
+    make: Callable[[], Iterable[bytes]], depends: dict[str, Any], memory: dict[str, list[bytes]]
+) -> tuple[EntryReader, str]:
+    key = make_key("stitch", depends)
+    entries = memory[key] = memory.pop(key) if key in memory else list(make())  # most recently used last
+    return lambda first: iter(entries[first:]), key
+
+
+def _store_in_cache(
+    make: Callable[[], Iterable[bytes]], depends: dict[str, Any], context: Context
+) -> tuple[EntryReader, str]:
+    def write(folder: Path) -> None:
+        with opencv_in_one_thread(), ZipFile(folder / LAYER_FILE, "w") as archive:
+            for index, data in enumerate(make()):
+                archive.writestr(str(index), data)
+
+    def read(first: int) -> Iterator[bytes]:
+        with ZipFile(folder / LAYER_FILE) as archive:
+            yield from map(archive.read, archive.namelist()[first:])
+
+    folder = context.cache.get("stitch", depends, write)
+    return read, folder.name

@@ -1,0 +1,73 @@
+"""Render faces that are large in the frame at a higher resolution than the clip was inverted at.
+
+The mobile generator replaces its last blocks with a 256 px output head. Running the same features through those blocks
+instead gives 512 px, with rims and lashes as sharp as a camera's. Light and colour still come from the 256 px frames.
+Only the part of the crop that an edit may change is rendered this way.
+"""
+
+import copy
+from functools import partial
+
+import cv2
+import numpy as np
+import torch
+
+from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.image_ops import blur, load_crop
+from tempcons.compositing.replacement.regions import SNAP_RADIUS, Region, region_mask
+from tempcons.faces.crop import side_px
+from tempcons.faces.geometry import Geometry
+from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
+from tempcons.results import Rendering
+from tempcons.training.settings import Precision, autocast
+
+SIZE = 512  # px
+LARGE_FACE_RATIO = 1.25  # a face counts as large above this multiple of the inversion's size
+LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because the 256 px head renders paler lines
+STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
+# px of the feature map; a mask's border may move this far to meet an edge.
+MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
+
+
+def render_close_up(
+    rendering: Rendering,
+    geometry: Geometry,
+    region: Region,
+    device: torch.device,
+    precision: Precision = "32-true",
+    sigma: float = LIGHT_SIGMA,
+) -> CropRenderer:
+    """Return a renderer for a rendering's frames, at ``SIZE`` px if the face is large and the generator uses its head.
+
+    Otherwise the renderer reads the existing frames.
+
+    Args:
+        geometry: geometry of the rendering's frames.
+        region: the part of the crop in which the edit is visible; the rest is upsampled from the existing frames.
+        sigma: detail finer than this blur, in px, comes from the last blocks.
+    """
+    generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE_FACE_RATIO * HEAD_SIZE
+    if not isinstance(generator, MobileStyleGAN) or not generator.uses_head or is_small:
+        return partial(load_crop, rendering.frames)
+    network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)
+
+    @torch.no_grad()
+    def render(index: int, size: int) -> np.ndarray:
+        coarse = rendering.frames.take(index).astype(np.float32)
+        rows, columns = region_window(geometry, index, region)
+        with autocast(device, precision):
+            image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
+        fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
+        result = cv2.resize(coarse, (SIZE, SIZE), interpolation=cv2.INTER_CUBIC).clip(0, 255)
+        result[rows, columns] = fine + blur(result[rows, columns] - fine, sigma)
+        return cv2.resize(result, (size, size), interpolation=cv2.INTER_AREA)
+
+    return render
+
+
+def region_window(geometry: Geometry, index: int, region: Region) -> tuple[slice, slice]:
+    """Return the rows and columns, at ``SIZE`` px, that contain a region."""
+    left, top, width, height = cv2.boundingRect(region_mask(geometry, index, BEFORE_HEAD, region).astype(np.uint8))
+    edges = SIZE // BEFORE_HEAD * np.array([top - MARGIN, top + height + MARGIN, left - MARGIN, left + width + MARGIN])
+    top, bottom, left, right = edges.clip(0, SIZE).tolist()
+    return slice(top, bottom), slice(left, right)

@@ -1,0 +1,76 @@
+"""Closed eyes: the person's own upper lids are drawn down, with their lashes. Lengths are eye distances."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
+from tempcons.compositing.layer import Layer, Order
+from tempcons.compositing.layers.surface import DARK, visible_eyes
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.raster import fill_polygon
+from tempcons.video.buffer import FrameBuffer
+
+LASHES = 0.035  # height of the lid's edge, which moves without being stretched
+LID = 0.12  # height of the skin above the eye that is stretched over it
+OVERLAP = 0.022  # below the mesh's lower lid, which can lie a little high
+CORNER = 0.05  # beyond the mesh's corners of the eye
+SKIN_MARGIN = 0.2  # around an eye, where the lid's colour is measured
+FLATTENING = 0.8  # fraction of the lid's creases and shadows that stretching removes
+LASH_LINE, LASH_DARKNESS = 0.012, 0.55  # standard deviation of the line where the lids meet, and its depth
+
+
+@dataclass(frozen=True)
+class ClosedEyes(Layer):
+    """Closes both eyes; below strength 1, partly."""
+
+    order = Order.EYELIDS
+    strength: float = 1.0
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Lower the lids of a head in its frame by the fraction ``amount`` in [0, 1]."""
+        for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE):
+            _lower_lid(head, frame, head.points[eye], min(amount * self.strength, 1.0))
+
+
+def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: float) -> None:
+    scale = head.pose.scale
+    view = Viewport.around(contour, frame.size, SKIN_MARGIN * scale)
+    if min(view.size) < 4:
+        return
+    down = head.pose.rotation[:2, 1] / np.linalg.norm(head.pose.rotation[:2, 1])
+    axes, points = np.array([[down[1], -down[0]], down]).T / scale, view.local(contour)[:, :2]
+    grid = pixel_grid(view.size)
+    (x, y), upright = np.moveaxis(grid @ axes, 2, 0), points @ axes
+    half = len(contour) // 2
+    upper, lower = (_curve(part, x) for part in (upright[: half + 1], np.vstack([upright[half:], upright[:1]])))
+    left, right = upright[:, 0].min(), upright[:, 0].max()
+    inside = ramp(np.minimum(x - left, right - x), (-CORNER, 0.0))
+    drop = amount * inside * ((lower - upper).clip(0) + OVERLAP)
+    top, edge = upper - LID, upper + drop
+    stretched = ((y - top) / (edge - LASHES - top)).clip(0, 1)
+    source_x, source_y = np.moveaxis(grid - (scale * drop * stretched)[..., None] * down, 2, 0).astype(np.float32)
+    before = frame.read(view.slices)
+    source = before.astype(np.float32)
+    lid = cv2.remap(source, source_x, source_y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+
+    skin = 1 - ramp(blur(fill_polygon(points, view.size), 0.05 * scale), (0.02, 0.15))
+    skin *= ((y > top) * (gray(source) + DARK) ** 2).astype(np.float32)  # brows and shadows count little
+    tone = np.average(source, (0, 1), skin + 1e-6).astype(np.float32)
+    dome = inside * ramp(drop, (0.0, 0.08)) * np.sin(np.pi * ((y - top) / (edge - top)).clip(0, 1)) ** 1.5
+    lid += (FLATTENING * dome)[..., None].astype(np.float32) * (tone - lid)
+    lid *= 1 - (LASH_DARKNESS * amount * inside * np.exp(-(((y - edge + LASH_LINE) / LASH_LINE) ** 2) / 2))[..., None]
+    visible = view.from_crop(visible_eyes(head.masks), head.quad)
+    opacity = visible * ramp(edge - y, (-1 / scale, 0.5 / scale))
+    frame.write(view.slices, before, cv2.convertScaleAbs(source + opacity[..., None] * (lid - source)))
+
+
+def _curve(points: np.ndarray, x: np.ndarray) -> np.ndarray:
+    """Return the height of a polyline (K, 2) at ``x``; beyond its ends, theirs."""
+    order = points[:, 0].argsort()
+    return np.interp(x, *points[order].T)

@@ -1,0 +1,142 @@
+"""Lipstick: change the albedo of the lips and keep their shading, creases and highlights.
+
+The mesh locates the lips roughly, and the frame's colours refine their edge. Lengths are in eye distances.
+"""
+
+from __future__ import annotations
+
+import logging
+from dataclasses import dataclass, field, replace
+from typing import ClassVar
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
+from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
+from tempcons.compositing.layers.surface import DARK, visible_skin
+from tempcons.compositing.viewport import Viewport, camera_blur
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.raster import fill_polygon
+from tempcons.faces.tracking.head_tracking import HeadImage
+from tempcons.faces.tracking.mesh_tracking import TURNED
+from tempcons.video.buffer import FrameBuffer
+
+log = logging.getLogger(__name__)
+
+COVERAGE = 0.8  # opacity of one coat
+SKIN_HUE = np.array([1.27, 0.92, 0.81])  # colour of dark or light skin in white light, divided by its mean
+COLOUR_CAST = 0.8  # exponent; how much of a face's deviation from that hue is attributed to the light
+SKIN_ALBEDO = 0.4, 0.8  # range of a face's intensity relative to white in the same light
+LIP_ILLUMINATION = 0.8  # light on the lips relative to that on the brightest object around the head
+LUMA = np.array([0.299, 0.587, 0.114])
+SKIN_MARGIN = 0.16  # width of the surrounding skin that the lips are compared with
+EDGE_SIGMA = 0.03  # sets how far colours can move the edge of the lips
+DENOISE_SIGMA = 0.01  # blur that removes noise from the colours
+# Value of the blurred mask at the edge; above 0.5, because painting outside the lips is most visible.
+EDGE_THRESHOLD = 0.62
+EDGE_SOFTNESS = 0.3  # half the range of mask values over which the edge fades
+SHADING_SIGMA = 0.05  # blur that separates shading from creases
+# Some of the shading is the lips' own pigment, and a strong colour hides creases.
+SHADING_POWER, CREASE_POWER = 0.9, 1.4
+GLOSS, HIGHLIGHT_RAMP = 0.9, (0.0, 0.3)  # weight of highlights; relative excess brightness over which they turn white
+# Log loss of redness that excludes a pixel from the lips: next to the mouth opening, and anywhere.
+TEETH_RAMP, NON_LIP_RAMP = (0.1, 0.25), (0.25, 0.5)
+
+
+@dataclass(frozen=True)
+class Lipstick(Layer):
+    """A single colour on both lips."""
+
+    stored: ClassVar = {"colour": COLOUR, "coats": STRENGTH}
+    colour: np.ndarray  # (3,) sRGB in [0, 1], in white light
+    coats: float = 1.0
+    white: np.ndarray = field(default_factory=lambda: 1.3 / SKIN_HUE)  # (3,) relative to the ``light`` on the face
+    _warnings: set[str] = field(default_factory=set, compare=False, init=False)
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Lipstick:
+        """Adapt the lipstick to a scene's light. In monochrome video it becomes grey, and a warning is logged once."""
+        white, has_colour = estimate_light(head, frame)
+        if has_colour:
+            return replace(self, white=white)
+        if not self._warnings:
+            self._warnings.add("monochrome")
+            log.warning("apply: the picture has no colour, so lipstick only makes the lips darker or lighter")
+        return replace(self, colour=np.full(3, LUMA @ self.colour), white=white)
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Paint the lipstick onto a head in its frame, with opacity ``amount`` in [0, 1]."""
+        scale = head.pose.scale
+        view = Viewport.around(head.points[mesh.OUTER_LIPS], frame.size, SKIN_MARGIN * scale)
+        if min(view.size) < 4:
+            return
+        before = frame.read(view.slices)
+        source = before.astype(np.float32)
+        lips = lip_mask(head, view, source)
+        brightness = gray(source) + DARK
+        mean = _weighted_mean(brightness, lips).item() + 1e-3
+        smooth = (blur(brightness * lips, SHADING_SIGMA * scale) + 0.01 * mean) / (
+            blur(lips, SHADING_SIGMA * scale) + 0.01
+        )
+        # Brighter pixels at the edge are skin or teeth, not highlights.
+        brightness -= (brightness - smooth).clip(0) * (1 - ramp(blur(lips, EDGE_SIGMA * scale / 2), (0.7, 1.0)))
+        creases, white = brightness / smooth, (self.white * head.light).astype(np.float32)
+        diffuse = (smooth / mean) ** SHADING_POWER * np.minimum(creases, 1 + HIGHLIGHT_RAMP[1] / 2) ** CREASE_POWER
+        specular = GLOSS * (brightness - smooth) * ramp(creases - 1, HIGHLIGHT_RAMP)
+        painted = diffuse[..., None] * (white * self.colour.astype(np.float32))
+        painted += specular[..., None] * (white / white.mean())
+        opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * camera_blur(lips, 0, head.velocity)
+        change = opacity[..., None] * (painted - source)
+        frame.write(view.slices, before, cv2.add(source, change, dtype=cv2.CV_8U))
+
+
+def estimate_light(head: Head, frame: FrameBuffer) -> tuple[np.ndarray, bool]:
+    """Return the colour (3,) of white relative to ``head.light``, and whether the picture has any colour."""
+    crop, brightness = HeadImage.around(frame, head.points).crop(head.quad), head.light.mean()
+    # Only the surroundings distinguish dark skin in bright light from light skin in dim light.
+    exposure = LIP_ILLUMINATION / np.clip(brightness / (np.percentile(crop.mean(2), 99) + 1), *SKIN_ALBEDO)
+    if is_monochrome(crop):
+        return np.full(3, exposure), False
+    hue = head.light / brightness
+    return exposure * (hue / SKIN_HUE) ** COLOUR_CAST / hue, True
+
+
+def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
+    """Segment the visible lips, without teeth and skin, in a viewport's image (H, W, 3) float32; (H, W) in [0, 1]."""
+    scale, points = head.pose.scale, view.local(head.points)
+    outer, inner = (fill_polygon(points[contour], view.size) for contour in (mesh.OUTER_LIPS, mesh.INNER_LIPS))
+    # A blurred mask approximates the signed distance from its edge, which lies at 0.5.
+    mouth, opening = blur(outer, EDGE_SIGMA * scale), blur(inner, EDGE_SIGMA * scale)
+    visible = view.from_crop(visible_skin(head.masks), head.quad)
+    colours = np.log(blur(image, max(DENOISE_SIGMA * scale, 0.5)) + DARK)
+    core, skin = visible * ramp(mouth - 2 * opening, (0.5, 0.9)), visible * (1 - ramp(mouth, (0.02, 0.2)))
+    evidence = blur(np.tanh(_log_odds(colours, core, skin) / 3), EDGE_SIGMA * scale / 2)
+    # Blurring rounds off the corners, so lip-coloured pixels inside the mesh's contour count too.
+    mouth = np.maximum(mouth, blur(outer, EDGE_SIGMA * scale / 2) * ramp(evidence, (0.0, 0.8)))
+    inside = ramp(mouth + 0.3 * evidence, (EDGE_THRESHOLD - EDGE_SOFTNESS, EDGE_THRESHOLD + EDGE_SOFTNESS))
+    redness = colours[..., 0] - colours[..., 1]
+    # In profile the mesh's lips can lie on the teeth. Real lips are at least as red as the skin.
+    red, green, _ = np.log(head.light + DARK).tolist()
+    paler = max(_weighted_mean(redness, core).item(), red - green) - redness
+    is_turned = float(ramp(np.abs(head.pose.view[0]), TURNED))
+    teeth = ramp(paler, TEETH_RAMP) * np.maximum(ramp(opening, (0.05, 0.2)), is_turned)
+    return visible * inside * (1 - ramp(opening, (0.35, 0.7))) * (1 - teeth) * (1 - ramp(paler, NON_LIP_RAMP))
+
+
+def _weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
+    """Return the weighted mean (C,) of an image (H, W) or (H, W, C), or 0 if all weights are 0."""
+    return weights.ravel() @ image.reshape(weights.size, -1) / (weights.sum() + 1e-6)
+
+
+def _log_odds(colours: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.ndarray:
+    """Return the log odds (H, W) that a colour (H, W, 3) belongs to the first of two masks (H, W).
+
+    Uses linear discriminant analysis. The result is near 0 everywhere if both masks have the same colours.
+    """
+    means, scatter = [_weighted_mean(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
+    for mean, mask in zip(means, (first, second), strict=True):
+        centred = colours.reshape(-1, 3) - mean
+        scatter += (centred.T * mask.ravel()) @ centred / (2 * mask.sum() + 1e-6)
+    direction = np.linalg.solve(scatter, means[0] - means[1]).astype(np.float32)
+    return colours @ direction - direction @ (means[0] + means[1]) / 2

@@ -1,0 +1,124 @@
+"""The scalp and background of a head that an edit has made bald.
+
+The generator renders a good scalp, but leaves a halo and tufts where the hair stood beyond its crop or its inversion.
+This layer fills them from the surrounding background and skin. Lengths are eye distances.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import ClassVar
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, disc, fill_holes, pixel_grid, ramp
+from tempcons.compositing.layer import Layer, Order
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces.head import Head
+from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.pose import BROWS_Y, Pose
+from tempcons.faces.raster import silhouette
+from tempcons.faces.template import load_template
+from tempcons.faces.tracking.head_tracking import HeadImage
+from tempcons.video.buffer import FrameBuffer
+
+SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])  # in head coordinates
+BETWEEN_EARS = np.array([0, 0, 1.1])
+EARS_Y, SIDEBURNS_Y = (-0.35, -0.05), (0.1, 0.35)  # heights over which the fill fades out, and that of hair alone
+HAIR_MARGIN = 0.3  # around the source's hair, which the halo reaches
+SPARSE = 0.35  # fraction of the background that shows through short hair
+SMOOTHING = 0.05  # blur of masks that come from colours
+EDGE, RIM = 0.012, 0.2  # blur of the skull's outline, and how far inside it the scalp may end
+
+
+def _skull_points() -> np.ndarray:
+    """Return points (N, 3) on the skull's ellipsoid, in head coordinates."""
+    latitude, longitude = np.meshgrid(np.linspace(0, np.pi, 33), np.linspace(0, 2 * np.pi, 48))
+    sphere = [np.sin(latitude) * np.cos(longitude), np.cos(latitude), np.sin(latitude) * np.sin(longitude)]
+    return SKULL_CENTRE + SKULL_RADII * np.stack(sphere, axis=2).reshape(-1, 3)
+
+
+SKULL = _skull_points()
+
+
+def above_ears(pose: Pose, size: tuple[int, int], heights: tuple[float, float] = EARS_Y) -> np.ndarray:
+    """Return a mask (H, W) that falls from 1 to 0 at the top of the ears, for a pose in its pixels."""
+    down = pose.rotation[:2, 1] / pose.scale
+    return 1 - ramp((pixel_grid(size) - pose.to_image(BETWEEN_EARS)[:2]) @ down, heights).astype(np.float32)
+
+
+@dataclass(frozen=True)
+class ScalpBackground(Layer):
+    """Replaces what is left of the source's hair above the ears: outside the skull by background, inside by skin."""
+
+    order = Order.SCALP
+    stored: ClassVar = {}
+    hair_colour: np.ndarray | None = None  # (3,) relative to the light on the face; None until it is fitted
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> ScalpBackground:
+        """Measure the colour of the hair in a frame of the source."""
+        crop = HeadImage.around(frame, head.points).mask_crop(head.quad)
+        return ScalpBackground(np.average(crop, (0, 1), head.masks.hair**8 + 1e-12) / head.light)
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Clean the scalp and the background around a head in its frame, with opacity ``amount`` in [0, 1]."""
+        scale = head.pose.scale
+        view = Viewport.around(head.quad, frame.size, 2 * HAIR_MARGIN * scale).coarse(scale)
+        if min(view.grid) < 8:
+            return
+        before, unit, points = frame.read(view.slices), scale / view.step, view.local(head.points)
+        small, had_hair = view.downsample(before).astype(np.float32), ramp(head.masks.hair, (0.1, 0.4))
+        hair = view.from_crop(cv2.dilate(had_hair, disc(2 * round(HAIR_MARGIN * MASK_PX / 4) + 1)), head.quad)
+        had_hair = view.from_crop(had_hair, head.quad)
+        skull = silhouette(np.concatenate([view.local(head.pose.to_image(SKULL)), points]), view.grid)
+        pose, near_head = load_template().pose_of(points), blur(skull, HAIR_MARGIN * unit / 2) > 0.02
+        upper = above_ears(pose, view.grid)
+        known = (hair < 0.01) & ~near_head & (upper > 0)
+        if not known.any():
+            return
+        background = fill_holes(small, known.astype(np.float32))
+        # The rendered scalp can be smaller than the skull. Around it lies what looks more like background than skin.
+        is_rim = had_hair * (1 - ramp(blur(skull, RIM * unit), (0.85, 1.0)))
+        gap = ramp(blur(is_rim * _is_nearer(small, background, head.light) + 1 - skull, SMOOTHING * unit), (0.35, 0.65))
+        outside = blur(np.maximum(1 - skull, gap), EDGE * unit + 0.3)
+        hole, after = blur(np.maximum(hair, near_head), 0.04 * unit) * upper, before.astype(np.float32)
+        if self.hair_colour is not None:
+            stubble = _remaining_hair(small, background, self.hair_colour * head.light, head.light, hair, points)
+            scalp = fill_holes(small, ramp(1 - outside, (0.9, 1.0)) * (1 - stubble) ** 3 * upper)
+            after += view.upsample(stubble * ramp(1 - outside, (0.0, 0.1)))[..., None] * (view.upsample(scalp) - after)
+            hole = np.maximum(hole, stubble)
+        after += view.upsample(hole * outside)[..., None] * (view.upsample(background) - after)
+        frame.write(view.slices, before, cv2.convertScaleAbs(before + amount * (after - before)))
+
+
+def _remaining_hair(
+    image: np.ndarray,
+    background: np.ndarray,
+    colour: np.ndarray,
+    skin: np.ndarray,
+    near: np.ndarray,
+    points: np.ndarray,
+) -> np.ndarray:
+    """Return a feathered mask (h, w) of what has the hair's colour (3,) rather than the skin's, within a mask ``near``.
+
+    As it is told apart by its colour, this hair can also be removed right next to the ears.
+    """
+    template, size = load_template(), near.shape
+    pose, sparse = template.pose_of(points), colour + SPARSE * (background - colour)
+    is_hair = (
+        near
+        * (1 - silhouette(points, size))
+        * np.maximum(*(_is_nearer(image, shade, skin) for shade in (colour, sparse)))
+    )
+    feathered = (2.5 * np.maximum(*(blur(is_hair, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))).clip(
+        0, 1
+    )
+    features = blur(silhouette(points[template.shape[:, 1] > BROWS_Y], size), EDGE * pose.scale + 0.3)
+    return feathered * above_ears(pose, size, SIDEBURNS_Y) * (1 - features)
+
+
+def _is_nearer(image: np.ndarray, colour: np.ndarray, other: np.ndarray) -> np.ndarray:
+    """Return a soft mask (h, w) of where an image (h, w, 3) is nearer to one colour than to another."""
+    to_colour, to_other = (np.linalg.norm(image - values, axis=2) for values in (colour, other))
+    return ramp(to_other / (to_colour + to_other + 1), (0.4, 0.6)).astype(np.float32)

@@ -1,0 +1,221 @@
+"""The surface layer: a texture and a displacement on the face mesh, shared by all frames of a scene.
+
+    result = source + darken * source + brighten * blur(source)
+
+Both terms scale with the frame's own light. The eyes and the inside of the mouth are left unchanged.
+"""
+
+from __future__ import annotations
+
+import struct
+from dataclasses import dataclass, field, replace
+from functools import cache, cached_property
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
+from tempcons.compositing.layer import Arrays, Bounds, Layer, Order
+from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.viewport import Viewport, camera_blur
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.masks.parsing import Masks
+from tempcons.faces.raster import Raster, fill_polygon, rasterise
+from tempcons.faces.template import append_rings, load_template
+from tempcons.video.buffer import FrameBuffer
+
+CHART = 512  # side of the UV chart in texels
+DARK = 6.0  # intensity added before taking a ratio, because black is noisy
+LIGHT_BLUR = 14.0  # sigma in texels of the blur that measures the light on the face
+FACE_DILATION = 11  # diameter in mask pixels; sets how far a beard may extend beyond the face
+DISPLACED_MARGIN = 0.25  # eye distances around the inner ring; there is no visible skin farther out
+NEGLIGIBLE = 1e-3  # smaller texture values change no intensity
+OCCLUSION_RAMP = 0.25, 0.7  # parser probabilities over which hair or an object starts to occlude the face
+MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
+MAX_KEYFRAMES = 64
+PNG_HEADER = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # 8-bit RGB, CHART px square
+
+
+def encode_texture(texture: np.ndarray) -> np.ndarray:
+    """Encode a texture (CHART, CHART, 3) in [0, 1] as PNG bytes, (N,) uint8."""
+    pixels = np.rint(255 * texture.clip(0, 1)).astype(np.uint8)
+    return cv2.imencode(".png", cv2.cvtColor(pixels, cv2.COLOR_RGB2BGR), (cv2.IMWRITE_PNG_COMPRESSION, 4))[1]
+
+
+def decode_texture(png: np.ndarray) -> np.ndarray:
+    """Decode the result of :func:`encode_texture` to float32; raise ValueError for any other data."""
+    is_texture = png.dtype == np.uint8 and png.ndim == 1 and png.tobytes().startswith(PNG_HEADER)
+    if not is_texture or (pixels := cv2.imdecode(png, cv2.IMREAD_COLOR_RGB)) is None:
+        raise ValueError(f"a texture is not a PNG of {CHART} px")
+    return pixels / np.float32(255)
+
+
+def chart_points() -> np.ndarray:
+    """Return the template's points (N, 2) on the UV chart, in texels."""
+    return load_template().uv.astype(np.float64) * (CHART - 1)
+
+
+@cache
+def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
+    """Return the head coordinates x and y (CHART, CHART) of each texel; texels beyond the mesh lie far away."""
+    template = load_template()
+    chart = rasterise(chart_points(), template.triangles, (CHART, CHART))
+    x, y = cv2.split(chart.interpolate(append_rings(template.shape)[:, :2], outside=9.0))
+    return x, y
+
+
+def visible_skin(masks: Masks) -> np.ndarray:
+    """Return a mask on the head crop of the face and its margin, minus occluding hair and objects."""
+    near_face = blur(cv2.dilate(ramp(masks.face, (0.1, 0.5)), disc(FACE_DILATION)), 2)
+    return near_face * (1 - ramp(masks.hair + masks.occluder, OCCLUSION_RAMP))
+
+
+def visible_eyes(masks: Masks) -> np.ndarray:
+    """Return :func:`visible_skin` (MASK_PX, MASK_PX) without the rims of glasses, which lie in front of the eyes."""
+    return visible_skin(masks) * (1 - ramp(masks.glasses, OCCLUSION_RAMP))
+
+
+def texels_per_eye_distance() -> float:
+    """Return the chart's resolution in the middle of the face."""
+    on_chart, on_face = (np.subtract(*points[mesh.EYE_CORNERS]) for points in (chart_points(), load_template().shape))
+    return float(np.linalg.norm(on_chart) / np.linalg.norm(on_face))
+
+
+def project_chart(head: Head, points: np.ndarray, view: Viewport) -> tuple[Raster, np.ndarray, np.ndarray]:
+    """Rasterise a mesh with its rings (N, 3) on the grid of a viewport.
+
+    Returns:
+        The raster, the visible skin (h, w), and the texture's weight (h, w), which is 0 in the eyes and mouth.
+    """
+    points = view.local(points)
+    raster, scale = rasterise(points, load_template().triangles, view.grid), head.pose.scale / view.step
+    visible = view.from_crop(visible_skin(head.masks), head.quad)
+    openings = np.max([fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS], axis=0)
+    # Erode, because chart coordinates are meaningless where they are interpolated across the mesh's border.
+    on_mesh = cv2.erode((raster.index >= 0).view(np.uint8), np.ones((3, 3), np.uint8))
+    return raster, visible, visible * on_mesh * (1 - 2 * blur(openings, 0.02 * scale)).clip(0)
+
+
+@dataclass(frozen=True)
+class Surface(Layer):
+    """An edit that is baked into two textures and a displacement."""
+
+    darken: np.ndarray  # (CHART, CHART, 3) in [-1, 0]
+    brighten: np.ndarray  # (CHART, CHART, 3), 0 or more
+    displacement: Displacement
+    _mip_levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False, init=False)
+
+    @property
+    def order(self) -> Order:
+        return Order.DISPLACEMENT if self.displacement.offsets.any() else Order.TEXTURE
+
+    def to_arrays(self) -> Arrays:
+        # The square root spends most of the 8 bits on small changes, where banding would show.
+        peak = np.float32(self.brighten.max().clip(1, MAX_BRIGHTEN))
+        textures = {"darken": encode_texture(-self.darken), "brighten": encode_texture(np.sqrt(self.brighten / peak))}
+        displacement = {name: array.astype(np.float32) for name, array in self.displacement._asdict().items()}
+        return textures | displacement | {"peak": np.array([peak])}
+
+    @classmethod
+    def from_arrays(cls, arrays: Arrays) -> Surface:
+        if not 1 <= (count := len(arrays["weights"])) <= MAX_KEYFRAMES:
+            raise ValueError(f"{count} keyframes")
+        displacement = Displacement(
+            Bounds(-3, 3, (count, mesh.POINTS, 3)).read(arrays, "offsets"),
+            Bounds(0, 100, (count, 2)).read(arrays, "expressions"),
+            Bounds(1e-30, 1e3, (count,)).read(arrays, "weights"),
+            Bounds(-10, 10, (len(mesh.OPENINGS),)).read(arrays, "gains"),
+        )
+        peak = Bounds(1, MAX_BRIGHTEN).read(arrays, "peak").item()
+        return cls(-decode_texture(arrays["darken"]), peak * decode_texture(arrays["brighten"]) ** 2, displacement)
+
+    @cached_property
+    def peak(self) -> float:
+        """The value of ``brighten`` that :meth:`textures` maps to 255."""
+        return max(float(self.brighten.max()), NEGLIGIBLE)
+
+    def textures(self, texels_per_px: float) -> list[np.ndarray]:
+        """Return ``-darken`` and ``brighten / peak``, low-pass filtered for a face of this size.
+
+        The steps between mip levels are too small to see. Both textures are (CHART, CHART, 4) uint8, which OpenCV
+        processes fastest; the last channel is unused.
+        """
+        level = max(0, round(4 * np.log2(texels_per_px)))
+        if level not in self._mip_levels:
+            sigma, textures = 0.4 * np.sqrt(2 ** (level / 2) - 1), (-self.darken, self.brighten / self.peak)
+            filtered = (
+                cv2.convertScaleAbs(blur(texture, sigma) if level else texture, alpha=255) for texture in textures
+            )
+            self._mip_levels[level] = [cv2.cvtColor(texture, cv2.COLOR_RGB2RGBA) for texture in filtered]
+        return self._mip_levels[level]
+
+    def scaled(self, strength: float) -> Surface:
+        """Return the edit ``strength`` (0 or more) times as strong."""
+        if strength == 1:
+            return self
+        darken = (1 + self.darken).clip(1e-6) ** np.float32(strength) - 1  # as if it were applied that many times
+        return Surface(darken, np.float32(strength) * self.brighten, self.displacement.scaled(strength))
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
+        """Adapt the surface to a face that it wasn't baked on: it loses its colour if the video is monochrome."""
+        view = Viewport.around(append_rings(head.points), frame.size)
+        if min(view.size) < 8 or not is_monochrome(frame.read(view.slices)):
+            return self
+        darken, brighten = (cv2.merge([gray(texture)] * 3) for texture in (self.darken, self.brighten))
+        return Surface(darken, brighten, self.displacement)
+
+    @cached_property
+    def _textured_points(self) -> np.ndarray:
+        """Indices of the corners of all triangles on which a texture changes anything."""
+        changes = (np.maximum(-self.darken, self.brighten).max(2) > NEGLIGIBLE).view(np.uint8)
+        triangles = load_template().triangles
+        touched = rasterise(chart_points(), triangles, (CHART, CHART)).index[cv2.dilate(changes, disc(9)) > 0]
+        return np.unique(triangles[np.unique(touched[touched >= 0])])
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Paint the edit onto a head in its frame, with opacity ``amount`` in [0, 1]."""
+        scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
+        offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
+        displaced, texels = append_rings(head.points) + offsets, texels_per_eye_distance() / scale
+        if offsets.any():
+            view = Viewport.around(displaced[: -len(mesh.OUTLINE)], frame.size, DISPLACED_MARGIN * scale)
+        elif len(self._textured_points):
+            view = Viewport.around(displaced[self._textured_points], frame.size, 0.05 * scale)
+        else:
+            return
+        if min(view.size) < 4:
+            return
+        grid = view.coarse(scale)
+        # A change of shape comes with little more than shading, so on a large face half the resolution is enough.
+        step = 2 if offsets.any() and grid.step >= 3 else 1
+        grid = replace(grid, step=grid.step + grid.step % step)
+        raster, visible, weight = project_chart(head, displaced, grid)
+        before = frame.read(view.slices)
+        source = cv2.cvtColor(before, cv2.COLOR_RGB2RGBA)  # OpenCV is fastest with four channels
+        if offsets.any():
+            # Occluders keep their position and shape.
+            inverse = raster.interpolate(-offsets[:, :2]) * cv2.merge([blur(visible, 0.05 * scale / grid.step)] * 2)
+            source = grid.displace(source, blur(inverse, 0.02 * scale / grid.step))
+        size = replace(view, step=step).grid[::-1]
+
+        def refine(values: np.ndarray) -> np.ndarray:
+            factor = grid.step // step
+            return values if factor == 1 else cv2.resize(values, None, fx=factor, fy=factor)[: size[1], : size[0]]
+
+        u, v = map(refine, cv2.split(raster.interpolate(chart_points())))
+        weight = cv2.merge([cv2.convertScaleAbs(refine(weight), alpha=255 * amount)] * 4)
+        darken, brighten = (
+            _multiply_uint8(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity / step), weight)
+            for texture in self.textures(texels * step)
+        )
+        light = coarse_blur(source if step == 1 else cv2.resize(source, size), LIGHT_BLUR / texels / step)
+        added = _multiply_uint8(cv2.convertScaleAbs(light, beta=DARK), brighten, self.peak)
+        darken, added = (replace(view, step=step).upsample(one) for one in (darken, added))
+        after = cv2.add(_multiply_uint8(source, ~darken), added)
+        frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))
+
+
+def _multiply_uint8(image: np.ndarray, factors: np.ndarray, unit: float = 1.0) -> np.ndarray:
+    """Multiply two uint8 images; in ``factors``, 255 stands for ``unit``."""
+    return cv2.multiply(image, factors, scale=unit / 255)

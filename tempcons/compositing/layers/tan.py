@@ -1,0 +1,67 @@
+"""A tan, or another skin tone, on the face, ears and neck alike. Lengths are eye distances."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import ClassVar
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, guided_filter, is_monochrome, ramp
+from tempcons.compositing.layer import STRENGTH, Bounds, Layer, Order
+from tempcons.compositing.layers.surface import DARK
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.masks.wide_crop import WideCrop
+from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.settings.effects import Rgb, effect_table
+from tempcons.video.buffer import FrameBuffer
+
+MATTE_RADIUS, MATTE_EPS = 0.08, 60.0  # of the guided filter; the second in squared intensity
+REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face
+BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
+
+
+@dataclass(frozen=True)
+class Tan(Layer):
+    """Tints all bare skin near a head."""
+
+    order = Order.SKIN
+    stored: ClassVar = {"strength": STRENGTH, "absorption": Bounds(-10, 10, (3,))}
+    strength: float = 1.0
+    has_colour: bool = True  # false in monochrome video
+    # log intensities of red, green and blue that it takes
+    absorption: Rgb = field(default_factory=lambda: effect_table().effects["tan"].absorption)
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Tan:
+        """Adapt the tan to a scene: in monochrome video it only darkens."""
+        return replace(self, has_colour=not is_monochrome(WideCrop.from_frame(head, frame).pixels))
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Tan the skin around a head in its frame; ``amount`` in [0, 1] fades the tan."""
+        crop, scale = WideCrop.from_frame(head, frame), head.pose.scale
+        view = Viewport.around(crop.quad, frame.size).coarse(scale)
+        if min(view.grid) < 4:
+            return
+        before, unit = frame.read(view.slices), scale / view.step
+        source = before.astype(np.float32)
+        to_edge = ramp(0.5 - np.abs(np.linspace(-0.5, 0.5, len(crop.pixels), dtype=np.float32)), (0, BORDER))
+        skin = view.from_crop(ramp(crop.masks.face + crop.masks.skin, (0.15, 0.6)), crop.quad)
+        slopes, offset = guided_filter(view.downsample(source), skin, MATTE_RADIUS * unit, MATTE_EPS)
+        alpha = ramp(cv2.transform(source * view.upsample(slopes), np.ones((1, 3))) + view.upsample(offset), (0.1, 0.8))
+        if self.has_colour:  # the parser's skin is coarse, and a tan would show on a light wall next to it
+            redness = np.log((source[..., 0] + DARK) / (source[..., 1] + DARK))
+            is_red = ramp(
+                redness / max(np.log((head.light[0] + DARK) / (head.light[1] + DARK)), MIN_REDNESS), REDNESS_RAMP
+            )
+            face = view.upsample(blur(silhouette(view.local(head.points), view.grid), MATTE_RADIUS * unit))
+            alpha *= np.maximum(blur(is_red, 0.01 * scale), ramp(face, (0.6, 0.95)))
+        openings = np.max([fill_polygon(view.local(head.points[contour]), view.grid) for contour in mesh.OPENINGS], 0)
+        alpha *= view.upsample(
+            (1 - blur(openings, 0.015 * unit)) * view.from_crop(np.outer(to_edge, to_edge), crop.quad)
+        )
+        pigment = np.array(self.absorption, np.float32)
+        absorption = amount * self.strength * (pigment if self.has_colour else np.full(3, pigment.mean()))
+        frame.write(view.slices, before, cv2.convertScaleAbs(source * np.exp(-alpha[..., None] * absorption)))

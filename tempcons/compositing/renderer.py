@@ -1,0 +1,44 @@
+"""The renderer: frames and heads in, edited frames out. Runs, filters, painting, the page and the camera call it."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from tempcons.compositing.layer import Layer
+from tempcons.compositing.stack import in_stack_order
+from tempcons.faces.head import Head, TrackedHead
+from tempcons.video.buffer import FrameBuffer
+
+TrackStart = Callable[[int], tuple[Head, FrameBuffer]]
+"""Maps a track id to its first head, and the unedited frame that shows it."""
+
+
+class Renderer:
+    """Renders a stack of layers on tracked heads. Use an instance from one thread at a time.
+
+    Args:
+        track_start: needed only if frames are skipped, or already show another edit.
+    """
+
+    def __init__(self, layers: Sequence[Layer], track_start: TrackStart | None = None) -> None:
+        self.layers, self._track_start = layers, track_start
+        self._fitted: dict[int, list[Layer]] = {}  # for the tracks of the last frame
+
+    def fit(self, frame: FrameBuffer, head: Head, track: int) -> list[Layer]:
+        """Return the layers as they are fitted to a track, in the order of ``layers``."""
+        if track not in self._fitted:
+            first = self._track_start(track) if self._track_start else (head, frame)
+            self._fitted[track] = [layer.fitted_to(*first) for layer in self.layers]
+        pairs = zip(self.layers, self._fitted[track], strict=True)
+        return [layer.fitted_to(head, frame) if fitted.needs_refit(head) else fitted for layer, fitted in pairs]
+
+    def render(self, frame_id: int, frame: FrameBuffer, heads: Sequence[TrackedHead], amount: float = 1.0) -> None:
+        """Edit a frame in place; ``amount`` in [0, 1] is how far the edit has faded in."""
+        heads = [TrackedHead(replace(head, frame_id=frame_id), track) for head, track in heads]
+        self._fitted = {track: self.fit(frame, head, track) for head, track in heads}
+        if not amount:
+            return
+        for layer in self.layers:
+            layer.render_background(frame_id, frame, amount)
+        for head, track in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest last
+            for layer in in_stack_order(self._fitted[track]):
+                layer.render(head, frame, amount)

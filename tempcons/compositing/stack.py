@@ -1,0 +1,48 @@
+"""The table of the kinds of layers, and their order in a stack."""
+
+from collections.abc import Iterable
+
+from tempcons.compositing.layer import Arrays, Layer
+from tempcons.compositing.layers import (
+    accessory,
+    eye_colour,
+    eyelids,
+    hair_colour,
+    lipstick,
+    paint,
+    smooth_skin,
+    surface,
+    tan,
+    wrinkles,
+)
+
+# By their names in filter files.
+KINDS: dict[str, type[Layer]] = {
+    "surface": surface.Surface,
+    "paint": paint.Paint,
+    "glasses": accessory.Glasses,
+    "lipstick": lipstick.Lipstick,
+    "eye_colour": eye_colour.EyeColour,
+    "hair_colour": hair_colour.HairColour,
+    "smooth_skin": smooth_skin.SmoothSkin,
+    "wrinkle_removal": wrinkles.WrinkleRemoval,
+    "tan": tan.Tan,
+    "closed_eyes": eyelids.ClosedEyes,
+}
+
+
+def in_stack_order(layers: Iterable[Layer]) -> tuple[Layer, ...]:
+    """Sort layers from the bottom to the top; those of equal order stay as they were asked for."""
+    return tuple(sorted(layers, key=lambda layer: layer.order))
+
+
+def encode_layer(layer: Layer) -> tuple[str, Arrays]:
+    """Return the layer's name in ``KINDS``, and its arrays."""
+    return {cls: kind for kind, cls in KINDS.items()}[type(layer)], layer.to_arrays()
+
+
+def decode_layer(kind: str, arrays: Arrays) -> Layer:
+    """Invert :func:`encode_layer`. Raises ValueError for an unknown kind, and as :meth:`Layer.from_arrays` does."""
+    if kind not in KINDS:
+        raise ValueError(f"a layer of the unknown kind {kind!r}")
+    return KINDS[kind].from_arrays(arrays)

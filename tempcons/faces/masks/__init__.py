@@ -1,0 +1,1 @@
+"""Masks of a head: the parsers, hands, and occlusion."""

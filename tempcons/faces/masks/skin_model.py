@@ -1,0 +1,299 @@
+"""Occluder detection by background subtraction on the UV chart, with the face's own appearance as the background.
+
+A region that extends inwards from the face's outline is a candidate if it differs strongly from skin, or if it has
+changed. It is an occluder if most of its boundary is an image edge; changes of lighting and expression have no such
+edge. Colours are logarithmic and relative to the face's own skin in the frame, so neither skin colour nor exposure
+matters.
+
+Lengths are in mask pixels, where the eyes are 32 apart. Masks are uint8, 0 or 1.
+"""
+
+from functools import cache
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.faces import mesh
+from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
+from tempcons.faces.template import append_rings, load_template
+
+CHART_PX = 112
+LOG_OFFSET = 0.15  # fraction of the skin's intensity that is added before the logarithm, as dark pixels are noisy
+OPPONENT = np.array([[1 / 3, 1 / 3, 1 / 3], [1, -1, 0], [0.5, 0.5, -1]])  # brightness, red, yellow
+# Tolerances of a pixel against the running mean. That for darkening is larger, because shadows are common.
+DARK_TOLERANCE, BRIGHT_TOLERANCE, HUE_TOLERANCE = 0.35, 0.09, 0.05
+NON_SKIN_DARKNESS = 0.9  # a pixel that is this much darker than skin isn't skin
+NON_SKIN_HUE = 0.27  # nor is one whose hue differs by this much
+BEARD_HUE = 0.5  # the same for regions that may have facial hair
+RATE = 0.15  # update rate of the running mean
+LIGHT_PX = 8.0  # blur of the estimated change of lighting
+MIN_EDGE = 0.025  # colour gradient that counts as an edge
+KEPT_EDGE = 0.7  # fraction of that which suffices for an occluder of the previous frame
+MIN_EDGE_FRACTION = 0.75  # fraction of a new occluder's boundary that must be an edge
+KEPT_EDGE_FRACTION = 0.55  # the same for an occluder of the previous frame
+CHANGE_FACTOR, EDGE_FACTOR = 3.0, 1.8  # thresholds as multiples of the frame's typical change and edge
+DETAIL_PX = 1.5  # blur that separates fine detail
+MAX_TRANSMISSION = 0.3  # a region that keeps this fraction of the face's detail isn't an occluder
+MIN_DETAIL = 0.012  # weaker detail is no evidence
+CHANGED_RATE_FACTOR = 0.2  # scales the update rate in changed pixels, which may turn out to be occluded later
+MIN_CHANGED_FRACTION = 0.22  # fraction of an occluder that must differ from the face behind it
+MIN_AREA = 12
+BROW_RADIUS = 0.13  # eye distances around the points of brows and eyelids
+BROWS = [70, 63, 105, 66, 107, 46, 53, 52, 65, 55, 300, 293, 334, 296, 336, 276, 283, 282, 295, 285]
+# Structuring elements. The border is wide, because the model learns nothing next to the outline.
+SQUARE, BORDER_KERNEL, GROWTH_KERNEL = (np.ones((side, side), np.uint8) for side in (3, 9, 21))
+DISC = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (5, 5))
+
+
+class Chart(NamedTuple):
+    """The UV chart and its face regions, which are the same for all faces."""
+
+    points: np.ndarray  # (N, 2) texels
+    raster: Raster
+    regions: np.ndarray  # (CHART_PX, CHART_PX, 4) in [0, 1], in the order of :class:`Regions`
+    plain: np.ndarray  # ``Regions.plain`` as a uint8 mask
+
+
+class Regions(NamedTuple):
+    """Masks (MASK_PX, MASK_PX) bool of the parts of a face."""
+
+    plain: np.ndarray  # certainly skin, unless it is occluded
+    hairless: np.ndarray  # no brows, lashes or beard
+    skin_coloured: np.ndarray  # no eyes or lips
+    closed: np.ndarray  # outside the eyes and the mouth
+
+
+class Comparison(NamedTuple):
+    """The comparison of one frame with the model; images are (MASK_PX, MASK_PX, ...)."""
+
+    colours: np.ndarray  # log opponent colours, relative to the skin
+    change: np.ndarray  # distance from the model, in tolerances
+    non_skin: np.ndarray  # mask of occluders that are unlike skin: hair, cloth, a flower
+    entered: np.ndarray  # mask of occluders of any colour that have moved over previously seen skin
+
+
+class SkinModel:
+    """The running mean of one face on the chart."""
+
+    def __init__(self) -> None:
+        self._state = np.zeros((CHART_PX, CHART_PX, 4), np.float32)  # colours, and their confidence in [0, 1]
+        self._non_skin, self._entered = np.zeros((2, MASK_PX, MASK_PX), np.uint8)  # previous frame's
+
+    def compare(self, crop: np.ndarray, raster: Raster, face: np.ndarray) -> Comparison:
+        """Find the occluders in a head crop (MASK_PX, MASK_PX, 3) uint8.
+
+        Args:
+            raster: the mesh with its rings on the crop.
+            face: mask of the face, without the occluders that are already known.
+        """
+        uv = raster.interpolate(_chart().points)
+        state, parts = (cv2.remap(image, uv, None, cv2.INTER_LINEAR) for image in (self._state, _chart().regions))  # type: ignore[call-overload]
+        regions = Regions(*(part > 0.5 for part in cv2.split(parts)))
+        confidence, was_visible = cv2.extractChannel(state, 3), (face > self._non_skin | self._entered)
+        expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(confidence, 1e-3)] * 3)
+        colours, grey = _relative_colours(crop, was_visible & (regions.plain | (confidence > 0.5)), expected)
+        gradient = _gradient(colours)
+        is_blackened = (
+            regions.closed
+            & (confidence > 0.5)
+            & (colours[..., 0] < np.minimum(expected[..., 0], 0) - NON_SKIN_DARKNESS)
+        )
+        unlike_skin = (
+            _close_and_open(
+                (_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8) | (1 - face), SQUARE
+            )
+            & face
+        )
+        non_skin = _keep_edge_bounded(
+            unlike_skin, cv2.dilate(gradient, SQUARE) / MIN_EDGE, face, _border_mask(face), self._non_skin
+        )
+
+        expected += _lighting_change(colours - expected, was_visible * confidence)
+        change = _colour_distance(colours, expected) * (regions.closed & (confidence > 0.5))
+        remaining = face & (1 - non_skin)
+        # In profile, lips and eyelids lie on the outline, where their motion resembles an entering occluder.
+        entry = _border_mask(remaining) & cv2.erode(regions.skin_coloured.view(np.uint8), BORDER_KERNEL)
+        entered = self._find_entered(colours, gradient, expected, change, remaining, entry)
+        self._non_skin, self._entered = non_skin, entered
+        return Comparison(colours, change, non_skin, entered)
+
+    def _find_entered(
+        self,
+        colours: np.ndarray,
+        gradient: np.ndarray,
+        expected: np.ndarray,
+        change: np.ndarray,
+        face: np.ndarray,
+        entry: np.ndarray,
+    ) -> np.ndarray:
+        """Return a mask of the occluders that have entered the face.
+
+        The thresholds rise when the whole face changes, as in a grimace, a fast turn or a noisy frame.
+        """
+        was_visible = face > self._entered
+        threshold = max(1, CHANGE_FACTOR * _typical_value(change[was_visible]))
+        seeds = _close_and_open((change > threshold).view(np.uint8) & face, DISC)
+        if not seeds.any():
+            return seeds
+        # Ignore the face's own edges, and those of ghosts in the model.
+        edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
+        edges[:] = edges / max(MIN_EDGE, EDGE_FACTOR * _typical_value(edges[was_visible]))
+        details = [cv2.extractChannel(image, 0) for image in (colours, expected)]
+        observed_detail, expected_detail = (image - cv2.GaussianBlur(image, (0, 0), DETAIL_PX) for image in details)
+        # Try several outlines: if one leaks into the face, another may be bounded by edges.
+        outlines = (
+            _grow_to_edges(seeds, colours, face),
+            seeds,
+            _close_and_open((change > 2 * threshold).view(np.uint8) & face, DISC),
+        )
+        return np.max(
+            [
+                _keep_opaque(
+                    _keep_edge_bounded(outline, edges, face, entry, self._entered), observed_detail, expected_detail
+                )
+                for outline in outlines
+            ],
+            axis=0,
+        )
+
+    def update(self, comparison: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
+        """Update the running mean within the mask ``visible``; ``points`` (468, 3) is the mesh in mask pixels."""
+        chart, points = _chart().raster, append_rings(points)
+        weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
+        positions = chart.interpolate(points[:, :2], -1)
+        colours, weight = (
+            cv2.remap(image, positions, None, cv2.INTER_LINEAR)  # type: ignore[call-overload]
+            for image in (comparison.colours, weight)
+        )
+        weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
+        rate = weight * (1 - (1 - RATE) * self._state[..., 3])
+        self._state += cv2.merge([rate] * 4) * (cv2.cvtColor(colours, cv2.COLOR_RGB2RGBA) - self._state)
+        # Frames are aligned with the model, which would drift unless its plain skin were kept at 0.
+        drift = np.array(cv2.mean(self._state, _chart().plain))
+        centre = np.eye(4)
+        centre[:3, 3] = -RATE * drift[:3] / max(drift[3], 1e-3)
+        self._state[:] = cv2.transform(self._state, centre)
+
+
+def _relative_colours(crop: np.ndarray, is_face: np.ndarray, expected: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Return log opponent colours (S, S, 3) with the ``expected`` median on the face, and the hue (2,) of grey."""
+    samples = np.flatnonzero(is_face if is_face.any() else ~is_face)[::3]
+    black = LOG_OFFSET * float(np.median(crop.reshape(-1, 3)[samples].mean(1))) + 2
+    colours = cv2.transform(np.log(cv2.GaussianBlur(crop.astype(np.float32), (3, 3), 0.6) + black), OPPONENT)
+    skin = np.median(colours.reshape(-1, 3)[samples] - expected.reshape(-1, 3)[samples], axis=0)
+    return cv2.transform(colours, np.column_stack([np.eye(3), -skin])), -skin[1:]
+
+
+def _is_unlike_skin(colours: np.ndarray, grey: np.ndarray, regions: Regions) -> np.ndarray:
+    """Return a mask of non-skin colours. Hues between skin and grey pass, as in highlights, shadows and beards."""
+    brightness, red, yellow = cv2.split(colours)
+    paler = ((red * grey[0] + yellow * grey[1]) / (grey @ grey + 1e-6)).clip(0, 1)
+    hue = cv2.magnitude(red - paler * grey[0], yellow - paler * grey[1])
+    is_no_skin = (brightness < -NON_SKIN_DARKNESS) | (hue > NON_SKIN_HUE)
+    return (regions.hairless & is_no_skin) | (regions.skin_coloured & (hue > BEARD_HUE))
+
+
+def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
+    """Return the smooth part of a change (S, S, 3), estimated where the change is too small for an occluder."""
+    small, weights = (
+        cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA) for image in (change, weights)
+    )
+    weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
+    small = cv2.GaussianBlur(np.dstack([small * weights[..., None], weights]), (0, 0), LIGHT_PX / 4)
+    return cv2.resize(small[..., :3] / (small[..., 3:] + 0.02), change.shape[1::-1])
+
+
+def _colour_distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
+    """Return the distance (S, S), in tolerances, to the range of the expected colours within one pixel.
+
+    The range allows for a mesh that is a pixel off.
+    """
+    above, below = (
+        np.maximum(colours - cv2.dilate(expected, SQUARE), 0),
+        np.maximum(cv2.erode(expected, SQUARE) - colours, 0),
+    )
+    squares = (
+        cv2.transform(side**2, 1 / np.array([[tolerance, HUE_TOLERANCE, HUE_TOLERANCE]]) ** 2)
+        for side, tolerance in ((above, BRIGHT_TOLERANCE), (below, DARK_TOLERANCE))
+    )
+    return np.sqrt(np.add(*squares))
+
+
+def _gradient(colours: np.ndarray) -> np.ndarray:
+    x, y = (cv2.Sobel(colours, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
+    return np.sqrt(cv2.transform(x * x + y * y, np.ones((1, 3))))
+
+
+def _typical_value(values: np.ndarray) -> float:
+    return float(np.percentile(values, 60)) if values.size else 0.0
+
+
+def _border_mask(face: np.ndarray) -> np.ndarray:
+    return 1 - cv2.erode(face, BORDER_KERNEL)
+
+
+def _close_and_open(mask: np.ndarray, element: np.ndarray) -> np.ndarray:
+    return cv2.morphologyEx(cv2.morphologyEx(mask, cv2.MORPH_CLOSE, SQUARE), cv2.MORPH_OPEN, element)
+
+
+def _grow_to_edges(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarray:
+    """Grow a mask to the nearest strong edges by watershed, because parts of an occluder may match the face."""
+    markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, GROWTH_KERNEL))).astype(np.int32)
+    image = (128 + colours * np.array([80, 250, 250], np.float32)).clip(0, 255).astype(np.uint8)
+    grown = cv2.dilate((cv2.watershed(image, markers) == 2).view(np.uint8), SQUARE) & face
+    count, labels = cv2.connectedComponents(grown)
+    is_supported = np.bincount(labels[seeds > 0], minlength=count) > MIN_CHANGED_FRACTION * np.bincount(labels.ravel())
+    return grown & is_supported.take(labels)
+
+
+def _keep_edge_bounded(
+    candidates: np.ndarray, edges: np.ndarray, face: np.ndarray, entry: np.ndarray, previous: np.ndarray
+) -> np.ndarray:
+    """Keep the components that are bounded by ``edges`` above 1, and touch ``entry`` or overlap ``previous``."""
+    if not candidates.any():
+        return candidates
+    count, labels = cv2.connectedComponents(candidates, connectivity=4)
+    inside, boundary = (
+        np.flatnonzero(candidates),
+        np.bitwise_and(cv2.erode(face, SQUARE), 1 - cv2.erode(candidates, SQUARE)),
+    )
+
+    def total(values: np.ndarray) -> np.ndarray:
+        return np.bincount(labels.take(inside), values.take(inside), count)
+
+    area, length = total(candidates), np.maximum(total(boundary), 1)
+    is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > MIN_EDGE_FRACTION * length)
+    is_kept = (total(previous) > area / 4) & (total(boundary & (edges > KEPT_EDGE)) > KEPT_EDGE_FRACTION * length)
+    return ((area >= MIN_AREA) & (is_new | is_kept)).take(labels).view(np.uint8)
+
+
+def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndarray) -> np.ndarray:
+    """Keep the components whose ``observed`` detail has little of the ``expected`` detail; a shadow preserves it."""
+    if not candidates.any():
+        return candidates
+    (count, labels), inside = cv2.connectedComponents(candidates), cv2.erode(candidates, DISC) > 0
+    observed, expected = observed[inside], expected[inside]
+    covariance, variance = (
+        np.bincount(labels[inside], product, count) for product in (observed * expected, expected**2 + MIN_DETAIL**2)
+    )
+    return (covariance < MAX_TRANSMISSION * variance).take(labels.astype(np.intp)).view(np.uint8)
+
+
+@cache
+def _chart() -> Chart:
+    template, size = load_template(), (CHART_PX, CHART_PX)
+    points = template.uv.astype(np.float64) * (CHART_PX - 1)
+    raster = rasterise(points, template.triangles, size)
+    shape = raster.interpolate(append_rings(template.shape)[:, :2])
+
+    def within(*contours: np.ndarray) -> np.ndarray:
+        return cv2.dilate(np.max([fill_polygon(points[contour], size) for contour in contours], axis=0), DISC) > 0
+
+    eyes, sideways = template.shape[np.concatenate([BROWS, mesh.LEFT_EYE, mesh.RIGHT_EYE]), :2], np.abs(shape[..., 0])
+    near_eyes = (np.linalg.norm(shape[:, :, None] - eyes, axis=3).min(2) < BROW_RADIUS) & (sideways < eyes[:, 0].max())
+    hairless = ~near_eyes & (shape[..., 1] < template.shape[mesh.NOSE_TIP, 1] - 0.1)
+    plain = within(mesh.OUTLINE) & hairless & (sideways < 0.75) & (shape[..., 1] > eyes[:, 1].min())
+    regions = Regions(plain, hairless, ~near_eyes & ~within(mesh.OUTER_LIPS), ~within(*mesh.OPENINGS))
+    return Chart(points, raster, np.dstack(regions).astype(np.float32), plain.view(np.uint8))

@@ -1,0 +1,1 @@
+"""The tracker: detection, meshes and their smoothing, people, and the choice among them."""
