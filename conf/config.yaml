@@ -28,7 +28,7 @@ phase: full
 seed: 0
 # render the edit on every frame; false: on keyframes only (docs/layers.md). A recipe may set it.
 every_frame: false
-# for clips more than twice this long, the edit is fitted on this many frames and applied to all as a filter; null: fit on all
+# layers on the mesh are fitted on keyframes alone, at most this many for each person; null: invert all frames
 excerpt_frames: 72
 # a quick preview of the whole video without the phases; a full run reuses its codes
 draft: false
@@ -48,9 +48,10 @@ align:
   on_missing: error  # frames without a face: error | interpolate | keep_original
   smoothing_s: 0.067
   steady_s: 1.0  # the crop follows the head's tracked motion, and returns to the landmarks over this time; 0: landmarks only
+  lookahead: 48  # later frames that each mesh is smoothed with; filters and the page use 10
   scene_cuts: true
   landmarks_path: null  # .npy with (T, 68, 2) or (T, 5, 2) points instead of a detector
-  face: auto  # auto | largest | 0, 1, ... by prominence | all: edit everybody
+  face: auto  # auto | largest | 0, 1, ... in order of appearance, then of size | all: edit everybody
   face_box: null  # [left, top, right, bottom] where the face is first seen
 
 # an edit for each person, the most prominent first: [smile,older]; [smile@320x180,older@500x170] for the faces at these pixels

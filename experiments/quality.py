@@ -18,18 +18,14 @@ from tempfile import TemporaryDirectory
 import cv2
 import numpy as np
 import pandas as pd
-import torch
 import yaml
 from PIL import Image
 
 from tempcons.api import compose, setting
 from tempcons.cache import Cache
-from tempcons.context import Context
 from tempcons.errors import InputError
-from tempcons.faces.align import align
+from tempcons.faces.align import track_face
 from tempcons.faces.crop import crop_face
-from tempcons.faces.geometry import estimate_geometry
-from tempcons.family import load_family
 from tempcons.frames import evenly_spaced
 from tempcons.metrics.delivered import COLUMNS, FaceScorer, Scores
 from tempcons.preflight import fetch_files
@@ -88,9 +84,8 @@ def score_pair(settings: Sequence[str], videos: Mapping[str, Path], cache: Path,
     """Score a pair's videos, by name, and write their contact sheet."""
     config = compose(*settings)
     fetch_files(config)
-    context = Context(load_family(config.family, torch.device("cpu")), Cache(cache), config.trainer)
-    clip = read_clip(config.clip, context.cache)
-    geometry = estimate_geometry(clip, align(clip, config.align, context), context.cache)
+    clip = read_clip(config.clip, Cache(cache))
+    geometry = track_face(clip, config.align, TILE_PX, Cache(cache))
     indices, scorer = np.searchsorted(clip.frame_ids, geometry.aligned.frame_ids).tolist(), FaceScorer(geometry)
     streams = {"source": read_pyav(probe(clip.source), geometry.aligned.frame_ids.tolist())}
     streams |= {name: read_pyav(probe(path), indices) for name, path in videos.items()}

@@ -69,7 +69,7 @@ class Config:
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
     seed: int
     every_frame: bool  # False: a composited video is made from keyframes only
-    excerpt_frames: int | None  # length of the excerpt on which a long clip's edit is fitted; None: use all frames
+    excerpt_frames: int | None  # limit on the keyframes that are inverted for a person; None: invert all frames
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene

@@ -54,10 +54,6 @@ class NoFaceError(InputError):
     """A clip in which no face is found, or in too few frames."""
 
 
-class UncertainIdentityError(InputError):
-    """A face that may belong to the chosen person or to another one."""
-
-
 class FaceChoiceError(ConfigError):
     """A chosen face that the clip doesn't show."""
 

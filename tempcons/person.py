@@ -4,6 +4,7 @@ Runs, drafts and the app share this code. They differ only in how they render ke
 the cache, or directly in memory.
 """
 
+import logging
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -11,19 +12,26 @@ from typing import NamedTuple
 
 import numpy as np
 
-from tempcons.compositing.baking.build import LayerSource, RunLayer, make_layer
+from tempcons.compositing.baking.build import LayerSource, make_layer
+from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
 from tempcons.compositing.baking.retouch import make_retouch_layer
-from tempcons.compositing.composite import composite
+from tempcons.compositing.clip_layers import ClipLayer, SceneLayers
+from tempcons.compositing.composite import Composite
+from tempcons.compositing.effects import is_openly_licensed
+from tempcons.compositing.layer import Layer
 from tempcons.compositing.settings import StitchConfig
+from tempcons.compositing.stack import in_stack_order
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
-from tempcons.faces.align import align
-from tempcons.faces.geometry import Geometry, estimate_geometry
+from tempcons.faces.align import store_crops, track_face
+from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
 from tempcons.inversion.invert import invert
 from tempcons.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
+
+log = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True)
@@ -31,15 +39,20 @@ class Person:
     """One face of a clip, tracked and inverted."""
 
     clip: Clip
-    aligned: Aligned
-    latents: Latents
+    geometry: Geometry  # of all frames that show the face
+    inverted: Aligned  # all of these frames, or their keyframes
+    latents: Latents  # of the inverted frames
     family: Family
-    load_geometry: Callable[[], Geometry]
 
-    @cached_property
-    def geometry(self) -> Geometry:
-        """The mesh, pose and masks. They are estimated lazily, since a run without compositing doesn't need them."""
-        return self.load_geometry()
+    @property
+    def aligned(self) -> Aligned:
+        """The crops of all frames that show the face."""
+        return self.geometry.aligned
+
+    @property
+    def inverted_indices(self) -> np.ndarray:
+        """The indices of the inverted frames among the aligned ones."""
+        return np.searchsorted(self.aligned.frame_ids, self.latents.frame_ids)
 
     @cached_property
     def probe(self) -> EditProbe:
@@ -48,8 +61,9 @@ class Person:
 
     def select(self, indices: np.ndarray | range) -> "Person":
         """Return this person with a subset of the aligned frames."""
-        geometry = self.geometry.select(indices)
-        return Person(self.clip, geometry.aligned, self.latents.select(indices), self.family, lambda: geometry)
+        kept = np.flatnonzero(np.isin(self.inverted_indices, indices))
+        inverted, latents = self.inverted.select(kept), self.latents.select(kept)
+        return Person(self.clip, self.geometry.select(indices), inverted, latents, self.family)
 
 
 class Rendered(NamedTuple):
@@ -68,29 +82,54 @@ class EditedPerson(NamedTuple):
     """The result of :func:`edit_person`."""
 
     clip: Clip
-    layers: list[RunLayer]  # from the bottom to the top
-    keyframes: Rendered | None  # of the lowest layer that the user asked for; None if all are retouches
+    composite: Composite
+    keyframes: Rendered | None  # of the first layer that the user asked for; None if all are retouches
     sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
 
+    def filter_layers(self) -> tuple[Layer, ...] | None:
+        """Return the layers of the longest scene; None if the edit needs the generator's pixels for each frame."""
+        pairs = zip(self.composite.layers, self.sources, strict=True)
+        asked = [layer for layer, source in pairs if not (source and source.spec.precedes_new_glasses)]
+        scene = int(np.argmax([len(scene) for scene in self.composite.geometry.aligned.scenes]))
+        baked = [layer.of_scene(scene)[0] for layer in asked if isinstance(layer, SceneLayers)]
+        return in_stack_order(baked) if len(baked) == len(asked) else None
 
-def invert_person(config: Config, clip: Clip, context: Context, needs_codes: bool = True) -> Person:
+
+def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bool = True) -> Person:
     """Track, align and invert the face that the settings select.
 
     Args:
-        needs_codes: false skips the inversion, for an edit that renders nothing; all codes are then the mean code.
+        for_any_edit: false inverts only what ``config.edit`` uses: keyframes for layers on the mesh, and nothing for
+            retouches, where all codes are the mean code.
 
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
     """
-    # A single frame has no cuts, and nothing in it moves.
-    settings = config.align if len(clip.frames) > 1 else replace(config.align, scene_cuts=False, steady_s=0.0)
-    aligned = align(clip, settings, context)
+    family, needs_codes = context.family, for_any_edit or config.generated_parts
+    is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
+    geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
+    keyframes = None if for_any_edit else _sufficient_keyframes(config, EditProbe(geometry, family))
+    inverted = store_crops(geometry.aligned if keyframes is None else geometry.aligned.select(keyframes), context.cache)
     if needs_codes:
-        latents = invert(aligned, config.inversion, context, config.draft)
+        latents = invert(inverted, config.inversion, context, config.draft)
     else:
-        codes = context.family.mean_code.expand(len(aligned.frames), -1, -1)
-        latents = Latents(codes, aligned.frame_ids, context.family.generator, f"mean-{aligned.key}")
-    return Person(clip, aligned, latents, context.family, lambda: estimate_geometry(clip, aligned, context.cache))
+        codes = family.mean_code.expand(len(inverted.frames), -1, -1)
+        latents = Latents(codes, inverted.frame_ids, family.generator, f"mean-{inverted.key}")
+    return Person(
+        clip, replace(geometry, aligned=inverted) if keyframes is None else geometry, inverted, latents, family
+    )
+
+
+def _sufficient_keyframes(config: Config, probe: EditProbe) -> np.ndarray | None:
+    """Return the indices of the keyframes if all layers lie on the mesh; None if all frames must be inverted."""
+    if config.excerpt_frames is None or config.renders_every_frame:
+        return None
+    if any(layer.spec.kind == "replacement" for layer in plan_layers(config.edit, config.stitch, probe)):
+        log.info("edit: all %d frames are inverted, because the edit replaces pixels", len(probe.geometry))
+        return None
+    keyframes = select_keyframes(probe.geometry, min(MAX_PER_SCENE, config.excerpt_frames))
+    keyframes = np.union1d(keyframes, np.flatnonzero(probe.geometry.aligned.frame_ids == config.anchor))
+    return keyframes if len(keyframes) < len(probe.geometry) else None
 
 
 def edit_person(
@@ -115,11 +154,11 @@ def edit_person(
         TempconsError: the edit can't be applied to this face.
     """
     plan = plan_layers(edit, stitch, person.probe)
-    layers, keyframes = [], []
+    layers, keyframes = list[ClipLayer](), []
     sources: list[LayerSource | None] = []
     for planned in plan:
         if planned.spec.retouch is not None:
-            layers.append(make_retouch_layer(planned.spec.retouch, person.clip, person.geometry))
+            layers.append(make_retouch_layer(planned.spec.retouch, person.geometry))
             sources.append(None)
             continue
         rendered = render(planned)
@@ -128,13 +167,14 @@ def edit_person(
         sources.append(source)
         keyframes += [] if planned.spec.precedes_new_glasses else [rendered]
     main = keyframes[0] if keyframes else None
-    return EditedPerson(composite(background, person.aligned.frame_ids, layers, edit.span), layers, main, sources)
+    composite = Composite(person.clip, person.geometry, layers, edit.span)
+    return EditedPerson(composite.onto(background), composite, main, sources)
 
 
-def without_phases(edited: EditedPerson, person: Person, config: Config, background: Clip, context: Context) -> Clip:
+def without_phases(edited: EditedPerson, config: Config, background: Clip, context: Context) -> Clip:
     """Composite the ablation of an edit: the same keyframes, with layers baked from their direct edit."""
     layers = [
         layer if source is None else make_layer(replace(source, last=source.edited), config.stitch, context)
-        for layer, source in zip(edited.layers, edited.sources, strict=True)
+        for layer, source in zip(edited.composite.layers, edited.sources, strict=True)
     ]
-    return composite(background, person.aligned.frame_ids, layers, config.edit.span)
+    return replace(edited.composite, layers=layers).onto(background)

@@ -1,6 +1,6 @@
 """The stages of a run, in order.
 
-clip -> aligned frames -> latents, geometry -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
+clip -> geometry -> aligned frames -> latents -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
 """
 
 from pathlib import Path
@@ -30,8 +30,7 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):
             person_config = with_learned_style(person_config, job)  # edit=examples
-            needs_codes = bool(person_config.generated_parts)
-            person = invert_person(person_config, job.clip, job.context, needs_codes)  # track, align, invert
+            person = invert_person(person_config, job.clip, job.context, for_any_edit=False)  # track, align, invert
             edits.append(apply_edit(person_config, person, edits, job))  # direct edit, phases 1 and 2, layers
         files = deliver(edits, job)  # video, filter
         report = evaluate(edits, job)  # baselines, metrics

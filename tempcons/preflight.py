@@ -18,7 +18,7 @@ from tempcons.errors import ConfigError, DiskFullError, TempconsError
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.runtime.threads import limit_threads
-from tempcons.runtime.time_left import equivalent_frames, log_time_left, run_stages, with_longer_output
+from tempcons.runtime.time_left import equivalent_frames, log_time_left, on_keyframes, run_stages
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
@@ -52,19 +52,19 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     return pick_device(config.trainer, config.family.name)
 
 
-def time_left(config: Config, clip: Clip, source: Clip) -> AbstractContextManager:
-    """Return a context that logs the run's time left, based on this machine's last run with the same settings.
-
-    Args:
-        clip: the frames that are inverted.
-        source: the frames that are written.
-    """
+def time_left(config: Config, clip: Clip) -> AbstractContextManager:
+    """Return a context that logs the run's time left, based on this machine's last run with the same settings."""
     if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1 or not config.generated_parts:
         return nullcontext()
     work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
     name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})
     stages = run_stages([_expected_layers(person) for person in (config, *config.others)])[1:]  # the clip has been read
-    stages = with_longer_output(stages, len(source.frames) / len(clip.frames))
+    if (
+        config.excerpt_frames
+        and not config.renders_every_frame
+        and all(p.layer != "replacement" for p in config.edit.parts)
+    ):
+        stages = on_keyframes(stages)
     is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
     frames = equivalent_frames(len(clip.frames), clip.frames.size)
     return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)

@@ -14,9 +14,9 @@ from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.errors import InputError
 from tempcons.faces import mesh
-from tempcons.faces.choice import count_people
 from tempcons.faces.geometry import estimate_geometry
 from tempcons.faces.raster import silhouette
+from tempcons.faces.tracking.survey import survey_clip
 from tempcons.family import load_family
 from tempcons.frames import Frames
 from tempcons.metrics.delivered import FaceScorer
@@ -101,7 +101,7 @@ def test_an_object_is_an_occluder_but_lighting_is_not(person, context, light):
 def test_editing_all_faces_fails_on_a_clip_without_faces(person, context):
     empty = replace(person.clip, frames=Frames(np.zeros((len(person.clip.frames), 64, 64, 3), np.uint8)), key="empty")
     with pytest.raises(InputError, match="no face in any frame"):
-        count_people(empty, parsed("align.face=all").align, context)
+        survey_clip(empty, parsed("align.face=all").align, context.cache)
 
 
 def test_a_prompt_about_the_hairs_colour_changes_no_face(person, context):

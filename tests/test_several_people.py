@@ -3,39 +3,28 @@
 from collections.abc import Iterator
 from pathlib import Path
 
+import cv2
 import numpy as np
 import pytest
-import torch
 from composed import parsed
 from PIL import Image
 from tiny_assets import random_weights
-from tiny_family import FACE, face_frames
-from videos import encode, read_all
+from videos import demo_clip, encode, read_all
 
 from tempcons import pipeline
 from tempcons.errors import ConfigError
-from tempcons.faces.track import Detection
+from tempcons.video.read import probe, read_pyav
 
-WIDTH = 64
-
-
-def two_faces(device: torch.device):
-    """Return a detector that finds a face in each half of the frame, the left one with a higher score."""
-
-    def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
-        faces = ((FACE, 1.0), (FACE + np.array([WIDTH, 0]), 0.9))
-        return [Detection(np.concatenate([p.min(0) - 3, p.max(0) + 3]), score, p) for p, score in faces]
-
-    return detect
+WIDTH = 180
 
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     root = tmp_path_factory.mktemp("people")
-    frames, _ = face_frames(4)
-    encode(root / "talk.mp4", np.concatenate([frames, frames], axis=2))
-    with random_weights(root / "weights"), pytest.MonkeyPatch.context() as patch:
-        patch.setattr("tempcons.faces.choice.MtcnnDetector", two_faces)
+    frames = [cv2.resize(frame[:, 140:500], (WIDTH, WIDTH)) for frame in read_pyav(probe(demo_clip()), range(4))]
+    smaller = np.pad([cv2.resize(frame, (140, 140)) for frame in frames], [(0, 0), (20, 20), (20, 20), (0, 0)], "edge")
+    encode(root / "talk.mp4", np.concatenate([frames, smaller], axis=2))
+    with random_weights(root / "weights"):
         yield root
 
 
@@ -71,7 +60,7 @@ def test_each_person_gets_their_own_edit(folder) -> None:
     assert left[:, :, :WIDTH].any() and not left[:, :, WIDTH:].any()
     assert right[:, :, WIDTH:].any() and not right[:, :, :WIDTH].any()
     np.testing.assert_array_equal(difference(folder, "people=[smile,older]"), left + right)
-    np.testing.assert_array_equal(difference(folder, "people=[older@94x24,smile@30x24]"), left + right)
+    np.testing.assert_array_equal(difference(folder, "people=[older@270x90,smile@90x90]"), left + right)
 
 
 def test_everybody_gets_the_edit(folder) -> None:
@@ -81,8 +70,7 @@ def test_everybody_gets_the_edit(folder) -> None:
 
 @pytest.mark.parametrize("who", [["people=[smile,older]"], ["edit=smile", "align.face=all"]], ids=["each", "all"])
 def test_all_people_in_a_photo_are_edited(folder, who) -> None:
-    [frame], _ = face_frames(1)
-    source = np.concatenate([frame, frame], axis=1)
+    source = read_all(folder / "talk.mp4")[0]
     Image.fromarray(source).save(folder / "group.png")
     picture = run(folder, f"clip.path={folder}/group.png", *who) / "full.png"
     changed = (np.asarray(Image.open(picture)) != source).any((0, 2))

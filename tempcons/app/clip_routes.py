@@ -15,9 +15,9 @@ from tempcons.app.export import Export, Plan
 from tempcons.app.finished import Results
 from tempcons.app.messages import describe_error
 from tempcons.app.opening import clamp_part, open_file
-from tempcons.app.painter import encode_jpeg
-from tempcons.app.pictures import Picture, render_frame, render_portrait
+from tempcons.app.pictures import PreviewImage, render_frame, render_portrait
 from tempcons.app.planning import plan_export, plan_run
+from tempcons.app.preview import encode_jpeg
 from tempcons.app.session import Session
 from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
@@ -212,6 +212,6 @@ def _span(query: Mapping[str, Any], session: Session) -> Span:
     return Span.parse(query) if len(session.frames) > 1 else Span()
 
 
-def _picture_response(picture: Picture) -> web.Response:
+def _picture_response(picture: PreviewImage) -> web.Response:
     lacking = json.dumps({"pending": picture.pending, "missing": picture.missing, "notes": picture.notes})
     return jpeg_response(picture.jpeg, **{"X-Lacking": lacking})

@@ -61,8 +61,8 @@ class FrameEditor:
         person, best = max(self.scenes, key=lambda scene: len(scene[0].aligned.frame_ids))
         if any(layer.spec.kind == "replacement" for layer in plan_layers(edit, self.stitch, person.probe)):
             return None
-        layers = self._edit(int(person.aligned.frame_ids[best]), edit, None).layers
-        return Filter(edit.name, tuple(layer.baked(0) for layer in layers if layer.baked), self.licences, False)
+        layers = self._edit(int(person.aligned.frame_ids[best]), edit, None).filter_layers()
+        return Filter(edit.name, layers or (), self.licences, False)
 
     @torch.no_grad()
     def draw(self, frame_id: int, edit: EditConfig, background: np.ndarray | None = None) -> np.ndarray:

@@ -8,9 +8,9 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from tempcons.app.chosen_face import job_kind, part_arguments
 from tempcons.app.finished import Finished, Results
-from tempcons.app.jobs import POLL_S, Job
-from tempcons.app.person import job_kind, part_arguments
+from tempcons.app.jobs import POLL_S, WorkerProcess
 from tempcons.app.workspace import Workspace
 from tempcons.errors import TempconsError
 from tempcons.filters.file import SUFFIX, save_filter
@@ -18,7 +18,6 @@ from tempcons.filters.filter import Filter
 from tempcons.results import Clip, Span
 from tempcons.runtime.events import WRITE_VIDEO
 from tempcons.runtime.time_left import (
-    GEOMETRY,
     PHASES,
     REPORTING,
     Estimate,
@@ -30,8 +29,6 @@ from tempcons.runtime.time_left import (
 )
 
 NICENESS = 5  # below the preview, above its inversions
-# Not counted: the report comes after the result, and a long clip fits its mesh out of order.
-SKIPPED = REPORTING + GEOMETRY
 DRAFT_CODES = Stage("draft_codes", "Learning the face", 14, per_frame=False)
 FILTERING = Stage(WRITE_VIDEO, "Writing the video", 4)
 
@@ -75,7 +72,7 @@ class Export:
         self.plan, self._clip, self._workspace, self._results = plan, clip, workspace, results
         self.result: Finished | None = None
         self.error: TempconsError | None = None
-        self._is_stopped, self._jobs = False, list[Job]()
+        self._is_stopped, self._jobs = False, list[WorkerProcess]()
         self._frames = equivalent_frames(len(plan.part), clip.frames.size)
         filtering = FILTERING if len(plan.part) > 1 else replace(FILTERING, label="Saving the picture", per_frame=False)
         self._filter_stages = [filtering] * len(plan.passes)
@@ -153,7 +150,7 @@ class Export:
     async def _run_pipeline(self, settings: Sequence[str], folder: Path) -> Path:
         """Run the pipeline until its video is written, and return that."""
         is_draft = "draft=true" in settings
-        stages = [stage for stage in run_stages(self.plan.layers, len(self.plan.part) == 1) if stage not in SKIPPED]
+        stages = [stage for stage in run_stages(self.plan.layers, len(self.plan.part) == 1) if stage not in REPORTING]
         if is_draft:
             kept = [stage for stage in stages if stage not in PHASES and stage.name not in ("codes", "invert")]
             stages = [DRAFT_CODES if stage.name == "rough_codes" else stage for stage in kept]
@@ -179,13 +176,13 @@ class Export:
         await self._wait(self._start(task, "filter", self._filter_stages[:1]))
         return next(folder.glob("full.*"), source)  # there is none if the export was stopped
 
-    def _start(self, task: Sequence[str], kind: str, stages: Sequence[Stage]) -> Job:
+    def _start(self, task: Sequence[str], kind: str, stages: Sequence[Stage]) -> WorkerProcess:
         job = self._workspace.start_job(task, job_kind(self.plan.part, kind), stages, self._frames, NICENESS)
         self._jobs.append(job)
         if self._is_stopped:
             job.stop()
         return job
 
-    async def _wait(self, job: Job) -> None:
+    async def _wait(self, job: WorkerProcess) -> None:
         await job.wait()
         self._is_stopped |= job.was_stopped

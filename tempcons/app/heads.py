@@ -3,9 +3,7 @@
 import asyncio
 from contextlib import suppress
 
-import numpy as np
-
-from tempcons.app.tracking import PreviewFrames, Tracked, track_frames
+from tempcons.app.tracking import PreviewFrames, Subject, Tracked, track_frames
 from tempcons.app.workspace import Workspace
 from tempcons.errors import TempconsError
 
@@ -14,43 +12,42 @@ BATCH = 3  # frames per call; a request waits for the running call
 
 
 class Heads:
-    """One person's heads in a clip.
+    """One person's heads in a clip, with either parser."""
 
-    Args:
-        box: around the face in preview pixels, among several; None follows the largest face.
-    """
-
-    def __init__(self, frames: PreviewFrames, box: np.ndarray | None, workspace: Workspace) -> None:
-        self._count, self._workspace = len(frames), workspace
-        self._person = frames.clip.source, frames.folder, None if box is None else tuple(box.tolist())
-        self._tracked: dict[int, Tracked | None] = {}
-        self._latest, self._tracking = 0, asyncio.Lock()
+    def __init__(self, frames: PreviewFrames, subject: Subject, workspace: Workspace) -> None:
+        self.subject, self._frames, self._workspace = subject, frames, workspace
+        self._tracked: dict[bool, dict[int, Tracked | None]] = {False: {}, True: {}}
+        self._latest, self._tracking = (0, False), asyncio.Lock()
         self._reading_ahead: asyncio.Task | None = None
 
-    async def at(self, index: int, reads_ahead: bool = True) -> Tracked | None:
+    async def at(self, index: int, commercial_use: bool = False, reads_ahead: bool = True) -> Tracked | None:
         """Return the head in a frame, or None if the frame doesn't show it.
 
         Raises:
             TempconsError: the file can't be decoded at this frame.
         """
         if reads_ahead:
-            self._latest = index
-        if index not in self._tracked:
-            await self._track(index)
+            self._latest = index, commercial_use
+        if index not in self._tracked[commercial_use]:
+            await self._track(index, commercial_use)
         if self._reading_ahead is None or self._reading_ahead.done():
             self._reading_ahead = self._workspace.start(self._read_ahead())
-        return self._tracked[index]
+        return self._tracked[commercial_use][index]
 
-    async def _track(self, index: int) -> None:
+    async def _track(self, index: int, commercial_use: bool) -> None:
         async with self._tracking:
-            if index not in self._tracked:
-                indices = range(index, min(index + BATCH, self._count))
-                self._tracked |= await self._workspace.track(track_frames, *self._person, indices)
+            if index not in self._tracked[commercial_use]:
+                indices = range(index, min(index + BATCH, len(self._frames)))
+                person = self._frames.clip.source, self._frames.folder, self.subject, commercial_use
+                self._tracked[commercial_use] |= await self._workspace.track(track_frames, *person, indices)
 
     async def _read_ahead(self) -> None:
         with suppress(TempconsError):  # raised again when that frame is requested
             while True:
-                ahead = range(self._latest, min(self._latest + LOOKAHEAD, self._count))
-                if (index := next((index for index in ahead if index not in self._tracked), None)) is None:
+                latest, commercial_use = self._latest
+                ahead = range(latest, min(latest + LOOKAHEAD, len(self._frames)))
+                if (
+                    index := next((index for index in ahead if index not in self._tracked[commercial_use]), None)
+                ) is None:
                     return
-                await self._track(index)
+                await self._track(index, commercial_use)

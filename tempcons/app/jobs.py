@@ -22,7 +22,7 @@ POLL_S = 0.1
 GRACE_S = 5.0  # after which a process that was asked to stop is killed; an import may swallow the interrupt
 
 
-class Job:
+class WorkerProcess:
     """A worker process.
 
     Args:

@@ -13,7 +13,6 @@ MESSAGES: dict[type[errors.TempconsError], str] = {
     errors.NoFaceError: "No face was found in {name}. It must be seen from the front, and not too small.",
     errors.FaceChoiceError: "This face gets lost in {name}. Trim the video to a part in which it stays in sight.",
     errors.AmbiguousFaceError: "{name} shows several people. Choose whose face to edit.",
-    errors.UncertainIdentityError: "Two people in {name} look too much alike. Trim the video to another part.",
 }
 
 

@@ -40,6 +40,11 @@ class Options:
         """The arguments that say how a video is encoded."""
         return [argument for argument in self.arguments if argument.startswith("render.")]
 
+    @property
+    def only_face(self) -> str:
+        """The ``align.face`` for a file that begins with a single face."""
+        return "largest" if self.apply.person.face == "largest" else "auto"
+
     def run_arguments(self, source: Path) -> list[str]:
         """Return the settings that all runs on a file start from. The user's ``output.cache`` wins over ours."""
         return [

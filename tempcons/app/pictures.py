@@ -1,28 +1,28 @@
 """Render a frame of an open file with the edits that a request names."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 import numpy as np
 
 from tempcons.app import generator_process
+from tempcons.app.chosen_face import ChosenFace
 from tempcons.app.library import Choice
-from tempcons.app.painter import Painter, Weighted, encode_jpeg, portrait
-from tempcons.app.person import Person
+from tempcons.app.preview import PreviewRenderer, Weighted, allows_commercial_use, encode_jpeg, portrait
 from tempcons.app.session import Session
 from tempcons.app.tracking import Tracked
 from tempcons.faces.head import Head
 from tempcons.results import Span
 from tempcons.video.buffer import RgbBuffer
 
-Edits = Sequence[tuple[Person, list[Choice]]]
+Edits = Sequence[tuple[ChosenFace, list[Choice]]]
 Notes = dict[str, dict[str, list[str]]]
 """Warnings by the place of a face, and by the name of a tile."""
 
 
 @dataclass(frozen=True)
-class Picture:
+class PreviewImage:
     """A rendered frame, and the names of the edits that it lacks."""
 
     jpeg: bytes
@@ -31,7 +31,7 @@ class Picture:
     notes: Notes
 
 
-async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span) -> Picture:
+async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span) -> PreviewImage:
     """Render a frame with the edits that are ready, without waiting for the others."""
     for person, choices in edits:
         session.refine(person, choices)
@@ -41,21 +41,24 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
     amount = float(span.weights(session.clip.timestamps_s[[frame_id]])[0])
 
     # Everybody is tracked even without filters: that decodes the frames ahead, and an edit then shows without delay.
-    heads = {person: await person.heads.at(frame_id) for person in list(session.people.values())}
+    is_open = {person: allows_commercial_use(versions.filters) for person, versions in resolved}
+    heads = {
+        person: await person.heads.at(frame_id, is_open.get(person, False)) for person in [*session.people.values()]
+    }
     filters = [(person.place, heads[person], versions.filters) for person, versions in resolved]
 
     def paint() -> tuple[bytes, Notes]:
-        pixels, notes = _paint_filters(session, session.painter, frame_id, image, filters, amount)
+        pixels, notes = _render_filters(session, session.renderer, frame_id, image, filters, amount)
         return encode_jpeg(pixels), notes
 
     pending = [choice.name for _, versions in resolved for choice in versions.pending]
     jpeg, notes = await session.workspace.paint(paint)
-    return Picture(
+    return PreviewImage(
         jpeg, pending, missing, {person.place: person.notes | notes.get(person.place, {}) for person, _ in edits}
     )
 
 
-async def render_portrait(session: Session, frame_id: int, person: Person, choices: list[Choice]) -> Picture:
+async def render_portrait(session: Session, frame_id: int, person: ChosenFace, choices: list[Choice]) -> PreviewImage:
     """Render the small picture of a tile, and wait until its edit is baked."""
     resolved = await person.resolve_all(choices, refine=False)
     image, missing = await _draw_replacements(session, frame_id, [(person, resolved.replacements)], Span())
@@ -63,12 +66,12 @@ async def render_portrait(session: Session, frame_id: int, person: Person, choic
     tracked = await person.heads.at(frame_id, reads_ahead=False)
 
     def paint() -> bytes:
-        pixels, _ = _paint_filters(
-            session, Painter(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0
+        pixels, _ = _render_filters(
+            session, PreviewRenderer(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0
         )
         return encode_jpeg(pixels if tracked is None else portrait(pixels, tracked.head()))
 
-    return Picture(await session.workspace.paint(paint), [], missing, {})
+    return PreviewImage(await session.workspace.paint(paint), [], missing, {})
 
 
 async def _draw_replacements(
@@ -81,9 +84,9 @@ async def _draw_replacements(
     return await session.workspace.generate(generator_process.draw, frame_id, people, span) if people else None, missing
 
 
-def _paint_filters(
+def _render_filters(
     session: Session,
-    painter: Painter,
+    renderer: PreviewRenderer,
     frame_id: int,
     image: np.ndarray | None,
     filters: Sequence[tuple[str, Tracked | None, list[Weighted]]],
@@ -92,13 +95,20 @@ def _paint_filters(
     """Paint each person's filters, given with the person's place and head, on ``image`` or else on the source."""
 
     def first_seen(tracked: Tracked) -> tuple[Head, RgbBuffer]:
-        return tracked.packed_first.head(0), RgbBuffer(session.frames.take(tracked.start))
+        return replace(tracked.packed_first.head(0), frame_id=tracked.start), RgbBuffer(
+            session.frames.take(tracked.start)
+        )
 
     frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
     notes = {}
     for place, tracked, own in filters:
         if tracked is not None and own:
-            notes[place] = painter.paint(
-                own, tracked.head(), frame, (place, tracked.start), partial(first_seen, tracked), amount
+            notes[place] = renderer.render(
+                own,
+                replace(tracked.head(), frame_id=frame_id),
+                frame,
+                (place, tracked.start),
+                partial(first_seen, tracked),
+                amount,
             )
     return frame.pixels, notes

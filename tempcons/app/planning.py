@@ -3,11 +3,11 @@
 import re
 from collections.abc import Sequence
 
+from tempcons.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
 from tempcons.app.export import FilterPass, Plan, span_arguments
 from tempcons.app.library import Choice
-from tempcons.app.painter import combine
-from tempcons.app.person import MAX_REFINED_FRAMES, box_argument, part_arguments
 from tempcons.app.pictures import Edits
+from tempcons.app.preview import combine
 from tempcons.app.session import Session
 from tempcons.errors import InputError
 from tempcons.results import Span
@@ -34,11 +34,11 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         if generated:
             by_run[place] = generated
         if filters := person.resolve([choice for choice in choices if choice not in generated]).filters:
-            passes.append(FilterPass(combine(filters), box_argument(place) if place else "align.face=largest"))
+            passes.append(FilterPass(combine(filters), box_argument(place) if place else _only_face(session)))
     run = None
     if by_run:
         people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
-        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", "align.face=largest"] if "" in by_run else []
+        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", _only_face(session)] if "" in by_run else []
         run = run or [f"people=[{people}]"]
         run += [] if is_best else ["draft=true"]
         run += span_arguments(span)
@@ -54,12 +54,16 @@ def plan_run(session: Session, settings: Sequence[str]) -> Plan:
     people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")
     if not values.keys() & {"people", "align.face", "align.face_box"}:
         place = next(iter(session.people))
-        settings = [box_argument(place) if place else "align.face=largest", *settings]
+        settings = [box_argument(place) if place else _only_face(session), *settings]
     labels = [session.workspace.library.label(name) for name in names or [values.get("edit", "edited")]]
     return Plan(session.part, _with_part(session, settings), [1] * max(people, 1), [], Span(), labels)
 
 
+def _only_face(session: Session) -> str:
+    return f"align.face={session.workspace.options.only_face}"
+
+
 def _with_part(session: Session, settings: Sequence[str]) -> list[str]:
-    # Without an excerpt, a run reuses the preview's inversion of all frames.
+    # A run can reuse the preview's inversion of all frames.
     is_refined = len(session.part) <= MAX_REFINED_FRAMES and any(p.inversion for p in session.people.values())
     return [*part_arguments(session.part), *settings, *(["excerpt_frames=null"] if is_refined else [])]

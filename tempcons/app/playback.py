@@ -9,7 +9,7 @@ from threading import Event
 import cv2
 import numpy as np
 
-from tempcons.app.painter import encode_jpeg
+from tempcons.app.preview import encode_jpeg
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError
 from tempcons.video.clip import ClipConfig, open_clip

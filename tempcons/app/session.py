@@ -9,12 +9,12 @@ from typing import Any
 
 import numpy as np
 
+from tempcons.app.chosen_face import MAX_REFINED_FRAMES, ChosenFace
 from tempcons.app.export import Export
 from tempcons.app.library import Choice, parse_person
 from tempcons.app.messages import describe_error
 from tempcons.app.opening import Opened, clamp_part
-from tempcons.app.painter import Painter
-from tempcons.app.person import MAX_REFINED_FRAMES, Person
+from tempcons.app.preview import PreviewRenderer
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
 from tempcons.runtime.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
@@ -32,8 +32,8 @@ class Session:
     def __init__(self, opened: Opened, workspace: Workspace) -> None:
         self.name, self.opened, self.workspace = secrets.token_hex(8), opened, workspace
         self.frames, self.clip, self.part = opened.frames, opened.frames.clip, opened.part
-        self.people: dict[str, Person] = {}
-        self.painter = Painter()
+        self.people: dict[str, ChosenFace] = {}
+        self.renderer = PreviewRenderer()
         self.export: Export | None = None
         self.exporting: asyncio.Task | None = None  # it ends after the export's report
         self._choosing = asyncio.Lock()
@@ -43,11 +43,11 @@ class Session:
         async with self._choosing:
             for index, place in enumerate(self.opened.places):
                 if place in places and place not in self.people:
-                    person = Person(self.opened, index, self.workspace)
+                    person = ChosenFace(self.opened, index, self.workspace)
                     await person.choose_poster(self.part)
                     self.people[place] = person
 
-    async def edits(self, texts: Iterable[str]) -> list[tuple[Person, list[Choice]]]:
+    async def edits(self, texts: Iterable[str]) -> list[tuple[ChosenFace, list[Choice]]]:
         """Parse each ``smile:1+beard:0.5@320x180``, and choose these people; places without a face are left out."""
         parsed = list(map(parse_person, texts))
         if unchosen := [place for place, _ in parsed if place not in self.people]:
@@ -64,8 +64,10 @@ class Session:
         if part != self.part:
             self.part = part
             self.leave()
+            for person in self.people.values():
+                person.trim(part)
 
-    def refine(self, person: Person, choices: Sequence[Choice]) -> None:
+    def refine(self, person: ChosenFace, choices: Sequence[Choice]) -> None:
         """Start the person's inversion if one of the edits gains from it, unless an export needs the processor."""
         if not (self.export and self.export.is_running) and any(map(self.workspace.library.has_run, choices)):
             person.refine(self.part)
@@ -140,7 +142,7 @@ class Session:
         state = {"box": box.tolist(), "place": place, "chosen": place in self.people}
         if (person := self.people.get(place)) is not None:
             state |= {"editable": True, "whole": person.refined is not None}
-            state |= {"lacks": sorted(person.lacks), "poster": person.poster}
+            state |= {"lacks": sorted(person.inapplicable_edits), "poster": person.poster}
         return state
 
     def _describe(self, error: TempconsError | None) -> str | None:

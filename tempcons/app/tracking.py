@@ -13,9 +13,10 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.app.painter import decode_jpeg, encode_jpeg
+from tempcons.app.preview import decode_jpeg, encode_jpeg
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
+from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
@@ -78,20 +79,20 @@ class Tracked(NamedTuple):
         return self.packed.head(0)
 
 
-def face_box(head: Head) -> np.ndarray:
-    """Return the left, top, right and bottom of a head's mesh."""
-    return np.concatenate([head.points[:, :2].min(0), head.points[:, :2].max(0)])
+class Subject(NamedTuple):
+    """Whom the preview follows."""
+
+    seen: int  # the frame in which the person is chosen
+    face: str  # "auto" or "largest"
+    box: tuple[float, ...] | None  # around the face in preview pixels, among several
 
 
 class PersonTracker:
-    """Tracks one person through the preview frames, on demand.
+    """Tracks one person through the preview frames, on demand."""
 
-    Args:
-        box: around the face in preview pixels, among several; None follows the largest face.
-    """
-
-    def __init__(self, frames: PreviewFrames, box: np.ndarray | None) -> None:
-        self._frames, self._box = frames, box
+    def __init__(self, frames: PreviewFrames, subject: Subject, commercial_use: bool) -> None:
+        self._frames, self._subject, self._parser = frames, subject, choose_parser(commercial_use)
+        self._appearances: list[np.ndarray] = []  # by which the person is recognised after a jump
         self._tracked: dict[int, Tracked | None] = {}
         self._pass: Iterator[None] | None = None  # tracks one more frame with each step
         self._next = 0  # that frame
@@ -102,6 +103,8 @@ class PersonTracker:
         Raises:
             TempconsError: the file can't be decoded at this frame.
         """
+        if not self._tracked and index != self._subject.seen:
+            self.at(self._subject.seen)
         if index not in self._tracked:
             steps, self._pass = self._pass, None  # an error ends the pass
             if steps is None or not self._next <= index <= self._next + MAX_GAP:
@@ -112,22 +115,18 @@ class PersonTracker:
         return self._tracked[index]
 
     def _track_from(self, start: int) -> Iterator[None]:
-        follower = Tracker(self._choice_at(start), trained_parser, self._frames.clip.fps)
+        choice = PersonChoice(self._subject.face, self._subject.box, tuple(self._appearances))
+        tracker = Tracker(choice, self._parser, self._frames.clip.fps)
         starts: dict[int, tuple[int, HeadSequence]] = {}
-        for index, (_, heads) in enumerate(follower(map(RgbBuffer, self._frames.stream(start))), start):
+        for index, heads in enumerate(tracker.heads(map(RgbBuffer, self._frames.stream(start))), start):
             tracked = None
             for head, track in heads:  # one at most
+                if track not in starts:
+                    self._appearances.append(tracker.appearances[track])
                 packed = HeadSequence(**unpack_heads(pack_heads([head])))
                 tracked = Tracked(packed, *starts.setdefault(track, (index, packed)))
             self._tracked[index], self._next = tracked, index + 1
             yield
-
-    def _choice_at(self, start: int) -> PersonChoice:
-        """Choose the face at the place where this person was seen nearest in time."""
-        if self._box is None:
-            return PersonChoice("largest")
-        seen = {abs(index - start): tracked for index, tracked in self._tracked.items() if tracked is not None}
-        return PersonChoice(box=(face_box(seen[min(seen)].head()) if seen else self._box).tolist())
 
 
 def prepare() -> None:
@@ -136,14 +135,12 @@ def prepare() -> None:
 
 
 def track_frames(
-    source: Path, folder: Path, box: tuple[float, ...] | None, indices: range
+    source: Path, folder: Path, subject: Subject, commercial_use: bool, indices: range
 ) -> dict[int, Tracked | None]:
     """Return a person's heads in some frames. Calls for the same person continue with the same tracker."""
-    return {index: _tracker(source, folder, box).at(index) for index in indices}
+    return {index: _tracker(source, folder, subject, commercial_use).at(index) for index in indices}
 
 
 @lru_cache(maxsize=MAX_TRACKERS)
-def _tracker(source: Path, folder: Path, box: tuple[float, ...] | None) -> PersonTracker:
-    return PersonTracker(
-        PreviewFrames(open_clip(ClipConfig(str(source))), folder), None if box is None else np.array(box)
-    )
+def _tracker(source: Path, folder: Path, subject: Subject, commercial_use: bool) -> PersonTracker:
+    return PersonTracker(PreviewFrames(open_clip(ClipConfig(str(source))), folder), subject, commercial_use)

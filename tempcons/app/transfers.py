@@ -6,7 +6,7 @@ from urllib.parse import quote
 
 from aiohttp import web
 
-from tempcons.app.painter import Weighted, combine
+from tempcons.app.preview import Weighted, combine
 from tempcons.app.workspace import Workspace
 from tempcons.errors import DiskFullError
 from tempcons.filters.batch import STEM_BYTES, truncate_name

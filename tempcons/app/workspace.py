@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from tempcons.app.helper_process import HelperProcess
-from tempcons.app.jobs import Job
+from tempcons.app.jobs import WorkerProcess
 from tempcons.app.library import Library
 from tempcons.app.options import Options
 from tempcons.runtime.time_left import Stage
@@ -30,7 +30,7 @@ class Workspace:
         self.track, self.generate = HelperProcess("face tracker", 0), HelperProcess("generator", GENERATOR_NICENESS)
         self._painting = ThreadPoolExecutor(1, "painting")
         self._tasks: set[asyncio.Task] = set()
-        self._jobs: list[Job] = []
+        self._jobs: list[WorkerProcess] = []
 
     async def paint(self, function: Callable[[], Result]) -> Result:
         """Call a function that takes milliseconds, in the thread that paints."""
@@ -43,10 +43,12 @@ class Workspace:
         task.add_done_callback(self._tasks.discard)
         return task
 
-    def start_job(self, task: Sequence[str], kind: str, stages: Sequence[Stage], frames: int, niceness: int) -> Job:
-        """Start a worker process; see :class:`Job`. Workers with the same task wait for each other."""
+    def start_job(
+        self, task: Sequence[str], kind: str, stages: Sequence[Stage], frames: int, niceness: int
+    ) -> WorkerProcess:
+        """Start a worker process; see :class:`WorkerProcess`. Workers with the same task wait for each other."""
         log, lock = self.new_folder("logs") / f"{task[0]}.log", self.options.temporary / f"{task[0]}.lock"
-        self._jobs.append(Job(task, log, lock, stages, frames, self.options.durations(kind), niceness))
+        self._jobs.append(WorkerProcess(task, log, lock, stages, frames, self.options.durations(kind), niceness))
         return self._jobs[-1]
 
     def new_folder(self, purpose: str) -> Path:

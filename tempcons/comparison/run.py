@@ -15,9 +15,8 @@ from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.deflicker.pair import resized
 from tempcons.errors import InputError
-from tempcons.faces.align import align
+from tempcons.faces.align import track_face
 from tempcons.faces.crop import crop_face
-from tempcons.faces.geometry import estimate_geometry
 from tempcons.family import load_family
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.metrics import identity
@@ -67,7 +66,7 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     has_identity = config.metrics.identity or identity.is_downloaded()
     network = identity.load_face_network(device) if has_identity else None
     context = Context(load_family(config.family, device), cache, config.trainer)
-    geometry = estimate_geometry(matched.source, align(matched.source, config.align, context), cache)
+    geometry = track_face(matched.source, config.align, context.family.size, cache)
     # Number the clips, because names given by the user may not be valid file names.
     clips = {
         SOURCE if name == SOURCE else str(number): clip for number, (name, clip) in enumerate(matched.videos.items())

@@ -1,42 +1,53 @@
-"""Composite one person's layers onto the frames of a clip."""
+"""Render one person's layers onto the frames of a run's clip."""
 
-from collections.abc import Iterator, Sequence
-from dataclasses import asdict, replace
-from functools import partial
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import asdict, dataclass, replace
 
 import numpy as np
 
 from tempcons.cache import make_key
-from tempcons.compositing.baking.build import Painter, RunLayer
+from tempcons.compositing.clip_layers import ClipLayer
+from tempcons.compositing.renderer import Renderer
+from tempcons.faces.geometry import Geometry
+from tempcons.faces.head import Head, TrackedHead
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.results import Clip, Span
-from tempcons.runtime.threads import in_threads
+from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer
 
 
-def composite(clip: Clip, face_ids: np.ndarray, layers: Sequence[RunLayer], span: Span) -> Clip:
-    """Return the clip with the layers applied, the first at the bottom. Frames are painted lazily, as they are read.
+@dataclass(frozen=True)
+class Composite:
+    """One person's edit of a clip."""
 
-    Args:
-        face_ids: (T,) ids of the aligned frames that the layers belong to; the clip may hold only some of them.
-        span: the time range in which the layers are visible.
-    """
-    amounts, has_face = span.weights(clip.timestamps_s).tolist(), np.isin(clip.frame_ids, face_ids)
+    source: Clip
+    geometry: Geometry
+    layers: Sequence[ClipLayer]
+    span: Span
 
-    def jobs(first: int) -> Iterator[tuple[np.ndarray, float, list[Painter]]]:
-        start = int(np.searchsorted(face_ids, clip.frame_ids[first]))
-        painters = [layer.painters(start) for layer in layers]
-        for index, frame in enumerate(clip.frames.select(range(first, len(amounts))).stream(), first):
-            on_frame = [partial(layer.frame_painter, clip.frame_ids[index]) for layer in layers if layer.frame_painter]
-            yield frame, amounts[index], [*on_frame, *(next(stream) for stream in painters if has_face[index])]
+    def render(self, frames: Iterable[Frame], clip: Clip) -> Iterator[Frame]:
+        """Edit the frames of ``clip``, which is the source or a part of it."""
+        renderer, geometry = Renderer(self.layers, self.track_start), self.geometry
+        amounts = self.span.weights(clip.timestamps_s).tolist()
+        for frame, frame_id, amount in zip(frames, clip.frame_ids.tolist(), amounts, strict=True):
+            indices = np.flatnonzero(geometry.aligned.frame_ids == frame_id).tolist()
+            heads = [TrackedHead(geometry.head(index), geometry.tracks[index]) for index in indices]
+            renderer.render(frame_id, frame, heads, amount)
+            yield frame
 
-    def paint(job: tuple[np.ndarray, float, list[Painter]]) -> np.ndarray:
-        frame, amount, painters = job
-        if not amount:
-            return frame
-        for painter in painters:
-            frame = painter(frame, amount)
-        return frame
+    def onto(self, clip: Clip) -> Clip:
+        """Return a clip, which may show other edits already, with this one. Frames are rendered as they are read."""
 
-    frames = StreamedFrames((len(amounts), *clip.frames.size), lambda first: in_threads(paint, jobs(first)))
-    key = make_key("composite", {"clip": clip.key, "layers": [layer.key for layer in layers], "span": asdict(span)})
-    return replace(clip, frames=Frames(frames), key=key)
+        def frames_from(first: int) -> Iterator[np.ndarray]:
+            rest = clip.select(range(first, len(clip.frames)))
+            return (frame.pixels for frame in self.render(map(RgbBuffer, rest.frames.stream()), rest))
+
+        depends = {"clip": clip.key, "layers": [layer.key for layer in self.layers], "span": asdict(self.span)}
+        frames = Frames(StreamedFrames((len(clip.frames), *clip.frames.size), frames_from))
+        return replace(clip, frames=frames, key=make_key("composite", depends))
+
+    def track_start(self, track: int) -> tuple[Head, FrameBuffer]:
+        """Return the first head of a track, and its unedited frame."""
+        index = int(np.argmax(self.geometry.tracks == track))
+        frame_id = int(self.geometry.aligned.frame_ids[index])
+        frame = self.source.frames.take(int(np.searchsorted(self.source.frame_ids, frame_id)))
+        return replace(self.geometry.head(index), frame_id=frame_id), RgbBuffer(frame)

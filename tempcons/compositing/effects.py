@@ -1,6 +1,6 @@
 """The layer that renders each entry of the table of effects."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 from tempcons.compositing.baking.effect_surface import effect_surface
 from tempcons.compositing.layer import Layer
@@ -28,6 +28,11 @@ LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
     "closed_eyes": lambda _: ClosedEyes(),
     "scalp": lambda _: ScalpBackground(),
 }
+
+
+def is_openly_licensed(retouches: Iterable[Retouch]) -> bool:
+    """Return whether retouches work without the trained parser, whose licence is restricted."""
+    return all(retouch.effect.layer in ("lipstick", "smooth") for retouch in retouches)
 
 
 def mesh_layer_for(retouch: Retouch) -> Layer:

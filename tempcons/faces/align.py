@@ -1,26 +1,26 @@
 """The align stage: track one face's landmarks, smooth them over time, and crop it (paper, Section 3.1)."""
 
+import itertools
 import logging
-from dataclasses import asdict
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import numpy as np
-from safetensors.numpy import load_file, save
 
-from tempcons.cache import hash_file, make_key
+from tempcons.cache import Cache, hash_array, make_key
+from tempcons.cache.code_hash import hash_code
 from tempcons.context import Context
 from tempcons.errors import InputError, NoFaceError, id_ranges
-from tempcons.faces.choice import find_faces, find_person, find_scenes
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, outside_fraction, side_px
-from tempcons.faces.people import frames_showing_others
+from tempcons.faces.geometry import Geometry, estimate_geometry
 from tempcons.faces.settings import AlignConfig
-from tempcons.faces.steady import steady_quads
-from tempcons.faces.track import smooth
-from tempcons.frames import Frames, write_frames
+from tempcons.faces.steady import smooth, steady_quads
+from tempcons.faces.template import FIVE_POINTS
+from tempcons.faces.tracking.survey import survey_clip
+from tempcons.frames import Frames, StreamedFrames, write_frames
 from tempcons.results import Aligned, Clip
 from tempcons.runtime.progress import track
-from tempcons.runtime.threads import in_threads
+from tempcons.video.cuts import find_cuts
 
 log = logging.getLogger(__name__)
 
@@ -30,64 +30,87 @@ SMALL_CROP_PX = 64  # in source pixels; a smaller crop is edited with a warning
 
 
 def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
-    """Detect, track and crop the face.
+    """Track and crop the face in all frames. Raises as :func:`track_face` does."""
+    return store_crops(track_face(clip, config, context.family.size, context.cache).aligned, context.cache)
+
+
+def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commercial_use: bool = False) -> Geometry:
+    """Track one face. Its aligned crops of side ``size`` are cut out only when they are read.
 
     Raises:
         InputError: the clip has no face, or some frames have none and ``on_missing="error"``.
         ConfigError: the requested face doesn't exist.
     """
-    size = context.family.size
-    landmarks_path = Path(config.landmarks_path) if config.landmarks_path else None
-    if landmarks_path and not landmarks_path.is_file():
-        raise InputError("align", f"no such file: {landmarks_path}", "check align.landmarks_path")
-    depends = {"clip": clip.key, "size": size, **asdict(config)}
-    depends["landmarks_path"] = hash_file(landmarks_path) if landmarks_path else None
+    if config.landmarks_path:
+        survey, landmarks = None, _read_landmarks(Path(config.landmarks_path), clip)
+        cuts = find_cuts(clip.frames.stream()) if config.scene_cuts else []
+    else:
+        survey = survey_clip(clip, replace(config, face=0) if config.face == "all" else config, cache, commercial_use)
+        landmarks, cuts = np.full((len(clip.frames), 5, 2), np.nan), survey.cuts.tolist()
+        landmarks[survey.positions] = np.stack([survey.heads.points[:, part, :2].mean(1) for part in FIVE_POINTS], 1)
+    detected, cut_ids = ~np.isnan(landmarks).any((1, 2)), clip.frame_ids[cuts].tolist()
+    positions = _edited_positions(
+        clip.frame_ids, detected, ~detected & (survey.shows_others if survey else False), config
+    )
+    if cuts:
+        log.warning("align: %d scenes, each handled on its own; cuts before frames %s", len(cuts) + 1, cut_ids)
+    parts = [part for part in np.split(positions, np.searchsorted(positions, cuts)) if len(part)]
+    scenes = [_track_scene(clip, landmarks, part, config) for part in parts]
+    tracked = {name: np.concatenate([arrays[name] for arrays in scenes]) for name in scenes[0]}
+    _check_size(tracked, clip.frames.size, size)
+    geometry = estimate_geometry(clip, _lazy_crops(clip.select(positions), tracked, cut_ids, size), cache, survey)
+    if not config.steady_s:
+        return geometry
+    time_scale, quads = config.steady_s * clip.fps, tracked["quads"]
+    steady = [steady_quads(quads[scene], geometry.points[scene], time_scale) for scene in geometry.aligned.scenes]
+    aligned = _lazy_crops(clip.select(positions), tracked | {"quads": np.concatenate(steady)}, cut_ids, size)
+    return replace(geometry, aligned=aligned, key=f"{geometry.key}-{aligned.key}")
 
-    def make(folder: Path) -> dict[str, Any]:
-        shows_others = np.zeros(len(clip.frames), bool)
-        faces = [[] for _ in shows_others] if landmarks_path else find_faces(clip, config, context)
-        scenes = find_scenes(clip, faces, config, context.family)
-        if landmarks_path:
-            landmarks = _read_landmarks(landmarks_path, clip)
-        else:
-            chosen = find_person(clip, faces, config, scenes, context.family)
-            landmarks, shows_others = np.full((len(faces), 5, 2), np.nan), frames_showing_others(chosen, faces, scenes)
-            landmarks[list(chosen)] = [face.points for face in chosen.values()]
-        detected = ~np.isnan(landmarks).any((1, 2))
-        if shows_others.any():
-            ids = id_ranges(clip.frame_ids[shows_others].tolist())
-            log.warning("align: frames %s show others, or the chosen face behind somebody; they stay as they are", ids)
-        _check_missing(clip.frame_ids[~shows_others], detected[~shows_others], config.on_missing)
-        positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~shows_others)
-        if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
-            finding = f"only {len(positions)} of {len(detected)} frames shows the face"
-            raise NoFaceError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
-        cuts = np.searchsorted(positions, [scene.start for scene in scenes[1:]])
-        parts = [part for part in np.split(positions, cuts) if len(part)]
-        scene_tracks = [_track_scene(clip, landmarks, part, config) for part in parts]
-        tracked = {name: np.concatenate([arrays[name] for arrays in scene_tracks]) for name in scene_tracks[0]}
-        _check_size(tracked, clip.frames.size, size)
-        if config.steady_s:
-            pairs = zip(parts, scene_tracks, strict=True)
-            tracked["quads"] = np.concatenate([steady_quads(clip, *pair, config.steady_s) for pair in pairs])
-        # save_file would make the file readable only by its owner
-        (folder / "track.safetensors").write_bytes(save(tracked))
-        frames_and_quads = zip(clip.frames.select(positions).stream(), tracked["quads"], strict=True)
-        crops = in_threads(lambda pair: crop_face(pair[0], pair[1], size, fade=True)[None], frames_and_quads)
-        shape = len(positions), size, size
-        write_frames(folder / "frames.npy", shape, track(crops, "cropping the face", len(positions)))
-        # The key depends on the result alone, so later stages are reused however the person was selected.
-        hashes = [hash_file(folder / "track.safetensors"), Frames.open(folder / "frames.npy").digest]
-        scene_info = {"cuts": clip.frame_ids[[scene.start for scene in scenes[1:]]].tolist()}
-        return {**scene_info, "key": make_key("aligned", {"files": hashes, **scene_info})}
 
-    folder = context.cache.get("align", depends, make)
-    tracked, info = load_file(folder / "track.safetensors"), context.cache.info(folder)
-    return Aligned(frames=Frames.open(folder / "frames.npy"), cuts=tuple(info["cuts"]), key=info["key"], **tracked)
+def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
+    """Return the same crops, read from the cache."""
+
+    def make(folder: Path) -> None:
+        crops = track((crop[None] for crop in aligned.frames.stream()), "cropping the face", len(aligned.frames))
+        write_frames(folder / "frames.npy", (len(aligned.frames), *aligned.frames.size), crops)
+
+    return replace(aligned, frames=Frames.open(cache.get("align", {"aligned": aligned.key}, make) / "frames.npy"))
+
+
+def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], size: int) -> Aligned:
+    def crop(index: int) -> np.ndarray:
+        return crop_face(clip.frames.take(index), tracked["quads"][index], size, fade=True)
+
+    # The key depends on the result alone, so later stages are reused however the person was selected.
+    depends = {"clip": clip.key, "size": size, "cuts": cuts, "code": hash_code(crop_face.__module__)}
+    key = make_key("aligned", depends | {name: hash_array(array) for name, array in tracked.items()})
+    frames = Frames(StreamedFrames((len(clip.frames), size, size), itertools.count, crop))
+    return Aligned(frames=frames, cuts=tuple(cuts), key=key, **tracked)
+
+
+def _edited_positions(
+    frame_ids: np.ndarray, detected: np.ndarray, others: np.ndarray, config: AlignConfig
+) -> np.ndarray:
+    """Return the positions of the frames to edit, given masks (T,) of those with the face, and with others only."""
+    if ids := id_ranges(frame_ids[others].tolist()):
+        hint = "; align.face=largest edits the main face of each scene" * (
+            config.face == "auto" and not config.face_box
+        )
+        log.warning(
+            "align: frames %s show others, or the chosen face behind somebody, and stay as they are%s", ids, hint
+        )
+    _check_missing(frame_ids[~others], detected[~others], config.on_missing)
+    positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~others)
+    if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
+        finding = f"only {len(positions)} of {len(detected)} frames shows the face"
+        raise NoFaceError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
+    return positions
 
 
 def _read_landmarks(path: Path, clip: Clip) -> np.ndarray:
     """Read landmarks from a file that has one row for each frame of the clip or of the source."""
+    if not path.is_file():
+        raise InputError("align", f"no such file: {path}", "check align.landmarks_path")
     try:
         rows = np.lib.format.open_memmap(path, mode="r").astype(np.float64, casting="same_kind")
     except (ValueError, TypeError, OSError) as error:

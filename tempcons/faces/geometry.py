@@ -5,6 +5,8 @@ from __future__ import annotations
 import logging
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -14,26 +16,24 @@ from safetensors.numpy import load_file, save
 
 from tempcons.cache import Cache
 from tempcons.errors import id_ranges
-from tempcons.faces import attributes, mesh
+from tempcons.faces import attributes
 from tempcons.faces.crop import crop_to_source, source_to_crop
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
-from tempcons.faces.masks import parsing
+from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.masks.parsing import MASK_PX
-from tempcons.faces.masks.trained_parser import trained_parser
-from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh
+from tempcons.faces.settings import LOOKAHEAD
+from tempcons.faces.tracking.head_tracking import HeadTracker, Parser, detect_mesh, find_mesh
 from tempcons.faces.tracking.mesh_tracking import map_mesh
+from tempcons.faces.tracking.survey import Survey, tracker_records
 from tempcons.frames import Positions
 from tempcons.results import Aligned, Clip, subset_key
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
-from tempcons.weights import registry
 from tempcons.weights.assets import load_asset
 
 log = logging.getLogger(__name__)
-
-LAG = 48  # look-ahead of the mesh smoother in frames; enough to bridge a turn into profile
 
 
 @dataclass(frozen=True)
@@ -41,15 +41,24 @@ class Geometry(HeadSequence):
     """T aligned frames with the head geometry of each. Methods take the index of a frame."""
 
     aligned: Aligned
+    tracks: np.ndarray  # (T,) track ids; they change at a cut, and when the face is lost
+    people: np.ndarray  # (T,) person ids
     worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.REGIONS``
     key: str
 
     def select(self, indices: Positions) -> Geometry:
         """Return the geometry of a subset of the frames."""
-        subset = super().select(indices)
-        return replace(
-            subset, aligned=self.aligned.select(indices), worn=self.worn[indices], key=subset_key(self.key, indices)
-        )
+        columns = {name: getattr(self, name)[indices] for name in ("tracks", "people", "worn")}
+        aligned, key = self.aligned.select(indices), subset_key(self.key, indices)
+        return replace(super().select(indices), aligned=aligned, key=key, **columns)
+
+    @cached_property
+    def model_scenes(self) -> list[range]:
+        """For each scene, the one that its layers are baked on: the longest of that person in the same attributes."""
+        scenes = self.aligned.scenes
+        groups = [(self.people[scene[0]], *self.worn[scene[0]]) for scene in scenes]
+        longest = dict(sorted(zip(groups, scenes, strict=True), key=lambda pair: len(pair[1])))
+        return [longest[group] for group in groups]
 
     def in_crop(self, index: int, size: int) -> np.ndarray:
         """Return the mesh (468, 3) in pixels of the aligned crop of side ``size``."""
@@ -66,50 +75,47 @@ class Geometry(HeadSequence):
         return bool(self.worn[index, list(attributes.REGIONS).index(attribute)])
 
 
-def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache) -> Geometry:
-    """Estimate the geometry of a clip's aligned frames. The result is cached.
+def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache, survey: Survey | None = None) -> Geometry:
+    """Return the geometry of a clip's aligned frames. The result is cached.
+
+    It is the survey's if that has a head for each of them. Otherwise the meshes are fitted at the landmarks.
 
     Raises:
-        WeightsError: the mesh network is missing or damaged.
+        WeightsError: a network is missing or damaged.
     """
-    weights = [registry.record(mesh.WEIGHTS), *(load_asset(name).record for name in ("template", parsing.WEIGHTS))]
-    with_face = clip.select(np.searchsorted(clip.frame_ids, aligned.frame_ids))
+    positions = np.searchsorted(clip.frame_ids, aligned.frame_ids)
+    is_tracked = survey is not None and len(survey.positions) == len(positions)
+    parser = None if is_tracked else choose_parser(commercial_use=False)
+    weights = [] if is_tracked else tracker_records(commercial_use=False)
 
     def make(folder: Path) -> dict[str, Any]:
-        with opencv_in_one_thread():
-            scenes = [_scene_arrays(with_face.select(scene), aligned.select(scene)) for scene in aligned.scenes]
-        arrays = {name: np.concatenate([scene[name] for scene in scenes]).copy(order="C") for name in scenes[0]}
-        (folder / "geometry.safetensors").write_bytes(save(arrays))
-        return {"weights": weights}
+        worn = [attributes.detect_attributes(aligned.frames.select(scene)) for scene in aligned.scenes]
+        if parser is not None:
+            scenes = (_heads_at(clip.select(positions[s]), aligned.landmarks[s], parser()) for s in aligned.scenes)
+            with opencv_in_one_thread():
+                arrays = pack_heads(track(chain.from_iterable(scenes), "fitting the mesh", len(positions)))
+            (folder / "heads.safetensors").write_bytes(save(arrays))
+        return {"weights": weights, "worn": [[name in names for name in attributes.REGIONS] for names in worn]}
 
     hashes = [record["sha256"] for record in (*weights, load_asset("attributes").record)]
     folder = cache.get("geometry", {"aligned": aligned.key, "clip": clip.key, "weights": hashes}, make)
-    arrays = unpack_heads(load_file(folder / "geometry.safetensors"))
+    scene_ids = np.repeat(range(len(aligned.scenes)), list(map(len, aligned.scenes)))
+    if survey is not None and is_tracked:
+        arrays = vars(survey.heads) | {"tracks": survey.tracks, "people": survey.people}
+    else:
+        arrays = unpack_heads(load_file(folder / "heads.safetensors")) | {"tracks": scene_ids, "people": scene_ids}
     if missing := id_ranges(aligned.frame_ids[arrays["confidence"] == 0].tolist()):
         log.warning("geometry: no mesh fits frames %s; there the edit follows the flow and the landmarks", missing)
-    return Geometry(aligned=aligned, key=folder.name, **arrays)
+    return Geometry(aligned=aligned, worn=np.array(cache.info(folder)["worn"])[scene_ids], key=folder.name, **arrays)
 
 
-def _scene_arrays(clip: Clip, aligned: Aligned) -> dict[str, np.ndarray]:
-    """Compute the arrays that are cached for one scene, in one pass over its frames."""
-
-    def detections() -> Iterator[MeshDetection]:
-        last = None
-        for index, frame in enumerate(map(RgbBuffer, prefetch(clip.frames.stream()))):
-            shift = aligned.landmarks[index].mean(0) - aligned.landmarks[max(index - 1, 0)].mean(0)
-            tracked = detect_mesh(frame, last.points + np.append(shift, 0)) if last and last.confidence else None
-            detection = find_mesh(frame, aligned.landmarks[index], tracked)
-            last = detection.measurement
-            yield detection
-
-    def heads() -> Iterator[Head]:
-        tracker = HeadTracker(trained_parser(), clip.fps, LAG)
-        for detection in prefetch(detections()):
-            yield from tracker.add(detection)
-        yield from tracker.finish()
-
-    arrays, worn = (
-        pack_heads(track(heads(), "fitting the mesh", len(clip.frames))),
-        attributes.detect_attributes(aligned.frames),
-    )
-    return arrays | {"worn": np.tile([name in worn for name in attributes.REGIONS], (len(clip.frames), 1))}
+def _heads_at(clip: Clip, landmarks: np.ndarray, parser: Parser) -> Iterator[Head]:
+    """Yield the heads of one scene at given landmarks (T, K, 2)."""
+    tracker, last = HeadTracker(parser, clip.fps, LOOKAHEAD), None
+    for index, frame in enumerate(map(RgbBuffer, prefetch(clip.frames.stream()))):
+        shift = landmarks[index].mean(0) - landmarks[max(index - 1, 0)].mean(0)
+        tracked = detect_mesh(frame, last.points + np.append(shift, 0)) if last and last.confidence else None
+        detection = find_mesh(frame, landmarks[index], tracked)
+        last = detection.measurement
+        yield from tracker.add(detection)
+    yield from tracker.finish()

@@ -62,7 +62,10 @@ def pack_heads(heads: Iterable[Head]) -> dict[str, np.ndarray]:
         row = {"points": head.points.astype(np.float32), "velocity": head.velocity, "confidence": head.confidence}
         for name, value in (row | {"quads": head.quad, "light": head.light, "png": png, "png_bytes": len(png)}).items():
             columns[name].append(value)
-    return {name: np.concatenate(values) if name == "png" else np.array(values) for name, values in columns.items()}
+    return {
+        name: np.concatenate(values) if name == "png" else np.array(values, order="C")
+        for name, values in columns.items()
+    }
 
 
 def unpack_heads(arrays: dict[str, np.ndarray]) -> dict[str, np.ndarray]:

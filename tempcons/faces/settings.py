@@ -5,6 +5,8 @@ from typing import Literal
 
 from tempcons.errors import check_number
 
+LOOKAHEAD = 48  # frames; enough to bridge a turn into profile
+
 
 @dataclass(frozen=True)
 class AlignConfig:
@@ -16,7 +18,7 @@ class AlignConfig:
     # frames without the face raise an "error", are filled in by "interpolate", or stay unedited with "keep_original"
     on_missing: Literal["error", "interpolate", "keep_original"]
     smoothing_s: float  # standard deviation of the temporal smoothing in seconds; 0.067 is two frames at 30 fps
-    # the crop follows the head's optical flow in the short term, and the landmarks over this many seconds; 0 uses only
+    # the crop follows the head's mesh in the short term, and the landmarks over this many seconds; 0 uses only
     # the landmarks
     steady_s: float
     scene_cuts: bool  # detect cuts, and track and smooth each scene separately
@@ -24,13 +26,14 @@ class AlignConfig:
     # clip or of the source and NaN where there is no face. The depth in (T, 68, 3) from face-alignment or (T, 3, 68)
     # from 3DDFA_V2 is ignored.
     landmarks_path: str | None
-    # "auto" and "largest" select the most prominent face of each scene; a number selects a person in the whole clip (0
-    # is the most prominent); "all" edits everybody
+    # "auto", "largest", "all" or a number; see ``PersonChoice``
     face: str | int
     # left, top, right, bottom of a box around the person's face where it first appears. Frames that show only other
     # people stay unedited.
     face_box: list[float] | None
+    lookahead: int = LOOKAHEAD  # later frames that each mesh is smoothed with; filters and the page use 10
 
     def __post_init__(self) -> None:
         check_number("align.smoothing_s", self.smoothing_s, 0)
+        check_number("align.lookahead", self.lookahead, 0)
         check_number("align.steady_s", self.steady_s, 0)

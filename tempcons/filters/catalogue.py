@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml
 
-from tempcons.compositing.effects import mesh_layer_for
+from tempcons.compositing.effects import is_openly_licensed, mesh_layer_for
 from tempcons.compositing.stack import in_stack_order
 from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
@@ -45,7 +45,6 @@ READY_MADE = {
 }
 ALIASES = {"eyeglasses": "glasses", "mustache": "moustache", "smooth_skin": "smooth"}
 OPEN_LICENCES = {"MediaPipe face mesh": "Apache-2.0"}
-OPEN_LAYERS = ("lipstick", "smooth")  # they work without the trained parser
 
 
 def is_filter_name(text: str) -> bool:
@@ -106,7 +105,7 @@ def _load_ready_made(name: str, colour: str | None) -> Filter:
         raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
     if not (retouches := retouches_named(title)):
         return load_filter(FOLDER / f"{name}{SUFFIX}")
-    is_open = all(retouch.effect.layer in OPEN_LAYERS for retouch in retouches)
+    is_open = is_openly_licensed(retouches)
     licences = OPEN_LICENCES | ({} if is_open else {parsing.WEIGHTS: asset_licence(parsing.WEIGHTS)})
     return Filter(title, in_stack_order(map(mesh_layer_for, retouches)), licences, is_open)
 

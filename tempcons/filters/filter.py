@@ -2,15 +2,11 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.stack import in_stack_order
 from tempcons.errors import ConfigError
-from tempcons.video.buffer import FrameBuffer
-
-Frame = TypeVar("Frame", bound=FrameBuffer)
 
 
 @dataclass(frozen=True)

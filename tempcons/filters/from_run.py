@@ -1,11 +1,11 @@
 """Save a run's edit as a filter next to its video."""
 
 import logging
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from tempcons.compositing.baking.build import RunLayer
+from tempcons.compositing.layer import Layer
 from tempcons.filters.file import MAX_LAYERS, SUFFIX, save_filter
 from tempcons.filters.filter import Filter
 
@@ -13,9 +13,9 @@ log = logging.getLogger(__name__)
 
 
 def save_run_filter(
-    folder: Path, name: str, layers: Sequence[RunLayer], scene: int, weights: Iterable[Mapping[str, Any]]
+    folder: Path, name: str, baked: tuple[Layer, ...] | None, weights: Iterable[Mapping[str, Any]]
 ) -> dict[str, Path]:
-    """Write the layers of one scene as a filter, or log why they can't be one.
+    """Write layers as a filter, or log why they can't be one; None stands for the generator's pixels.
 
     Args:
         weights: the records of the run's networks, with their licences.
@@ -23,9 +23,7 @@ def save_run_filter(
     Returns:
         ``{"filter": path}``, or an empty dict if no filter was written.
     """
-    edit_layers = [layer for layer in layers if not layer.precedes_new_glasses]
-    baked = tuple(layer.baked(scene) for layer in edit_layers if layer.baked)
-    if len(baked) < len(edit_layers):
+    if baked is None:
         log.info("filter: %s can't be saved as a filter, as it needs the generator's pixels for each video", name)
         return {}
     if len(baked) > MAX_LAYERS:

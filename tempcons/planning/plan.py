@@ -26,6 +26,7 @@ ONLY_PART: dict[str | None, dict[str, Any]] = {
     "eyes": {"part": "eyes", "protected_region": "skin_tone"},
     "mouth": {"part": "face", "protected_region": "upper_face"},
 }
+BUILD_ORDER = "replacement", "retouch", "surface", "accessory"  # the first that is generated is the one measured
 MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
 
 
@@ -95,7 +96,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         )
 
     compatible: dict[tuple, list[PlannedLayer]] = {}
-    for layer in sorted(layers, key=lambda layer: (layer.spec.kind != "replacement", not layer.spec.removes_glasses)):
+    for layer in sorted(layers, key=lambda layer: (BUILD_ORDER.index(layer.spec.kind), not layer.spec.removes_glasses)):
         key = layer.spec.kind, layer.spec.removes_glasses, astuple(layer.spec.surface), repr(layer.spec.retouch)
         compatible.setdefault(key, []).append(layer)
     merged = [_merge_layers(group, edit) for group in compatible.values()]

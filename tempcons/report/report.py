@@ -24,7 +24,6 @@ from tempcons.cache import write_json
 from tempcons.config import Config
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.context import Context
-from tempcons.faces.landmarks import MTCNN_RECORD
 from tempcons.frames import Frames
 from tempcons.metrics import delivered
 from tempcons.metrics.evaluate import VideoMetrics, metric_conditions
@@ -137,8 +136,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
 
 def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
     """Return a run's manifest: its stages, its source, every network with its licence, and the machine."""
-    networks = [] if config.align.landmarks_path else [MTCNN_RECORD]
-    networks += [FACENET_RECORD] if config.metrics.identity else []
+    networks = [FACENET_RECORD] if config.metrics.identity else []
     steps = [context.cache.info(Path(step["path"])) for step in context.cache.records]
     return {
         "steps": context.cache.records,

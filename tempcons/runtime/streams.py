@@ -1,7 +1,7 @@
 """Run the stages of a frame stream concurrently, each in its own thread. This module doesn't import PyTorch."""
 
 from collections import deque
-from collections.abc import Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from threading import Lock
@@ -40,3 +40,19 @@ def opencv_in_one_thread() -> Iterator[None]:
             previous = _opencv_threads.pop()
             if not _opencv_threads:
                 cv2.setNumThreads(previous)
+
+
+def with_lookahead(items: Iterable[Item]) -> Iterator[tuple[Item, Callable[[], Iterator[Item]]]]:
+    """Yield each item with a function that peeks at the later ones. Only those that are peeked at are buffered."""
+    source, buffered = iter(items), deque[Item]()
+
+    def later() -> Iterator[Item]:
+        yield from list(buffered)
+        for item in source:
+            buffered.append(item)
+            yield item
+
+    for item in source:
+        yield item, later
+        while buffered:
+            yield buffered.popleft(), later

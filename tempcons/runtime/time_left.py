@@ -40,17 +40,15 @@ class Stage:
     cost_s: float  # for the demo clip on two idle cores
     per_frame: bool = True  # whether the time grows with the number of frames
     loops: int = 1  # number of successive loops that report progress
-    frame_factor: float = 1.0  # its number of frames, relative to the other stages'
 
 
-READING = (Stage("clip", "Reading the file", 2), Stage("faces", "Finding the face", 4))
-ALIGNING = (Stage("align", "Finding the face", 5, loops=2),)
+READING = (Stage("clip", "Reading the file", 2), Stage("faces", "Finding the face", 7))
+ALIGNING = (Stage("geometry", "Finding the face", 1, per_frame=False), Stage("align", "Finding the face", 1))
 FITTING = (
     Stage("rough_codes", "Learning the face", 28, per_frame=False),
     Stage("codes", "Learning the face", 27, per_frame=False),
     Stage("invert", "Learning the face", 34, per_frame=False, loops=2),
 )
-GEOMETRY = (Stage("geometry", "Fitting the mesh", 3),)
 EDITING = (Stage("edit", "Editing the face", 6),)
 PHASES = (
     Stage("target", "Looking for flicker", 3),
@@ -63,20 +61,20 @@ REPORTING = (
     *[Stage("metrics", "Measuring", 2, per_frame=False)] * 3,  # the direct edit and both phases
     Stage("full_frames", "Comparing", 22, per_frame=False),
 )
-INVERSION = READING + ALIGNING + FITTING + GEOMETRY
+INVERSION = READING + ALIGNING + FITTING
 
 
 def run_stages(layers: Sequence[int], is_photo: bool = False) -> tuple[Stage, ...]:
     """List the stages of a run in order, given the number of layers of each person."""
     stages: tuple[Stage, ...] = READING
     for count in layers:
-        stages += ALIGNING + FITTING + GEOMETRY + (EDITING + (() if is_photo else PHASES) + COMPOSITING) * count
+        stages += ALIGNING + FITTING + (EDITING + (() if is_photo else PHASES) + COMPOSITING) * count
     return stages if is_photo else stages + WRITING + REPORTING
 
 
-def with_longer_output(stages: Sequence[Stage], factor: float) -> tuple[Stage, ...]:
-    """Return the stages of a run that writes ``factor`` times as many frames as it inverts."""
-    return tuple(replace(stage, frame_factor=factor) if stage in WRITING else stage for stage in stages)
+def on_keyframes(stages: Sequence[Stage]) -> tuple[Stage, ...]:
+    """Return the stages of a run that only reads and writes all frames."""
+    return tuple(stage if stage in READING + WRITING else replace(stage, per_frame=False) for stage in stages)
 
 
 def equivalent_frames(frames: int, size: tuple[int, int]) -> int:
@@ -111,7 +109,7 @@ class Estimate:
         timed = [stage for stage in set(run_stages([1])) if known_s.get(stage.name)]
         slowdown = (PRIOR_S + sum(known_s[s.name] for s in timed)) / (PRIOR_S + sum(s.cost_s for s in timed))
         self.stages = stages
-        self._scales = [stage.frame_factor * frames / DEMO_FRAMES if stage.per_frame else 1.0 for stage in stages]
+        self._scales = [frames / DEMO_FRAMES if stage.per_frame else 1.0 for stage in stages]
         self._costs_s = [
             scale * known_s.get(stage.name, slowdown * stage.cost_s)
             for stage, scale in zip(stages, self._scales, strict=True)

@@ -89,6 +89,7 @@ MOVED = {
     "quoting": "settings.quoting",
     "settings.edit_names": "settings.text.parser",
     "settings_files": "settings.files",
+    "stages.long_clip": "person",
     "step_code": "cache.code_hash",
     "threads": "runtime.threads",
     "time_left": "runtime.time_left",

@@ -2,20 +2,19 @@
 
 import logging
 import shlex
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
-
-import numpy as np
 
 from tempcons.cache import write_json
 from tempcons.filters.from_run import save_run_filter
 from tempcons.metrics.delivered import FRAME_GAPS
 from tempcons.report.report import Run, print_tables, provenance, write_report
-from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.settings.cli import program
 from tempcons.stages.job import Job
-from tempcons.stages.people import PersonEdit, composited_clip
-from tempcons.video.output import Targets, save_photo, write_edited, write_full
+from tempcons.stages.people import PersonEdit
+from tempcons.video.buffer import Frame
+from tempcons.video.output import Targets, write_edited
 
 log = logging.getLogger(__name__)
 
@@ -25,21 +24,20 @@ def deliver(edits: Sequence[PersonEdit], job: Job) -> dict[str, Path]:
 
     A dry run writes nothing, and neither does a run that ends with the aligned crops.
     """
-    config, person, first = job.config, edits[0].person, edits[0].composited
+    config, first = job.config, edits[0].composited
     if first is None or config.dry_run:
         return {}
     targets, title = Targets(job.folder), f"{config.edit.name}, draft" if config.draft else config.title
-    if job.is_photo:
-        files = save_photo(targets, composited_clip(edits, job), config.render)
-    elif job.excerpt is None:
-        files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
-    else:
-        edit = job.excerpt.edit_for_whole_clip(first.layers, person.aligned, config.edit.span)
-        with opencv_in_one_thread():
-            files = write_edited(targets, job.excerpt.whole, edit, config.render, title, config.draft)
-    longest_scene = int(np.argmax([len(scene) for scene in person.aligned.scenes]))
+
+    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+        for composite in (edit.composited.composite for edit in edits if edit.composited):
+            frames = composite.render(prefetch(frames), job.clip)
+        return frames
+
+    with opencv_in_one_thread():
+        files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
     weights = provenance(config, job.clip, job.context)["weights"]
-    files |= save_run_filter(job.folder, config.edit.name, first.layers, longest_scene, weights)
+    files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
     if not job.is_direct:
         log.info("%s is finished; now it is measured", files["full"])
     return files

@@ -48,9 +48,9 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
 def evaluate_composited(results: StepResults, edits: Sequence[PersonEdit], job: Job) -> dict[Path, Metrics]:
     """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
     direct, context = job.clip, job.context.without_logging()
-    for config, person, _, composited in edits:
+    for config, _, _, composited in edits:
         assert composited is not None
-        direct = without_phases(composited, person, config, direct, context)
+        direct = without_phases(composited, config, direct, context)
     return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, job.context)
 
 

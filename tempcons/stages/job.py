@@ -15,7 +15,6 @@ from tempcons.metrics.identity import FaceNetwork, load_face_network
 from tempcons.planning.unused_settings import warn_of_unused_settings
 from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.results import Clip
-from tempcons.stages.long_clip import Excerpt, choose_excerpt
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
 
@@ -28,8 +27,7 @@ class Job:
 
     config: Config
     folder: Path  # for the outputs
-    clip: Clip  # the frames to invert: the whole clip, or the excerpt of a long one
-    excerpt: Excerpt | None
+    clip: Clip
     context: Context
     run_log: RunLog
     face_network: FaceNetwork | None  # for the identity metrics, if they are enabled
@@ -74,7 +72,5 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
             log_prompts(person_config.edit, family.name)
         if is_photo:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
-        excerpt = choose_excerpt(config, source, context)
-        clip = source if excerpt is None else excerpt.clip
-        with time_left(config, clip, source):
-            yield Job(config, folder, clip, excerpt, context, run_log, face_network)
+        with time_left(config, source):
+            yield Job(config, folder, source, context, run_log, face_network)

@@ -33,7 +33,8 @@ def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndar
     if spec.kind == "replacement":
         chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPACING if config.draft else 1.0)
     else:
-        chosen = select_keyframes(person.geometry, 1 if config.draft else MAX_PER_SCENE)
+        count = 1 if config.draft else min(MAX_PER_SCENE, config.excerpt_frames or MAX_PER_SCENE)
+        chosen = select_keyframes(person.geometry, count)
     return np.union1d(chosen, indices[person.aligned.frame_ids == config.anchor])
 
 
@@ -41,10 +42,10 @@ def render_keyframes(
     person: Person, edit_config: EditConfig, indices: np.ndarray, config: Config, context: Context
 ) -> Rendered:
     """Edit the aligned frames at ``indices``, and run the phases that ``config.phase`` selects."""
-    latents, aligned = person.latents.select(indices), person.aligned.select(indices)
-    edited = edit(latents, aligned, edit_config, context, config.anchor, config.anchor_window)
+    keyframes = person.select(indices)
+    edited = edit(keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window)
     if edited.domain == "out" and config.phase != "direct":  # other edits keep the source's eyes and mouth
-        edited = replace(edited, openings=measure_openings(person.geometry.select(indices)))
+        edited = replace(edited, openings=measure_openings(keyframes.geometry))
     return Rendered(edited, run_phases(config.phase, edited, config.recipe, context, measured_range(edited, config)))
 
 

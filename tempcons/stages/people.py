@@ -10,13 +10,12 @@ import numpy as np
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
 from tempcons.context import Context
-from tempcons.faces.choice import count_people
+from tempcons.faces.tracking.survey import survey_clip
 from tempcons.person import EditedPerson, Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer, warn_if_nothing_to_remove
 from tempcons.results import Clip
 from tempcons.stages.job import Job
 from tempcons.stages.keyframes import keyframe_indices, render_keyframes
-from tempcons.stages.long_clip import for_excerpt
 from tempcons.stages.prompt_check import check_prompts
 from tempcons.stages.retouch_only import retouched_keyframes
 
@@ -34,7 +33,7 @@ class PersonEdit(NamedTuple):
 
 def configs_per_person(job: Job) -> list[Config]:
     """Return the settings for each person to edit. The phases, if any, use a user-chosen anchor for the first only."""
-    config = job.config if job.excerpt is None else for_excerpt(job.config)
+    config = job.config
     people = _all_faces(config, job) if config.align.face == "all" else [config, *config.others]
     if job.is_direct:
         return [replace(person, phase="direct", anchor=None) for person in people]
@@ -43,11 +42,11 @@ def configs_per_person(job: Job) -> list[Config]:
 
 def _all_faces(config: Config, job: Job) -> list[Config]:
     """Expand ``align.face=all`` to one configuration per face."""
-    count = count_people(job.clip, config.align, job.context)
-    log.info("align: %d people are edited, one after the other", count)
+    faces = survey_clip(job.clip, config.align, job.context.cache).main_people
+    log.info("align: %d people are edited, one after the other", len(faces))
     # People may enter and leave the frame.
     on_missing = "keep_original" if config.align.on_missing == "error" else config.align.on_missing
-    people = [replace(config, align=replace(config.align, face=face, on_missing=on_missing)) for face in range(count)]
+    people = [replace(config, align=replace(config.align, face=face, on_missing=on_missing)) for face in faces]
     stitch = replace(config.stitch, recolour=False)  # a style must recolour the whole frame only once
     return [*people[:1], *(replace(person, stitch=stitch) for person in people[1:])]
 

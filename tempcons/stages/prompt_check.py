@@ -49,7 +49,7 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
     parts = config.edit.parts
     if config.edit.domain == "out" or not any(map(_is_checked, parts)):
         return config
-    best = person.select(np.array(rank_frames(person.geometry, 1)))
+    best = person.select(person.inverted_indices[rank_frames(person.geometry.select(person.inverted_indices), 1)])
     checked = [_check(part, config, best, context) if _is_checked(part) else part for part in parts]
     if checked == parts:
         return config

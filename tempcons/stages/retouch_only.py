@@ -15,7 +15,7 @@ from tempcons.results import Clip, Edited, Rendering, anchor_windows
 def retouched_keyframes(person: Person, retouched: Clip, context: Context) -> Rendered:
     """Return aligned crops of the retouched clip's keyframes, which take the direct edit's place in the report."""
     person = person.select(select_keyframes(person.geometry, MAX_PER_SCENE))
-    aligned, latents, size = person.aligned, person.latents, context.family.size
+    aligned, latents, size = person.inverted, person.latents, context.family.size
 
     def make(folder: Path) -> None:
         frames = map(retouched.frames.take, np.searchsorted(retouched.frame_ids, aligned.frame_ids).tolist())

@@ -1,6 +1,6 @@
 """Frames that are read and changed window by window, so that the rest stays in the video's own pixel format."""
 
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 import av
 import cv2
@@ -31,6 +31,9 @@ class FrameBuffer(Protocol):
 
     def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
         """Change a window from what :meth:`read` gave to ``after``; pixels that are the same keep their values."""
+
+
+Frame = TypeVar("Frame", bound=FrameBuffer)
 
 
 def full_window(frame: FrameBuffer) -> Window:

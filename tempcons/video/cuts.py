@@ -1,14 +1,16 @@
 """Detect scene cuts, where one shot ends and another begins."""
 
 import statistics
-from collections.abc import Iterable, Sequence
-from itertools import pairwise
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice, pairwise
 
 import cv2
 import numpy as np
 
-from tempcons.errors import InputError
+from tempcons.runtime.streams import with_lookahead
 from tempcons.video.bars import picture_area
+from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer, full_window
 
 THUMBNAIL = (64, 36)  # width, height
 MOTION_KERNEL = np.ones((7, 7), np.uint8)  # how far a thumbnail's pixel may move between frames
@@ -21,43 +23,36 @@ MAX_FLASH_FRAMES = 3
 
 
 def find_cuts(frames: Iterable[np.ndarray]) -> list[int]:
-    """Find the frames that begin a new scene (never 0).
+    """Return the positions of the frames (H, W, 3) uint8 that begin a new scene; see :func:`mark_cuts`."""
+    return [index for index, (_, starts_scene) in enumerate(mark_cuts(map(RgbBuffer, frames))) if starts_scene]
+
+
+def mark_cuts(frames: Iterable[Frame], lookahead: int = NEIGHBOURS) -> Iterator[tuple[Frame, bool]]:
+    """Yield each frame and whether a cut precedes it. It reads ahead only after a large change.
 
     At a cut, a large fraction of the picture changes at once, and far more than in the neighbouring frames. So neither
     fast motion nor a hand-held camera counts as a cut. Slow fades are not detected, and a flash does not end a scene.
-
-    Args:
-        frames: (H, W, 3) uint8 RGB frames. Only one is held in memory at a time.
     """
-    changes: list[float] = []
-    thumbnails: dict[int, np.ndarray] = {}  # of the frames before and after large changes
-    for index, (before, after) in enumerate(pairwise(map(thumbnail, frames)), start=1):
-        changes.append(unmatched_fraction(before, after))
-        if changes[-1] > LIKELY:
-            thumbnails |= {index - 1: before, index: after}
-    cuts = [position + 1 for position in range(len(changes)) if is_cut(changes, position)]
-    flashes: set[int] = set()
-    for start, end in pairwise(cuts):
-        if end - start <= MAX_FLASH_FRAMES and unmatched_fraction(thumbnails[start - 1], thumbnails[end]) < LIKELY:
-            flashes |= {start, end}
-    return [cut for cut in cuts if cut not in flashes]
+    changes, before, flash_frames = deque[float](maxlen=NEIGHBOURS + 1), None, 0
+    for (frame, current), later in with_lookahead((frame, _frame_thumbnail(frame)) for frame in frames):
+        starts_scene = False
+        if before is not None:
+            changes.append(unmatched_fraction(before, current))
+            if flash_frames:
+                flash_frames -= 1
+            elif changes[-1] > LIKELY:
+                coming = [image for _, image in islice(later(), min(lookahead, NEIGHBOURS))]
+                returns = [unmatched_fraction(before, image) < LIKELY for image in coming[:MAX_FLASH_FRAMES]]
+                flash_frames = returns.index(True) + 1 if any(returns) else 0
+                around = [*changes, *(unmatched_fraction(*pair) for pair in pairwise([current, *coming]))]
+                starts_scene = not flash_frames and is_cut(around, len(changes) - 1)
+        yield frame, starts_scene
+        before = current
 
 
-def split_scenes(total: int, cuts: Sequence[int]) -> list[range]:
-    """Split the positions of a clip of ``total`` frames into one range per scene.
-
-    Raises:
-        InputError: a scene has a single frame, so it can't be made temporally consistent.
-    """
-    scenes = [range(first, end) for first, end in pairwise([0, *cuts, total])]
-    single = [scene.start for scene in scenes if len(scene) < 2]
-    if single:
-        raise InputError(
-            "clip",
-            f"{len(single)} of {len(scenes)} scenes last a single frame (positions {single[:5]})",
-            "set align.scene_cuts=false if it is one scene, or trim with clip.start and clip.num_frames",
-        )
-    return scenes
+def _frame_thumbnail(frame: FrameBuffer) -> np.ndarray:
+    reduced = frame.read(full_window(frame), int(np.clip(max(frame.size) // (2 * THUMBNAIL[0]), 1, min(frame.size))))
+    return thumbnail(cv2.resize(reduced, (2 * THUMBNAIL[0], 2 * THUMBNAIL[1])))  # fast at a whole factor
 
 
 def thumbnail(frame: np.ndarray) -> np.ndarray:

@@ -8,14 +8,14 @@ from unittest.mock import Mock
 import pytest
 
 from tempcons import errors
-from tempcons.app.jobs import Job
+from tempcons.app.jobs import WorkerProcess
 from tempcons.app.messages import describe_error
 from tempcons.runtime.events import StageFinished, StageStarted
 from tempcons.runtime.time_left import INVERSION, load_durations
 
 
-def start(folder: Path, *task: str) -> Job:
-    return Job(task, folder / "job.log", folder / "lock", INVERSION, 72, folder / "seconds.json")
+def start(folder: Path, *task: str) -> WorkerProcess:
+    return WorkerProcess(task, folder / "job.log", folder / "lock", INVERSION, 72, folder / "seconds.json")
 
 
 @pytest.fixture

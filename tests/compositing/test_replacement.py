@@ -13,7 +13,7 @@ from tiny_family import FACE, quad_from_landmarks
 from videos import moving_square
 
 from tempcons.compositing.baking.build import LayerSource, make_layer
-from tempcons.compositing.composite import composite
+from tempcons.compositing.composite import Composite
 from tempcons.compositing.replacement.mask import blend_mask, jaw_reference_frames, recolours_long_hair
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.settings import LayerSpec
@@ -56,7 +56,7 @@ FULL_SPAN = Span()
 def replaced(clip, aligned, edited, config, span=FULL_SPAN, cache=None, **spec) -> Clip:
     source = LayerSource(clip, geometry_of(aligned), edited, edited, LayerSpec("replacement", edited.domain, **spec))
     layer = make_layer(source, config, small_context(cache or Path()), memory=None if cache else {})
-    return composite(clip, aligned.frame_ids, [layer], span)
+    return Composite(clip, source.geometry, [layer], span).onto(clip)
 
 
 def composited_frames(*arguments, **options):

@@ -13,7 +13,7 @@ from tiny import tiny_edited
 from tiny_family import quad_from_landmarks
 
 from tempcons.compositing.baking.build import LayerSource, make_layer
-from tempcons.compositing.composite import composite
+from tempcons.compositing.composite import Composite
 from tempcons.compositing.settings import LayerSpec
 from tempcons.compositing.styles.frame_filter import apply_filter
 from tempcons.compositing.styles.hatching import hatch, track_cells
@@ -97,7 +97,7 @@ def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
     edited = replace(edited, unedited=replace(edited.unedited, frames=crops))
     source = LayerSource(clip, geometry_of(aligned, points), edited, edited, spec)
     layer = make_layer(source, replace(parsed().stitch, **stitch), small_context(Path()), memory={})
-    return composite(clip, aligned.frame_ids, [layer], span).frames
+    return Composite(clip, source.geometry, [layer], span).onto(clip).frames
 
 
 def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():

@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 import pytest
-import torch
+from brushes import shared_clip
 from composed import parsed
 from small_family import small_context, small_family
 from tiny_family import quad_from_landmarks
@@ -16,17 +16,14 @@ from tiny_family import quad_from_landmarks
 from tempcons.cache import Cache
 from tempcons.context import Context
 from tempcons.errors import ConfigError, InputError
-from tempcons.faces.align import align, id_ranges
+from tempcons.faces.align import align, id_ranges, track_face
 from tempcons.faces.crop import source_to_crop, transform
-from tempcons.faces.landmarks import MtcnnDetector, detect_faces
-from tempcons.faces.track import Detection, Track
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Clip
 from tempcons.video.clip import ClipConfig, read_clip
 
 ALIGN = parsed().align
 FACE = np.array([[43.5, 48], [56.5, 48], [50, 56], [45.5, 63.6], [54.5, 63.6]])
-DETECTED = np.array([[20.0, 20], [30, 20], [25, 26], [21.5, 32], [28.5, 32]])
 MOVING = FACE + np.arange(30)[:, None, None] * [0.5, 0.25]
 NOWHERE = np.full((5, 2), np.nan)
 
@@ -184,116 +181,36 @@ def test_id_ranges() -> None:
     assert id_ranges([]) == ""
 
 
-class KnownFaces:
-    """A detector that sees small faces at known (x, y) offsets, a list for each frame."""
-
-    def __init__(self, offsets: list[list[tuple[float, float]]]) -> None:
-        self.offsets, self.seen = offsets, []
-
-    def __call__(self, frame: np.ndarray, smallest_px: float) -> list[Detection]:
-        number = int(frame[0, 0, 0])
-        self.seen.append(number)
-        faces = [DETECTED + offset for offset in (self.offsets[number] if number < len(self.offsets) else [])]
-        return [Detection(np.concatenate([p.min(0) - 5, p.max(0) + 5]), 1.0, p) for p in faces]
+def tracked(tmp_path, name, **settings):
+    clip = read_clip(ClipConfig(str(shared_clip(f"inputs/{name}.mp4"))), Cache(tmp_path))
+    return track_face(clip, replace(ALIGN, **settings), 64, Cache(tmp_path)).aligned
 
 
-class EmbedderByPosition:
-    """Faces that start in the left half look alike, and so do those on the right."""
-
-    def __init__(self, frames: Frames, faces: object, family: object) -> None:
-        pass
-
-    def __call__(self, tracklets: Sequence[Track]) -> np.ndarray:
-        return np.eye(2)[[int(tracklet[min(tracklet)].centre[0] > 50) for tracklet in tracklets]]
+def test_people_who_cross_keep_their_edits_and_a_hidden_one_has_none(tmp_path, caplog) -> None:
+    front, back = sorted((tracked(tmp_path, "two_pass", face=face) for face in (0, 1)), key=lambda a: a.quads[0, 0, 0])
+    assert len(front.frames) == 72 and np.diff(front.landmarks[:, 2, 0]).min() > 0
+    assert 45 < len(back.frames) < 66 and np.diff(back.landmarks[::3, 2, 0]).max() < 0 and 36 not in back.frame_ids
+    assert "show others, or the chosen face behind somebody" in caplog.text
 
 
-def test_an_occluded_person_is_tracked_and_not_edited_while_occluded(monkeypatch, run, caplog) -> None:
-    monkeypatch.setattr("tempcons.faces.choice.FaceEmbedder", EmbedderByPosition)
-    front = [(4.0 + 8 * t, 10.0) for t in range(10)]
-    back = [(80.0 - 8 * t, 10.0) for t in range(10)]
-    offsets = [[front[t]] if 3 <= t <= 6 else [front[t], back[t]] for t in range(10)]
-    monkeypatch.setattr("tempcons.faces.choice.MtcnnDetector", lambda device: KnownFaces(offsets))
-
-    def embed(self: object, tracklets: Sequence[Track]) -> np.ndarray:
-        """Tell the two people apart by whether they move to the right."""
-        steps = [tracklet[max(tracklet)].centre[0] - tracklet[min(tracklet)].centre[0] for tracklet in tracklets]
-        return np.eye(2)[[int(step > 0) for step in steps]]
-
-    monkeypatch.setattr(EmbedderByPosition, "__call__", embed)
-    aligned = run(make_clip(), FACE, landmarks_path=None, face="1")
-    assert aligned.frame_ids.tolist() == [0, 1, 2, 7, 8, 9]
-    np.testing.assert_allclose(aligned.landmarks[:, 2, 0], [25 + back[t][0] for t in (0, 1, 2, 7, 8, 9)])
-    assert "frames 3-6 show others, or the chosen face behind somebody" in caplog.text
-    whole = run(make_clip(), FACE, landmarks_path=None, face="0")
-    np.testing.assert_allclose(whole.landmarks[:, 2, 0], [25 + x for x, _ in front])
+@pytest.mark.parametrize(
+    ("face", "frames"), [("auto", [*range(10), *range(18, 25)]), (1, range(10, 18)), ("largest", range(25))]
+)
+def test_a_run_keeps_to_its_person_after_a_cut(tmp_path, face, frames) -> None:
+    assert tracked(tmp_path, "filters/02_cut", face=face).frame_ids.tolist() == list(frames)
 
 
-def test_a_face_is_chosen_in_every_scene(monkeypatch, run) -> None:
-    monkeypatch.setattr("tempcons.faces.choice.FaceEmbedder", EmbedderByPosition)
-    left, right = (2.0, 10.0), (60.0, 10.0)
-    offsets = [[left, right]] * 5 + [[right]] * 6
-    monkeypatch.setattr("tempcons.faces.choice.MtcnnDetector", lambda device: KnownFaces(offsets))
-    clip, settings = make_clip(11, dark=5), {"landmarks_path": None}
-    with pytest.raises(ConfigError, match="two faces are equally prominent"):
-        run(clip, FACE, **settings)
-    aligned = run(clip, FACE, face_box=[0.0, 10.0, 50.0, 60.0], **settings)
-    assert aligned.frame_ids.tolist() == [0, 1, 2, 3, 4]  # the second scene doesn't show that one
-    with pytest.raises(ConfigError, match=r"no face at align\.face_box.*there are faces at \["):
-        run(clip, FACE, face_box=[0.0, 90.0, 5.0, 99.0], **settings)
-    monkeypatch.setattr("tempcons.faces.choice.MtcnnDetector", lambda device: KnownFaces([[]] * 11))
-    with pytest.raises(InputError, match="no face in any frame"):
-        run(make_clip(11, first=1), FACE, **settings)
+def test_a_choice_of_nobody_is_an_error(tmp_path) -> None:
+    clip = read_clip(ClipConfig("demo", num_frames=2), Cache(tmp_path))
+    with pytest.raises(ConfigError, match=r"no face for align\.face_box"):
+        align(clip, replace(ALIGN, face_box=[0.0, 0.0, 5.0, 5.0]), context(tmp_path, 64))
 
 
 @pytest.mark.parametrize("quarters", [1, 2, 3])
-def test_a_rotated_video_gives_upright_crops(tmp_path, caplog, quarters: int) -> None:
+def test_a_rotated_video_gives_upright_crops(tmp_path, quarters: int) -> None:
     clip = read_clip(ClipConfig("demo", start=40, num_frames=2), Cache(tmp_path))
     upright = align(clip, ALIGN, context(tmp_path, 64))
     rotated = Frames(np.ascontiguousarray(np.rot90(clip.frames.array, -quarters, axes=(1, 2))))
     turned = align(replace(clip, frames=rotated, key="lying"), ALIGN, context(tmp_path, 64))
-    assert f"after a turn by {90 * quarters} degrees" in caplog.text
     difference = np.abs(turned.frames.array.astype(int) - upright.frames.array)
-    assert difference.mean() < 0.5
-
-
-def test_mtcnn_sees_mirrored_faces_alike_and_none_in_noise(tmp_path) -> None:
-    frame = read_clip(ClipConfig("demo", start=40, num_frames=2), Cache(tmp_path)).frames.take(0)
-    detector, threads = MtcnnDetector(torch.device("cpu")), torch.get_num_threads()
-    (plain,), (mirror,) = detector(frame), detector(np.ascontiguousarray(frame[:, ::-1]))
-    expected = plain.points[[1, 0, 2, 4, 3]] * [-1, 1] + [frame.shape[1] - 1, 0]
-    np.testing.assert_allclose(mirror.points, expected, atol=0.3)
-    assert detector(np.full((48, 48, 3), 120, np.uint8)) == []
-    assert torch.get_num_threads() == threads
-
-
-def test_faces_are_interpolated_between_every_third_frame_unless_one_appears_or_jumps() -> None:
-    steady = [(4.0 + t, 10.0) for t in range(10)]
-    smooth, appearing = (
-        KnownFaces([[index] for index in steady]),
-        KnownFaces([[index] if t >= 5 else [] for t, index in enumerate(steady)]),
-    )
-    detections = detect_faces(smooth, 0, make_clip().frames)
-    assert sorted(smooth.seen) == [0, 3, 6, 9]
-    np.testing.assert_allclose([face.points[2] - DETECTED[2] for [face] in detections], steady)
-    assert [len(faces) for faces in detect_faces(appearing, 0, make_clip().frames)] == [0] * 5 + [1] * 5
-    assert sorted(appearing.seen) == [0, 3, 4, 5, 6, 9]
-
-
-def test_small_faces_are_searched_for_in_every_twelfth_frame_and_around_those_that_show_one() -> None:
-    asked = {}
-
-    def detect(frame: np.ndarray, smallest_px: float) -> list[Detection]:
-        asked[index := int(frame[0, 0, 0])] = smallest_px
-        boxes = [[0, 0, 100, 100], *([[200, 0, 210, 10]] if index >= 17 and smallest_px <= 10 else [])]
-        return [Detection(np.array(box, float), 1.0, DETECTED) for box in boxes]
-
-    detections = detect_faces(detect, 0, make_clip(25).frames)
-    assert [len(faces) for faces in detections] == [1] * 17 + [2] * 8
-    assert [asked[index] for index in (0, 3, 9, 12, 15, 24)] == [0, 40, 40, 0, 4, 0]
-
-
-def test_a_large_face_is_found_at_the_same_place_without_the_small_scales(tmp_path) -> None:
-    frame = read_clip(ClipConfig("demo", start=40, num_frames=2), Cache(tmp_path)).frames.take(0)
-    detector = MtcnnDetector(torch.device("cpu"))
-    [face] = detector(frame)
-    np.testing.assert_allclose(detector(frame, 0.4 * face.side)[0].points, face.points, atol=0.1)
+    assert difference.mean() < 1.5  # the mesh is fitted in the rotated frame, so it differs by a fraction of a pixel

@@ -1,15 +1,13 @@
 from __future__ import annotations
 
-from pathlib import Path
-
-import cv2
 import numpy as np
+from hypothesis import given, settings
+from hypothesis import strategies as st
 from tiny_family import quad_from_landmarks
 
 from tempcons.faces.crop import source_to_crop, transform
-from tempcons.faces.steady import fit_similarity, solve_head_path, steady_quads
-from tempcons.frames import Frames
-from tempcons.results import Clip
+from tempcons.faces.steady import fit_similarity, smooth, solve_head_path, steady_quads
+from tempcons.faces.template import load_template
 
 FACE = np.array([[80.0, 90], [120, 90], [100, 114], [86, 138], [114, 138]])
 
@@ -40,18 +38,34 @@ def test_a_similarity_ignores_outliers() -> None:
 def test_the_crop_keeps_the_head_in_place_though_landmarks_jitter() -> None:
     """The image is still and the landmarks are off by a pixel, which would shake an unstabilised crop."""
     random = np.random.default_rng(0)
-    picture = cv2.GaussianBlur(random.integers(0, 255, (220, 200, 3), dtype=np.uint8), (0, 0), 3)
-    picture = cv2.normalize(picture, None, 0, 255, cv2.NORM_MINMAX)
-    ids = np.arange(12)
-    clip = Clip(Frames(np.repeat(picture[None], 12, 0)), ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "still")
     landmarks = FACE + random.standard_normal((12, 5, 2))
     quads = quad_from_landmarks(landmarks)
-    scenes = [(part, {"quads": quads[part], "landmarks": landmarks[part]}) for part in (ids[:6], ids[6:])]
-    steady = np.concatenate([steady_quads(clip, *scene, time_scale_s=10) for scene in scenes])
+    steady = steady_quads(quads, np.stack([load_template().fit_to_landmarks(FACE)] * 12), time_scale=250)
 
     def jitter(squares: np.ndarray) -> float:
         eyes = np.array([transform(source_to_crop(quad, 256), FACE[:2]) for quad in squares])
-        return float(np.abs(np.diff(eyes, axis=0))[[0, 1, 2, 3, 4, 6, 7, 8, 9, 10]].mean())
+        return float(np.abs(np.diff(eyes, axis=0)).mean())
 
     assert jitter(steady) < 0.15 * jitter(quads)
     np.testing.assert_allclose(steady.mean(0), quads.mean(0), atol=1)
+
+
+@given(st.integers(1, 40), st.floats(0, 1), st.floats(-1e3, 1e3))
+@settings(deadline=None, max_examples=30)
+def test_a_still_face_stays_still(total: int, sigma_s: float, value: float) -> None:
+    still = np.full((total, 5, 2), value)
+    np.testing.assert_array_equal(smooth(still, np.arange(total) / 25, sigma_s), still)
+
+
+def test_steady_motion_does_not_lag() -> None:
+    times = np.arange(30) / 30
+    line = np.stack([3 * times, -times], axis=-1)
+    np.testing.assert_allclose(smooth(line, times, 0.1), line, atol=1e-9)
+
+
+def test_smoothing_is_a_gaussian_mean_in_seconds() -> None:
+    times = np.arange(41) / 25
+    impulse = np.zeros(41)
+    impulse[20] = 1
+    expected = np.exp(-0.5 * ((np.arange(41) - 20) / 2) ** 2)
+    np.testing.assert_allclose(smooth(impulse, times, 0.08), expected / expected.sum(), atol=2e-3)

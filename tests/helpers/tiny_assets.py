@@ -11,6 +11,7 @@ from safetensors.torch import save_file
 from tiny import STYLE_DIM, random_alexnet, tiny_mobile
 from torch import nn
 
+from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
 from tempcons.settings.frame_filter import PENCIL
@@ -66,7 +67,7 @@ def load_tiny(path: Path, size: int) -> LoadedGenerator:
 def random_weights(folder: Path) -> Iterator[Path]:
     """A random generator, encoder, edits and LPIPS; yields the folder of downloads, where only names count."""
     known = {name: replace(e, sha256=None, resolution=None) for name, e in registry.entries().items()}
-    face_mesh = registry.entry("face-mesh").path
+    tracking = {name: registry.entry(name).path for name in tracking_weights(commercial_use=True)}
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(assets, "ASSETS", write_assets(folder / "assets"))
         patch.setattr(arrays, "ASSETS", assets.ASSETS)
@@ -75,7 +76,8 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setattr("tempcons.family.load_mobile_generator", load_tiny)
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
-        registry.entry("face-mesh").path.symlink_to(face_mesh)
+        for name, path in tracking.items():
+            registry.entry(name).path.symlink_to(path)
         save_file(random_alexnet(), trunk)
         save_generator(registry.entry(GENERATOR).path, tiny_mobile())
         yield trunk.parent

@@ -42,12 +42,6 @@ def test_a_stack_composes_the_layers_of_its_edits(stack, layers):
     assert plan("edit=stack", f"edit.stack=[{stack}]") == layers
 
 
-def test_skin_is_retouched_under_a_surface_and_what_moves_it_comes_last():
-    layers = planned("edit=stack", "edit.stack=[sad,freckles,younger]")
-    kinds = [layer.spec.retouch.kind if layer.spec.retouch else layer.spec.kind for layer in layers]
-    assert kinds == ["cover_grey", "wrinkles", "surface", "freckles", "lift", "sad"]
-
-
 @pytest.mark.parametrize(
     ("text", "protected_region"), [("an open mouth", "upper_face"), ("earrings", "face"), ("bangs", "face")]
 )

@@ -22,13 +22,12 @@ def stage(name: str, start_s: float, end_s: float, *loop: tuple[float, int, int]
 
 EVENTS = [
     *stage("clip", 0, 2),
-    StageStarted("align", time_s=2),
-    *stage("faces", 2, 6, (5, 19, 25)),  # nested
-    StageFinished("align", time_s=11),
+    *stage("faces", 2, 9, (7, 19, 25)),
+    *stage("geometry", 9, 10),
+    *stage("align", 10, 11),
     *stage("rough_codes", 11, 39, (24, 1, 2), (37, 2, 2)),
     *stage("codes", 39, 66, (64, 1, 1)),
     *stage("invert", 66, 100, (75, 1, 2), (83, 2, 2), (90, 1, 2), (97, 2, 2)),
-    *stage("geometry", 100, 103),
 ]
 
 
@@ -51,7 +50,7 @@ def slowed(slowdown) -> list[Event]:
 def test_time_left_counts_down_at_about_the_expected_speed(factor):
     left, truth = follow(Estimate(INVERSION, 72, {}), slowed(lambda second: factor))
     assert np.all(np.diff(left) < 0)
-    assert left[0] == pytest.approx(103, abs=1)
+    assert left[0] == pytest.approx(100, abs=1)
     assert np.abs(left - truth)[len(left) // 2 :].max() < 0.1 * len(left)
 
 
@@ -76,10 +75,10 @@ def test_durations_are_learned_from_finished_stages():
 
 def test_reused_and_skipped_stages_do_not_count():
     estimate = Estimate(INVERSION, 72, {})
-    for event in (StageReused("clip", time_s=0), StageReused("invert", time_s=0)):
+    for event in (StageReused("clip", time_s=0), StageReused("codes", time_s=0)):
         estimate.observe(event)
-    assert estimate.update(0).left_s == 3
-    estimate.observe(StageReused("geometry", time_s=0))
+    assert estimate.update(0).left_s == 34
+    estimate.observe(StageReused("invert", time_s=0))
     assert estimate.update(0).left_s == 0
 
 

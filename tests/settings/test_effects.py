@@ -29,7 +29,7 @@ def test_the_manuals_example(own_file):
     assert 255 * hair.colour == pytest.approx([0xB4, 0x56, 0x2A])
     green = painted(nose, head, image)[..., 1] / image[..., 1]
     assert green[near(head, NOSE_TIP, 2)].mean() < 0.4 and green[near(head, CHEEK, 2)].mean() > 0.98
-    assert decode_layer(*encode_layer(find_filter("martian").layers[0])).absorption == (0.5, 0, 0.4)
+    assert decode_layer(*encode_layer(find_filter("martian").layers[0])).absorption.tolist() == [0.5, 0, 0.4]
     retouches = retouches_for_prompt("light copper hair and a clown's nose")
     assert retouches == (Retouch("hair", colour="light copper"), Retouch("red_nose"))
 

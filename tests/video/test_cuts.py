@@ -5,9 +5,8 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from tempcons.errors import InputError
 from tempcons.video.bars import picture_area
-from tempcons.video.cuts import find_cuts, split_scenes
+from tempcons.video.cuts import find_cuts
 
 
 def scene(colour: tuple[int, int, int], total: int, seed: int = 0) -> list[np.ndarray]:
@@ -58,15 +57,3 @@ def test_flash_is_not_a_cut() -> None:
         frames[index] = np.clip(frames[index].astype(int) * 2 + 60, 0, 255).astype(np.uint8)
     assert find_cuts(frames) == []
     assert find_cuts([*frames, *scene((30, 60, 160), 5, 1)]) == [12]
-
-
-def test_split_scenes() -> None:
-    assert split_scenes(10, [4]) == [range(0, 4), range(4, 10)]
-    assert split_scenes(10, []) == [range(0, 10)]
-
-
-def test_single_frame_scenes_are_rejected() -> None:
-    colours = [(250, 0, 0), (0, 250, 0), (0, 0, 250), (250, 250, 0), (0, 250, 250), (250, 0, 250)]
-    frames = [np.full((20, 20, 3), colour, np.uint8) for colour in colours]
-    with pytest.raises(InputError, match=r"6 of 6 scenes last a single frame.*align\.scene_cuts=false"):
-        split_scenes(6, find_cuts(frames))

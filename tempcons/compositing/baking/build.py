@@ -1,4 +1,4 @@
-"""Build layers from the generator's keyframes, store them, and paint them onto each frame of a person."""
+"""Build layers from the generator's keyframes, and store them."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import asdict, dataclass
@@ -16,6 +16,7 @@ from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, render_close_up
 from tempcons.compositing.baking.glasses_fit import fit_glasses
 from tempcons.compositing.baking.keyframes import CropRenderer, Keyframes, rank_frames
+from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.accessory import Glasses
@@ -39,22 +40,8 @@ from tempcons.video.buffer import RgbBuffer
 MAX_BAKED_KEYFRAMES = 6  # maximum number of a scene's keyframes that go into a surface or an accessory
 LAYER_FILE = "layer.zip"
 
-Painter = Callable[[np.ndarray, float], np.ndarray]
-"""Maps a frame (H, W, 3) uint8 and an opacity in (0, 1] to the edited frame."""
 EntryReader = Callable[[int], Iterator[bytes]]
 """Yields a layer's stored entries from a given index on: one per scene, or one per keyframe for a replacement."""
-
-
-@dataclass(frozen=True)
-class RunLayer:
-    """One edit of one person, ready to be painted."""
-
-    painters: Callable[[int], Iterator[Painter]]  # one painter per aligned frame, from a given index on
-    key: str
-    # Gives each whole frame a style, also one without a face: a painter that takes the frame id first.
-    frame_painter: Callable[[int, np.ndarray, float], np.ndarray] | None = None
-    baked: Callable[[int], Layer] | None = None  # the layer of a scene, by index; None for a replacement
-    precedes_new_glasses: bool = False  # see :class:`LayerSpec`
 
 
 @dataclass(frozen=True)
@@ -74,7 +61,7 @@ def make_layer(
     context: Context,
     quick: bool = False,
     memory: dict[str, list[bytes]] | None = None,
-) -> RunLayer:
+) -> ClipLayer:
     """Build a surface, accessory or replacement layer, or read it from the cache.
 
     Args:
@@ -85,7 +72,7 @@ def make_layer(
         ConfigError: stitch tuning was requested for a style.
         KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
     """
-    geometry, spec, edited = source.geometry, source.spec, source.edited
+    geometry, aligned, spec, edited = source.geometry, source.geometry.aligned, source.spec, source.edited
     keyframes = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
     after, after_key = source.last.frames, source.last.key
     if config.tuning is not None:
@@ -133,15 +120,20 @@ def make_layer(
     )
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
-        return RunLayer(
-            partial(_mesh_painters, kind, entries, geometry), key, baked=partial(_read_baked, kind, entries)
-        )
-    if style:
-        from_id, frame_painter = partial(style.head_painters, entries), style.paint_frame if config.recolour else None
-        return RunLayer(lambda first: from_id(geometry.aligned.frame_ids[first]), key, frame_painter)
+        last_ids = edited.frame_ids[[scene[-1] for scene in keyframes.aligned.scenes]]
 
-    def painters(first: int) -> Iterator[Painter]:
-        aligned = geometry.aligned
+        def of_scene(number: int) -> tuple[Layer, bool]:
+            own = aligned.scenes[number]
+            scene = own if np.isin(last_ids, aligned.frame_ids[own]).any() else geometry.model_scenes[number]
+            entry = next(entries(int(np.searchsorted(last_ids, aligned.frame_ids[scene[0]]))))
+            return kind.from_arrays(load(entry)), scene == own
+
+        return SceneLayers(key, aligned, of_scene)
+    if style:
+        from_id, background = partial(style.head_blends, entries), style.render_frame if config.recolour else None
+        return Replacement(key, aligned, lambda first: from_id(aligned.frame_ids[first]), background)
+
+    def blends(first: int) -> Iterator[Blend]:
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
         rest, origin = (range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start])))
         frames = (keyframes.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
@@ -153,8 +145,10 @@ def make_layer(
 
     if config.recolour and spec.domain == "out":
         colours = replacement.style_colours(keyframes.aligned.frames, after)
-        return RunLayer(painters, key, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
-    return RunLayer(painters, key, precedes_new_glasses=spec.precedes_new_glasses)
+        return Replacement(
+            key, aligned, blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount)
+        )
+    return Replacement(key, aligned, blends)
 
 
 def _bake_scene(
@@ -178,27 +172,6 @@ def _to_bytes(layer: Layer) -> bytes:
 
 def _render_reordered(render: CropRenderer, order: list[int], index: int, size: int) -> np.ndarray:
     return render(order[index], size)
-
-
-def _mesh_painters(
-    kind: type[Surface] | type[Glasses], entries: EntryReader, geometry: Geometry, first: int
-) -> Iterator[Painter]:
-    scenes = geometry.aligned.scenes
-    start = next(number for number, scene in enumerate(scenes) if first in scene)
-    for scene, data in zip(scenes[start:], entries(start), strict=True):
-        baked = kind.from_arrays(load(data))
-        yield from (partial(paint_mesh_layer, baked, geometry, index) for index in scene if index >= first)
-
-
-def _read_baked(kind: type[Surface] | type[Glasses], entries: EntryReader, scene: int) -> Layer:
-    return kind.from_arrays(load(next(entries(scene))))
-
-
-def paint_mesh_layer(layer: Layer, geometry: Geometry, index: int, frame: np.ndarray, amount: float) -> np.ndarray:
-    """Return a frame (H, W, 3) uint8 with a layer on the head of the aligned frame ``index``."""
-    buffer = RgbBuffer(frame)
-    layer.render(geometry.head(index), buffer, amount)
-    return buffer.pixels
 
 
 def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:

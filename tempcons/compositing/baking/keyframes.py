@@ -63,7 +63,7 @@ def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
 
 
 def select_keyframes(geometry: Geometry, per_scene: int = MAX_PER_SCENE) -> np.ndarray:
-    """Return the ascending indices of the frames to render. Their number doesn't grow with the length of a scene."""
-    scenes = geometry.aligned.scenes
+    """Return the ascending indices of the frames to render. Their number doesn't grow with the length of the clip."""
+    scenes = list(dict.fromkeys(geometry.model_scenes))
     count = min(per_scene, max(MIN_PER_SCENE, PER_CLIP // len(scenes)))
     return np.sort([scene[index] for scene in scenes for index in rank_frames(geometry.select(scene), count)])

@@ -7,6 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.clip_layers import Blend
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, disc, load_crop, ramp, resized
 from tempcons.compositing.replacement.mask import OUTLINE_GRID, edit_mask
 from tempcons.compositing.replacement.paste import paste_feathered, paste_poisson
@@ -20,7 +21,6 @@ from tempcons.frames import Frames
 from tempcons.results import Clip, Edited
 from tempcons.settings.frame_filter import FrameFilter
 
-Painter = Callable[[np.ndarray, float], np.ndarray]
 MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # grid of the tone correction, and its blur on that grid
 MARGIN = 0.03  # fraction of the crop's side that is stored around the mask, for interpolation
 MIN_UNIT = 0.7  # px; finer lines and strokes would alias
@@ -31,7 +31,7 @@ GROWTH_STEPS = 36  # px at OUTLINE_GRID: how far the mask follows that change aw
 
 
 class StyleLayer:
-    """Cuts out and paints one person in a style.
+    """Cuts out and renders one person in a style.
 
     Args:
         clip: the frames that the strokes of a drawing follow.
@@ -78,17 +78,17 @@ class StyleLayer:
             image = np.dstack([head * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
             yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
 
-    def head_painters(self, heads: Callable[[int], Iterable[bytes]], first_id: int) -> Iterator[Painter]:
-        """Yield a painter for each frame from ``first_id`` on; ``heads`` reads :meth:`encode_heads` from an index."""
+    def head_blends(self, heads: Callable[[int], Iterable[bytes]], first_id: int) -> Iterator[Blend]:
+        """Yield a blend for each frame from ``first_id`` on; ``heads`` reads :meth:`encode_heads` from an index."""
         start = int(np.searchsorted(self.geometry.aligned.frame_ids, first_id))
-        return (partial(self._paint_head, index, png) for index, png in enumerate(heads(start), start))
+        return (partial(self._render_head, index, png) for index, png in enumerate(heads(start), start))
 
-    def paint_frame(self, frame_id: int, frame: np.ndarray, amount: float) -> np.ndarray:
+    def render_frame(self, frame_id: int, frame: np.ndarray, amount: float) -> np.ndarray:
         """Give a whole frame (H, W, 3) uint8 the style, before the head is pasted."""
         image = self._hatch(apply_filter(frame / np.float32(255), self.filter, self.unit), frame_id)
         return cv2.addWeighted(image, 255 * amount * self.weight, frame, 1 - amount * self.weight, 0, dtype=cv2.CV_8U)
 
-    def _paint_head(self, index: int, png: bytes, frame: np.ndarray, amount: float) -> np.ndarray:
+    def _render_head(self, index: int, png: bytes, frame: np.ndarray, amount: float) -> np.ndarray:
         image = np.asarray(cv2.imdecode(np.frombuffer(png, np.uint8), cv2.IMREAD_UNCHANGED))
         head, mask, aligned = image[..., :3], image[..., 3] / np.float32(255), self.geometry.aligned
         blend = paste_poisson if self.config.mode == "poisson" else paste_feathered

@@ -4,13 +4,16 @@ Source: Bazarevsky et al., "BlazeFace: Sub-millisecond Neural Face Detection on 
 Google's, Apache-2.0.
 """
 
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from itertools import product
 
 import cv2
 import numpy as np
 
 from tempcons.faces.crop import rot90
-from tempcons.faces.track import Detection
 from tempcons.video.buffer import FrameBuffer, Window, full_window
 from tempcons.weights.lite import load_lite
 
@@ -24,6 +27,46 @@ MOUTH_CORNER = 0.4
 # profile.
 ZOOM_OUT = 2
 TILES = 3  # tiles per side of the frame in the search for small faces; they overlap by half
+
+
+@dataclass(frozen=True)
+class Detection:
+    """One face in one frame, in the frame's pixels, with pixel centres at integer coordinates."""
+
+    box: np.ndarray  # (4,) left, top, right, bottom
+    score: float  # confidence in [0, 1]
+    # (K, 2), x first; five points: left eye, right eye, nose, left and right mouth corner, left and right as seen in
+    # the image
+    points: np.ndarray
+
+    @property
+    def centre(self) -> np.ndarray:
+        return (self.box[:2] + self.box[2:]) / 2
+
+    @property
+    def side(self) -> float:
+        """The geometric mean of the box's width and height, in px."""
+        return float(np.sqrt(np.prod(np.maximum(self.box[2:] - self.box[:2], 0))))
+
+    def overlap(self, box: Sequence[float] | np.ndarray) -> float:
+        """Return the intersection over union with a box: left, top, right, bottom."""
+        box = np.asarray(box)
+        intersection = np.prod((np.minimum(self.box[2:], box[2:]) - np.maximum(self.box[:2], box[:2])).clip(0))
+        return float(intersection / max(self.side**2 + np.prod(box[2:] - box[:2]) - intersection, 1e-9))
+
+    def mapped(self, transform: Callable[[np.ndarray], np.ndarray]) -> Detection:
+        """Return the detection after ``transform``, which rotates, mirrors or scales points (..., 2)."""
+        corners = transform(self.box.reshape(2, 2))
+        return Detection(np.concatenate([corners.min(0), corners.max(0)]), self.score, transform(self.points))
+
+    def __str__(self) -> str:
+        """The box as a value for ``align.face_box``."""
+        return f"[{','.join(str(round(float(edge))) for edge in self.box)}]"
+
+    @classmethod
+    def around(cls, points: np.ndarray) -> Detection:
+        """Return the bounding box of a mesh (468, 3)."""
+        return cls(np.concatenate([points[:, :2].min(0), points[:, :2].max(0)]), 1.0, points[:, :2])
 
 
 def detect(frame: FrameBuffer, window: Window | None = None, quarters: int = 0) -> list[Detection]:

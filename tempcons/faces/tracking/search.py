@@ -6,8 +6,7 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.track import Detection
-from tempcons.faces.tracking.detection import detect, detect_small
+from tempcons.faces.tracking.detection import Detection, detect, detect_small
 from tempcons.faces.tracking.head_tracking import MeshDetection, find_mesh
 from tempcons.faces.tracking.mesh_tracking import LOST
 from tempcons.video.buffer import FrameBuffer
@@ -41,9 +40,12 @@ def is_near(detection: MeshDetection, face: Detection, max_distance: float = 0.5
     return bool(np.linalg.norm(face.centre - detection.measurement.points[:, :2].mean(0)) < max_distance * face.side)
 
 
-def search(frame: FrameBuffer, quarters: int, tracked: Sequence[MeshDetection] = ()) -> list[Candidate]:
+def search(
+    frame: FrameBuffer, quarters: int, tracked: Sequence[MeshDetection] = (), small: bool = False
+) -> list[Candidate]:
     """Return the untracked faces that the detector finds in one orientation, the most prominent first."""
-    return _confirm(frame, detect(frame, quarters=quarters), quarters, tracked)
+    faces = detect_small(frame) if small and not quarters else detect(frame, quarters=quarters)
+    return _confirm(frame, faces, quarters, tracked)
 
 
 def search_thoroughly(frame: FrameBuffer, quarters: int, min_confidence: float) -> list[Candidate]:
@@ -52,7 +54,7 @@ def search_thoroughly(frame: FrameBuffer, quarters: int, min_confidence: float) 
     Args:
         min_confidence: required of the mesh in those, where faces are rare and false detections aren't.
     """
-    if candidates := search(frame, quarters) if quarters else _confirm(frame, detect_small(frame), 0, ()):
+    if candidates := search(frame, quarters, small=True):
         return candidates
     for turn in (turn for turn in TURNS if turn != quarters):
         present = [candidate for candidate in search(frame, turn) if candidate.mesh.presence > LOST]

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 import cv2
 import numpy as np
 
-from tempcons.faces.track import Detection
+from tempcons.faces.tracking.detection import Detection
 from tempcons.video.buffer import FrameBuffer
 
 WATCHED_FRAMES, STRIDE = 24, 3  # a face is watched for this many frames, in steps of that many
@@ -19,7 +19,6 @@ PERCENTILE = 99  # of the differences; about the area of the eyelids
 # Differences relative to the face's contrast: a picture stays below the first, and only a person exceeds the second.
 # In 28 clips, people reached 0.44 or more, and their first frames, panned, noisy and compressed, 0.16 at most.
 STILL, MOVING = 0.2, 0.35
-LEFT_OUT = "align: a face that doesn't move is left out; align.face_box=%s selects it"
 ECC_CRITERIA = cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 20, 1e-5
 
 
@@ -34,13 +33,7 @@ class Deformation:
         self.amount, self._scale = 0.0, max(face.side, 1.0) / FACE_PX
         self._to_frame = np.diag([self._scale, self._scale, 1.0])
         self._to_frame[:2, 2] = face.centre - face.side / 2 - MARGIN_PX * self._scale
-        self._in_crop = face.mapped(lambda points: (points - self._to_frame[:2, 2]) / self._scale)
         self._template = self._crop(frame)[MARGIN_PX:-MARGIN_PX, MARGIN_PX:-MARGIN_PX].copy()
-
-    @property
-    def face(self) -> Detection:
-        """The face in the last frame that was compared."""
-        return self._in_crop.mapped(lambda points: cv2.perspectiveTransform(points[None], self._to_frame)[0])
 
     def update(self, frame: FrameBuffer) -> None:
         """Compare a later frame of the same scene. Once the face has clearly moved, this does nothing."""

@@ -1,220 +1,180 @@
-"""Track the selected people through a stream of frames, in one pass and without PyTorch.
+"""The tracker: people, scenes and heads from a stream of frames, in one pass and without PyTorch.
 
-A face is tracked by its mesh. The detector runs at the start, after a cut, and when the face is lost. :mod:`.selection`
-decides whether a face that it finds is the person's.
+Faces are followed by their meshes. The detector runs at the start, after a cut, when a face is lost, and now and then
+for newcomers.
 """
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from itertools import count, islice
-from typing import TypeVar
+from dataclasses import dataclass
+from functools import partial
+from itertools import chain, combinations, takewhile
 
-import cv2
 import numpy as np
 
-from tempcons.faces.head import Head, TrackedHead
-from tempcons.faces.track import MAX_STEP, Detection
-from tempcons.faces.tracking.appearance import appearance_descriptor
-from tempcons.faces.tracking.detection import detect
-from tempcons.faces.tracking.frame_edge import follow_past_edge
-from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, Parser, detect_mesh, find_mesh
-from tempcons.faces.tracking.mesh_tracking import LOST, Measurement
-from tempcons.faces.tracking.search import (
-    CONFIDENT,
-    MIN_PRESENCE,
-    Candidate,
-    is_near,
-    search,
-    search_thoroughly,
-    upright_turn,
-)
+from tempcons.faces.head import TrackedHead
+from tempcons.faces.tracking.appearance import appearance_descriptor, similarity_in_any_light
+from tempcons.faces.tracking.detection import Detection, detect
+from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, Parser
+from tempcons.faces.tracking.mesh_tracking import LOST
+from tempcons.faces.tracking.people import People
+from tempcons.faces.tracking.search import CONFIDENT, is_near, search, search_thoroughly, upright_turn
 from tempcons.faces.tracking.selection import PersonChoice, Selector
 from tempcons.faces.tracking.stillness import STRIDE
-from tempcons.video.buffer import FrameBuffer, full_window
-from tempcons.video.cuts import NEIGHBOURS, THUMBNAIL, is_cut, thumbnail, unmatched_fraction
+from tempcons.faces.tracking.track import Track
+from tempcons.runtime.streams import with_lookahead
+from tempcons.video.buffer import Frame, FrameBuffer
+from tempcons.video.cuts import mark_cuts
 
-LAG = 10  # frames of delay; shorter losses of the face are bridged by optical flow
-MIRROR_INTERVAL = 3  # frames between the mesh network's passes on the mirror image, while it is confident
+LAG = 10  # frames of delay by default; shorter losses of the face are bridged by optical flow
 SEARCH_INTERVAL = 6  # frames between searches for new faces
-GALLERY_INTERVAL = 12  # frames between updates of the gallery
-FULL_SEARCH_INTERVAL = 30  # frames between searches for small and rotated faces, while nobody is tracked
-
-Frame = TypeVar("Frame", bound=FrameBuffer)
+GALLERY_INTERVAL = 12  # frames between the views that are remembered of a person
+FULL_SEARCH_INTERVAL = 30  # searches between those for small and rotated faces, while the person is missing
 
 
-class _Track:
-    """One face from its detection until it is lost. It appends each finished head to the list of its frame."""
-
-    def __init__(self, number: int, tracker: HeadTracker, first: MeshDetection, heads: list[TrackedHead]) -> None:
-        self.number, self.tracker, self.last = number, tracker, first
-        self.shift, self.missed, self._pending_lists = np.zeros(3), 0, deque([heads])
-        self._age = 0  # in frames
-        self._emit(tracker.add(first))
-
-    @property
-    def centre(self) -> np.ndarray:
-        return self.last.measurement.points[:, :2].mean(0)
-
-    def follow(self, frame: FrameBuffer, heads: list[TrackedHead], faces: Callable[[], list[Detection]]) -> None:
-        """Track the face into the next frame; ``faces`` returns the detections that belong to no other track."""
-        seed = self.tracker.prediction if self.missed else self.last.measurement.points + self.shift
-        self._age += 1
-        skips_mirror = self._age % MIRROR_INTERVAL and self.last.measurement.confidence > CONFIDENT
-        mesh_detection = detect_mesh(frame, seed, recent=self.last.measurement if skips_mirror else None)
-        is_seen = mesh_detection.presence > MIN_PRESENCE
-        if mesh_detection.presence < LOST and (
-            near := [face for face in faces() if is_near(self.last, face, MAX_STEP)]
-        ):
-            nearest = min(near, key=lambda face: float(np.linalg.norm(face.centre - self.centre)))
-            mesh_detection, is_seen = find_mesh(frame, nearest.points, mesh_detection), True
-        is_doubtful = mesh_detection.presence < LOST and not self.missed
-        if is_doubtful and (measurement := follow_past_edge(frame, self.last, self.shift)):
-            mesh_detection, is_seen = MeshDetection(measurement, mesh_detection.presence, mesh_detection.image), True
-        if is_seen:
-            self.shift = (mesh_detection.measurement.points - self.last.measurement.points).mean(0) * (not self.missed)
-        else:
-            mesh_detection = MeshDetection(Measurement(seed, 0.0), mesh_detection.presence, mesh_detection.image)
-        self.last, self.missed = mesh_detection, 0 if is_seen else self.missed + 1
-        self._pending_lists.append(heads)
-        self._emit(self.tracker.add(mesh_detection))
-
-    def end(self) -> None:
-        """Flush the buffered heads, up to the last frame in which the face was seen."""
-        heads = self.tracker.finish()
-        self._emit(heads[: len(heads) - self.missed])
-
-    def _emit(self, heads: list[Head]) -> None:
-        for head in heads:
-            self._pending_lists.popleft().append(TrackedHead(head, self.number))
-
-
+@dataclass
 class Tracker:
     """Tracks the selected people through the frames of one clip.
 
-    Args:
-        each_scene: "auto" selects the most prominent person of each scene, as "largest" does.
-
     Attributes:
-        people: the person id of each track; tracks in which a person was re-identified have the same id.
-        appearances: the descriptor of each track's first frame; none if everybody is tracked.
+        people, appearances: the person of each track, and their descriptor in its first frame.
+        cuts: positions of the frames that begin a new scene.
+        shows_others: for each frame, whether it has faces, but no selected one.
     """
 
-    def __init__(
-        self, choice: PersonChoice, parser: Callable[[], Parser], fps: float, lag: int = LAG, each_scene: bool = False
-    ) -> None:
-        self.choice, self.parser, self.fps, self.lag = choice, parser, fps, lag
-        self.selector = Selector(choice, each_scene or choice.face == "largest")
+    choice: PersonChoice
+    parser: Callable[[], Parser]
+    fps: float
+    lag: int = LAG  # later frames that a mesh is smoothed with
+    each_scene: bool = False  # "auto" selects the most prominent person of each scene, as "largest" does
+    finds_cuts: bool = True
+    quarters: int = 0  # counter-clockwise quarter turns that are expected to make the faces upright
+
+    def __post_init__(self) -> None:
+        choice, each_scene = self.choice, self.each_scene or self.choice.face == "largest"
         self.people, self.appearances = list[int](), list[np.ndarray]()
-        self._tracks: list[_Track] = []
-        self._failed_searches, self._quarters = 0, 0
+        self.cuts, self.shows_others = list[int](), list[bool]()
+        self._is_numbered = choice.is_named or choice.face == "all"
+        similarity = np.dot if each_scene or self._is_numbered else similarity_in_any_light
+        self._people, self._selector = People(similarity, choice.appearances), Selector(choice, each_scene)
+        self._tracks, self._failed_searches = list[Track](), 0
 
     def __call__(self, frames: Iterable[Frame]) -> Iterator[tuple[Frame, list[TrackedHead]]]:
-        """Yield each frame with its tracked heads, ``lag`` frames after it was read.
+        """Yield each frame with its :meth:`heads`."""
+        pending = deque[Frame]()
 
-        To choose among several faces, it reads about a second ahead.
+        def remembered() -> Iterator[Frame]:
+            for frame in frames:
+                pending.append(frame)
+                yield frame
+
+        return ((pending.popleft(), heads) for heads in self.heads(remembered()))
+
+    def heads(self, frames: Iterable[FrameBuffer]) -> Iterator[list[TrackedHead]]:
+        """Yield the selected heads of each frame, ``lag`` frames late; to choose among faces, about a second late.
 
         Raises:
             ConfigError: two faces are equally prominent, and none is chosen.
             WeightsError: a network is missing or damaged.
         """
-        pending = deque[tuple[Frame, list[TrackedHead]]]()
-        for index, (frame, starts_scene, coming) in enumerate(_with_lookahead(_mark_cuts(frames))):
-            if starts_scene:
-                self._end(self._tracks)
-                self._failed_searches = 0
-                self.selector.start_scene()
-            pending.append((frame, []))
-            self._follow(*pending[-1], index, coming)
+        pending = deque[list[TrackedHead]]()
+        for index, ((frame, is_cut), later) in enumerate(with_lookahead(mark_cuts(frames, self.lag))):
+            if (is_cut and self.finds_cuts) or self._follow(frame, index):
+                self._start_scene(index)
+            if self._add_tracks(frame, index) and self.choice.face != "all":
+                faces = {track.person: track.face for track in self._tracks}
+                self._selector.update(faces, frame, partial(_rest_of_scene, frame, later))
+            pending.append([])
+            self._deliver(pending[-1])
             if len(pending) > self.lag:
                 yield pending.popleft()
         self._end(self._tracks)
         yield from pending
 
-    def _follow(
-        self, frame: FrameBuffer, heads: list[TrackedHead], index: int, coming: Callable[[], Iterator[FrameBuffer]]
-    ) -> None:
-        if self._tracks and self._is_outranked_portrait(frame, index, coming):
-            self._end(self._tracks)
+    def _follow(self, frame: FrameBuffer, index: int) -> bool:
+        """Move the tracks on to a frame, and return whether it is a cut that changes only the person."""
         for track in self._tracks:
-            track.follow(frame, heads, lambda track=track: self._untracked_faces(frame, track))  # type: ignore[misc]
-        self._end([track for track in self._tracks if track.missed >= max(self.lag, 1)])
-        if not self._tracks or (index % SEARCH_INTERVAL == 0 and self.choice.face == "all"):
-            candidates = self._search(frame)
-            for candidate in (
-                candidates if self.choice.face == "all" else self.selector.select(candidates, frame, coming())
-            ):
-                self._start(candidate.mesh, heads)
-            self._failed_searches = 0 if self._tracks else self._failed_searches + 1
-        elif index % GALLERY_INTERVAL == 0 and self._tracks[0].last.presence > LOST:
-            self.selector.remember(self._tracks[0].last)
+            track.follow(frame, partial(self._untracked_faces, frame, track))
+        pairs = [(a, b) for a, b in combinations(self._tracks, 2) if is_near(a.last, b.face, 0.8)]
+        self._end([hidden for pair in pairs if (hidden := self._hidden(*pair))])
+        self._end([track for track in self._tracks if track.missed >= np.clip(self.lag, 1, LAG)])
+        if self.finds_cuts and not pairs and any(track.has_changed_person for track in self._tracks):
+            return True
+        for track in (track for track in self._tracks if track.last.presence > LOST):
+            if not track.output:
+                track.person = self._people.reconsider(track.person, track.last)
+            elif self.choice.face == "all" and index % GALLERY_INTERVAL == 0:
+                track.person = self.people[track.output[0]] = self._people.reconsider(track.person, track.last)
+            self._people.in_scene[track.person] = track.last
+            if index % GALLERY_INTERVAL == 0 and not any(track in pair for pair in pairs):
+                self._people.remember(track.person, track.last)
+        if index % STRIDE == 0:
+            self._selector.watch(frame)
+        return False
 
-    def _is_outranked_portrait(
-        self, frame: FrameBuffer, index: int, coming: Callable[[], Iterator[FrameBuffer]]
-    ) -> bool:
-        """Return whether the tracked face has never moved, and a living one has appeared."""
-        if index % STRIDE or not self.selector.watch(frame) or index % GALLERY_INTERVAL:
+    def _hidden(self, *pair: Track) -> Track | None:
+        """Return which of two close faces is behind the other, if one is lost or both meshes lie on one face."""
+        if not pair[0].last.is_at(pair[1].last):
+            return next((track for track in pair if track.missed), None)
+        return min(pair, key=lambda track: self._people.likeness(track.person, appearance_descriptor(track.last)))
+
+    def _start_scene(self, index: int) -> None:
+        self._end(self._tracks)
+        self.cuts.append(index)
+        self._people.in_scene.clear()
+        self._selector.start_scene()
+        self._failed_searches = 0
+
+    def _add_tracks(self, frame: FrameBuffer, index: int) -> bool:
+        """Search for untracked faces if that is due, and return whether the selection must be reconsidered."""
+        is_missing = not any(track.output for track in self._tracks)
+        may_change = self._selector.may_be_portrait or self._selector.person is None
+        is_due = (
+            index % (SEARCH_INTERVAL if may_change or len(self._people.in_scene) > 1 else FULL_SEARCH_INTERVAL) == 0
+        )
+        if not is_missing and not is_due:
             return False
-        return self.selector.drop_portrait(self._search(frame), coming())
+        faces = self._search(frame, is_missing and self._failed_searches % FULL_SEARCH_INTERVAL == 0)
+        self._failed_searches = self._failed_searches + 1 if is_missing else 0
+        if faces and not self._tracks:
+            self.quarters = upright_turn(faces[0])
+        self._tracks += map(Track, self._people.identify(faces, [track.person for track in self._tracks]), faces)
+        return bool(faces or (self._tracks and is_due))
 
-    def _start(self, first: MeshDetection, heads: list[TrackedHead]) -> None:
-        if not self._tracks:
-            self._quarters = upright_turn(first)
-        self._tracks.append(_Track(len(self.people), HeadTracker(self.parser(), self.fps, self.lag), first, heads))
-        if self.choice.face == "all":
-            self.people.append(len(self.people))
+    def _search(self, frame: FrameBuffer, is_thorough: bool) -> list[MeshDetection]:
+        """Return the untracked faces, the most prominent first."""
+        if self._tracks or not is_thorough:
+            candidates = search(frame, self.quarters, [track.last for track in self._tracks], small=is_thorough)
         else:
-            self.people.append(self.selector.person)
-            self.appearances.append(appearance_descriptor(first))
+            wants_largest = not self._is_numbered and self._selector.person is None  # smaller faces don't matter
+            candidates = search(frame, self.quarters) if wants_largest else []
+            candidates = candidates or search_thoroughly(frame, self.quarters, CONFIDENT if self.people else 0.0)
+        return [candidate.mesh for candidate in candidates]
 
-    def _end(self, tracks: list[_Track]) -> None:
+    def _deliver(self, heads: list[TrackedHead]) -> None:
+        for track in self._tracks:
+            if self.choice.face != "all" and track.person != self._selector.person:
+                track.flush()
+            elif track.output is None and not track.missed:
+                track.output = len(self.people), HeadTracker(self.parser(), self.fps, self.lag)
+                self.people.append(track.person)
+                self.appearances.append(appearance_descriptor(track.last))
+            track.deliver(heads)
+        seen = [track for track in self._tracks if not track.missed]
+        self.shows_others.append(bool(seen) and not any(track.output for track in seen))
+
+    def _end(self, tracks: list[Track]) -> None:
         for track in tracks:
-            track.end()
+            track.flush()
         self._tracks = [track for track in self._tracks if track not in tracks]
 
-    def _untracked_faces(self, frame: FrameBuffer, track: _Track) -> list[Detection]:
-        faces = detect(frame, track.last.image.window, self._quarters)
+    def _untracked_faces(self, frame: FrameBuffer, track: Track) -> list[Detection]:
+        faces = detect(frame, track.last.image.window, self.quarters)
         others = [other.last for other in self._tracks if other is not track]
         return [face for face in faces if not any(is_near(other, face) for other in others)]
 
-    def _search(self, frame: FrameBuffer) -> list[Candidate]:
-        """Return the untracked faces, the most prominent first."""
-        if self._tracks or self._failed_searches % FULL_SEARCH_INTERVAL:
-            return search(frame, self._quarters, [track.last for track in self._tracks])
-        wants_largest = self.choice.face != "all" and not self.choice.is_named and not self.people
-        if wants_largest and not self.selector.passed_over and (candidates := search(frame, 0)):
-            return candidates  # smaller faces don't matter
-        return search_thoroughly(frame, self._quarters, CONFIDENT if self.people else 0.0)
 
-
-def _with_lookahead(
-    marked: Iterator[tuple[Frame, bool]],
-) -> Iterator[tuple[Frame, bool, Callable[[], Iterator[Frame]]]]:
-    """Add a function to each item of :func:`_mark_cuts` that yields its frame and the rest of its scene on demand."""
-    buffered = deque(islice(marked, 1))
-
-    def coming() -> Iterator[Frame]:
-        for index in count():
-            if index == len(buffered):
-                buffered.extend(islice(marked, 1))
-            if index == len(buffered) or (index and buffered[index][1]):
-                return
-            yield buffered[index][0]
-
-    while buffered:
-        yield *buffered[0], coming
-        buffered.popleft()
-        if not buffered:
-            buffered.extend(islice(marked, 1))
-
-
-def _mark_cuts(frames: Iterable[Frame]) -> Iterator[tuple[Frame, bool]]:
-    """Yield each frame and whether it starts a new scene, judged from earlier frames only."""
-    changes, before = deque[float](maxlen=NEIGHBOURS + 1), None
-    for frame in frames:
-        step = int(np.clip(max(frame.size) // (2 * THUMBNAIL[0]), 1, min(frame.size)))
-        reduced = frame.read(full_window(frame), step)
-        after = thumbnail(cv2.resize(reduced, (2 * THUMBNAIL[0], 2 * THUMBNAIL[1])))  # fast at a whole factor
-        if before is not None:
-            changes.append(unmatched_fraction(before, after))
-        yield frame, bool(changes) and is_cut(list(changes), len(changes) - 1)
-        before = after
+def _rest_of_scene(
+    frame: FrameBuffer, later: Callable[[], Iterator[tuple[FrameBuffer, bool]]]
+) -> Iterator[FrameBuffer]:
+    return chain([frame], (frame for frame, _ in takewhile(lambda marked: not marked[1], later())))

@@ -26,8 +26,8 @@ def other(man):
 
 
 def follow(frames, face="auto", box=None):
-    follower = Tracker(PersonChoice(face, box), trained_parser, 30)
-    return [heads for _, heads in follower(map(RgbBuffer, frames))]
+    tracker = Tracker(PersonChoice(face, box), trained_parser, 30)
+    return [heads for _, heads in tracker(map(RgbBuffer, frames))]
 
 
 def sides(followed):
@@ -76,6 +76,15 @@ def test_a_selected_person_is_reidentified_after_a_cut_and_never_replaced(man, o
     wall = np.zeros_like(man)
     scenes = [np.hstack([other, man]), np.hstack([man, wall]), np.hstack([wall, other])]
     assert sides(follow([frame for frame in scenes for _ in range(4)], "1")) == [[0]] * 4 + [[]] * 4 + [[1]] * 4
+
+
+def test_a_cut_that_changes_only_the_face_is_found(speaker):
+    woman = next(read_pyav(probe(shared_clip("people/speaker.mp4")), [0]))
+    [[hers]], [[his]] = follow([woman]), follow(speaker[-1:])
+    matrix = cv2.estimateAffinePartial2D(*(tracked.head.points[:, :2].astype(np.float32) for tracked in (hers, his)))[0]
+    swapped = speaker[-1].copy()
+    swapped[90:270, 120:245] = cv2.warpAffine(woman, matrix, (360, 360))[90:270, 120:245]
+    assert [len(heads) for heads in follow([*speaker, *[swapped] * 3])] == [1] * len(speaker) + [0] * 3
 
 
 def test_two_equal_faces_need_a_choice(man):

@@ -1,7 +1,6 @@
-"""Paint filters onto single frames that come in any order, and encode these for the browser."""
+"""Render filters onto single frames that come in any order, and encode these for the browser."""
 
 from collections.abc import Callable, Hashable, Sequence
-from dataclasses import replace
 from typing import NamedTuple
 
 import cv2
@@ -11,14 +10,15 @@ from tempcons.app.notes import forward_warnings
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.surface import Surface
+from tempcons.compositing.renderer import Renderer
 from tempcons.errors import ConfigError
-from tempcons.faces.head import Head
+from tempcons.faces.head import Head, TrackedHead
 from tempcons.filters.file import MAX_LAYERS
 from tempcons.filters.filter import Filter, stack
 from tempcons.video.buffer import FrameBuffer
 
 JPEG_QUALITY = 90
-CACHED = 24  # fitted filters; a scaled surface takes 6 MB
+CACHED = 16  # renderers; a scaled surface takes 6 MB
 PORTRAIT_PX, PORTRAIT_SIDE, PORTRAIT_RISE = 160, 1.6, 0.1  # the last two in heights of the face
 
 
@@ -42,51 +42,49 @@ def combine(filters: Sequence[Weighted]) -> Filter:
     return stacked
 
 
-class Painter:
-    """Fits each filter to a face once, and then paints it. Use an instance from one thread only."""
+def allows_commercial_use(filters: Sequence[Weighted]) -> bool:
+    """Return whether filters are applied with the openly licensed parser."""
+    return bool(filters) and all(weighted.filter.commercial_use for weighted in filters)
+
+
+class PreviewRenderer:
+    """Keeps a renderer for each face and choice of filters, with their warnings. Use it from one thread only."""
 
     def __init__(self) -> None:
-        # The original, which is held so that its id stays unique; the fitted filter; and its warnings.
-        self._fitted: dict[Hashable, tuple[Filter, Filter, list[str]]] = {}
+        # The filters are held so that their ids stay unique.
+        self._renderers: dict[Hashable, tuple[Sequence[Weighted], Renderer, dict[str, list[str]]]] = {}
 
-    def paint(
+    def render(
         self,
         filters: Sequence[Weighted],
         head: Head,
         frame: FrameBuffer,
         track: Hashable,
-        first_seen: Callable[[], tuple[Head, FrameBuffer]],
+        track_start: Callable[[], tuple[Head, FrameBuffer]],
         amount: float = 1.0,
     ) -> dict[str, list[str]]:
-        """Paint filters onto a head, and return the warnings of those that have any, by their tile.
+        """Render filters onto a head, and return the warnings of those that have any, by their tile.
 
         Args:
             track: identifies the face for as long as it is followed.
-            first_seen: returns the head and the unedited frame that the filters are fitted to.
+            track_start: returns the head and the unedited frame that the filters are fitted to.
             amount: in [0, 1], how far the edit has faded in.
         """
         if not filters or not amount:
             return {}
-        fits = [self._fit(weighted, track, first_seen) for weighted in filters]
-        for layer in stack([fitted for fitted, _ in fits]).layers:
-            layer.render(head, frame, amount)
-        return {weighted.tile: notes for weighted, (_, notes) in zip(filters, fits, strict=True) if notes}
-
-    def _fit(
-        self, weighted: Weighted, track: Hashable, first_seen: Callable[[], tuple[Head, FrameBuffer]]
-    ) -> tuple[Filter, list[str]]:
-        key = id(weighted.filter), weighted.strength, track
-        if key in self._fitted:
-            _, fitted, notes = self._fitted.pop(key)
-        else:
-            scaled, (head, frame) = weighted.filter.scaled(weighted.strength), first_seen()
-            notes = _obstacles(scaled, head)
-            with forward_warnings(notes.append):
-                fitted = replace(scaled, layers=tuple(layer.fitted_to(head, frame) for layer in scaled.layers))
-        self._fitted[key] = weighted.filter, fitted, notes  # the most recently used comes last
-        if len(self._fitted) > CACHED:
-            del self._fitted[next(iter(self._fitted))]
-        return fitted, notes
+        key = track, *((id(weighted.filter), weighted.strength) for weighted in filters)
+        if key not in self._renderers:
+            scaled, first = [filter_.scaled(strength) for filter_, strength, _ in filters], track_start()
+            self._renderers[key] = filters, Renderer(stack(scaled).layers, lambda _: first), {}
+            for weighted, filter_ in zip(filters, scaled, strict=True):
+                notes = self._renderers[key][2][weighted.tile] = _obstacles(filter_, first[0])
+                with forward_warnings(notes.append):  # fitted alone, to know whose warnings they are
+                    Renderer(filter_.layers).fit(first[1], first[0], 0)
+        _, renderer, by_tile = self._renderers[key] = self._renderers.pop(key)  # the most recently used comes last
+        if len(self._renderers) > CACHED:
+            del self._renderers[next(iter(self._renderers))]
+        renderer.render(head.frame_id, frame, [TrackedHead(head, 0)], amount)
+        return {tile: notes for tile, notes in by_tile.items() if notes}
 
 
 def _obstacles(filter_: Filter, head: Head) -> list[str]:

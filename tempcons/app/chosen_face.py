@@ -14,14 +14,15 @@ import numpy as np
 
 from tempcons.app import generator_process
 from tempcons.app.heads import Heads
-from tempcons.app.jobs import Job
+from tempcons.app.jobs import WorkerProcess
 from tempcons.app.library import Choice
 from tempcons.app.opening import Opened, clamp_part, format_place
-from tempcons.app.painter import Weighted
-from tempcons.app.tracking import face_box
+from tempcons.app.preview import Weighted
+from tempcons.app.tracking import Subject
 from tempcons.app.worker import IDLE
 from tempcons.app.workspace import Workspace
 from tempcons.errors import FaceChoiceError, TempconsError
+from tempcons.faces.tracking.detection import Detection
 from tempcons.filters.filter import Filter
 from tempcons.frames import evenly_spaced
 from tempcons.painting.canvas import frontal_cost
@@ -48,7 +49,7 @@ class Resolved:
     pending: list[Choice] = field(default_factory=list)  # they are being baked
 
 
-class Person:
+class ChosenFace:
     """A face that the user chose.
 
     Args:
@@ -56,7 +57,7 @@ class Person:
 
     Attributes:
         poster: the id of a good frame: frontal, sharp, with open eyes.
-        lacks: the edits that remove something which the person doesn't wear, or isn't yet known to.
+        inapplicable_edits: those that remove something which the person doesn't wear, or isn't yet known to.
         refined: the editor of the inverted part, once it is ready.
         revision: increases whenever frames that were rendered before would look different now.
         error: why the refinement failed.
@@ -65,14 +66,11 @@ class Person:
 
     def __init__(self, opened: Opened, index: int, workspace: Workspace) -> None:
         self.place, self._frames, self._workspace = opened.places[index], opened.frames, workspace
-        box = opened.boxes[index] * opened.frames.scale if self.place else None
-        self.heads, self.poster, self.lacks = (
-            Heads(opened.frames, box, workspace),
-            opened.seen,
-            {"beard_off", "glasses_off"},
-        )
+        box = tuple((opened.boxes[index] * opened.frames.scale).tolist()) if self.place else None
+        self.heads = Heads(opened.frames, Subject(opened.seen, workspace.options.only_face, box), workspace)
+        self.poster, self.inapplicable_edits = opened.seen, {"beard_off", "glasses_off"}
         self.refined: Editor | None = None
-        self.inversion: Job | None = None
+        self.inversion: WorkerProcess | None = None
         self.error: TempconsError | None = None
         self.revision = 0
         self.notes: dict[str, list[str]] = {}
@@ -86,7 +84,7 @@ class Person:
         heads = {frame: tracked.head() for frame in candidates if (tracked := await self.heads.at(frame))}
         if heads:
             self.poster = min(heads, key=lambda frame: (frame not in part, frontal_cost(heads[frame])))
-            self.lacks -= {"glasses_off"} if heads[self.poster].masks.shows_glasses else set()
+            self.inapplicable_edits -= {"glasses_off"} if heads[self.poster].masks.shows_glasses else set()
 
     def resolve(self, choices: Sequence[Choice], refine: bool = True) -> Resolved:
         """Return the best available version of each edit, and start baking the better ones.
@@ -130,8 +128,14 @@ class Person:
         """
         for position in evenly_spaced(len(part), POSTER_FRAMES):
             if (tracked := await self.heads.at(part[position])) is not None:
-                return format_place(face_box(tracked.head()) / self._frames.scale)
+                return format_place(Detection.around(tracked.head().points).box / self._frames.scale)
         raise FaceChoiceError("page", "the face isn't found in this part", "trim the video to another part")
+
+    def trim(self, part: range) -> None:
+        """Follow the person with whom a part begins, as its export will, unless one was chosen among several."""
+        if not self.place and part.start != self.heads.subject.seen:
+            self.heads = Heads(self._frames, self.heads.subject._replace(seen=part.start), self._workspace)
+            self.revision += 1
 
     def refine(self, part: range) -> None:
         """Start inverting a part in the background, unless that is done, running, or would take too long."""
@@ -173,14 +177,14 @@ class Person:
 
     async def _open_editor(self, arguments: generator_process.Arguments) -> Editor:
         frame_ids, removable = await self._workspace.generate(generator_process.open_clip, arguments)
-        self.lacks = self.lacks - removable
+        self.inapplicable_edits = self.inapplicable_edits - removable
         return Editor(arguments, set(frame_ids))
 
     async def _arguments(self, part: range) -> list[str]:
         """Return the settings of a run on this person, such that a run for the same part reuses its inversion."""
         arguments = self._workspace.options.run_arguments(self._frames.clip.source) + part_arguments(part)
         if not self.place:
-            return [*arguments, "align.face=largest"]
+            return [*arguments, f"align.face={self.heads.subject.face}"]
         place = await self.place_in(part)
         return [*arguments, "align.face=0", box_argument(place), "stitch.recolour=false"]
 
