@@ -10,8 +10,9 @@ from torch import Tensor
 
 from experiments.generated_faces import load_base
 from tempcons.compositing.image_ops import blur, resized
-from tempcons.compositing.layers.surface import CHART, DARK, chart_points, visible_skin
+from tempcons.compositing.layers.surface import CHART, DARK, chart_points
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.masks.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template

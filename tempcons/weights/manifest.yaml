@@ -62,7 +62,7 @@ face-detector:
     - https://storage.googleapis.com/mediapipe-assets/face_detection_full_range_sparse.tflite?generation=1674261618323821
 
 palm-detector:
-  what: MediaPipe's palm detector, for painted filters; 2.0 MB out of a wheel of 36 MB
+  what: MediaPipe's palm detector; 2.0 MB out of a wheel of 36 MB
   file: palm_detection_lite.tflite
   when_needed: true
   licence: Apache-2.0
@@ -73,7 +73,7 @@ palm-detector:
     - https://storage.googleapis.com/mediapipe-assets/palm_detection_lite.tflite?generation=1661875885885770
 
 hand-landmarks:
-  what: MediaPipe's 21 points of a hand, for painted filters; 2.1 MB out of a wheel of 36 MB
+  what: MediaPipe's 21 points of a hand; 2.1 MB out of a wheel of 36 MB
   file: hand_landmark_lite.tflite
   when_needed: true
   licence: Apache-2.0

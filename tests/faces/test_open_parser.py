@@ -6,7 +6,7 @@ import pytest
 from brushes import CHIN, FOREHEAD, LEFT_CHEEK, RIGHT_CHEEK, colour_at, shared_clip
 from videos import demo_clip
 
-from tempcons.compositing.layers.surface import visible_skin
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.masks.open_parser import OpenParser
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.video.buffer import RgbBuffer

@@ -17,14 +17,13 @@ from tempcons.compositing.layers.surface import (
     CHART,
     DARK,
     LIGHT_BLUR,
-    OCCLUSION_RAMP,
     Surface,
     chart_points,
-    visible_skin,
 )
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.masks.occlusion import opacity, visible_skin
 from tempcons.faces.masks.parsing import MASK_PX, Masks, load_parser, parse
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
@@ -149,7 +148,7 @@ def _hair_mask(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     crop = cv2.resize(
         head_crop(image.clip(0, 255).astype(np.uint8), quad), (MASK_PX, MASK_PX), interpolation=cv2.INTER_AREA
     )
-    hair = cv2.dilate(ramp(2 * Masks(*cv2.split(parse(load_parser(), crop))).hair, OCCLUSION_RAMP), np.ones((5, 5)))
+    hair = cv2.dilate(opacity(2 * Masks(*cv2.split(parse(load_parser(), crop))).hair), np.ones((5, 5)))
     return _unwrap(hair, map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
 
 

@@ -8,6 +8,7 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head_sequence import HeadSequence
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import silhouette
 
 MAX_PER_SCENE, PER_CLIP = 10, 40  # maximum numbers of keyframes; the scenes of a clip share its budget
@@ -40,7 +41,7 @@ def frame_quality(geometry: HeadSequence) -> np.ndarray:
 
 
 def _occluded_fraction(geometry: HeadSequence, index: int) -> float:
-    occluder = geometry.masks(index).occluder
+    occluder = in_front(geometry.masks(index), hair=False)
     face = silhouette(geometry.in_masks(index), occluder.shape)
     return float((face * occluder).sum() / max(face.sum(), 1))
 

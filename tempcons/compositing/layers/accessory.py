@@ -14,11 +14,11 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, coarse_blur, is_monochrome, ramp
 from tempcons.compositing.layer import COLOUR, Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.glasses_model import MIRROR, GlassesModel, LensShape
-from tempcons.compositing.layers.surface import OCCLUSION_RAMP
 from tempcons.compositing.viewport import EXPOSURE_S, MIN_SOFTNESS_PX, Viewport, camera_blur, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import in_front, opacity
 from tempcons.faces.pose import Pose
 from tempcons.faces.raster import fragments, rasterise, silhouette
 from tempcons.faces.template import load_template
@@ -199,8 +199,8 @@ class OcclusionMaps:
         """Compute the maps of one frame, given the pose of the glasses."""
         template, masks = load_template(), head.masks
         raster = rasterise(view.local(head.points), template.triangles[template.is_face], view.grid)
-        face, hair = blur(silhouette(head.in_masks, masks.face.shape), 2), ramp(masks.hair, OCCLUSION_RAMP)
-        occluders = hair, hair * ramp(face, (0.6, 1)), ramp(masks.occluder, OCCLUSION_RAMP) * ramp(face, (0.05, 0.5))
+        face, hair = blur(silhouette(head.in_masks, masks.face.shape), 2), opacity(masks.hair)
+        occluders = hair, hair * ramp(face, (0.6, 1)), in_front(masks, hair=False) * ramp(face, (0.05, 0.5))
         lobes = pose.to_image((model.ear + EAR_LOBE_OFFSET) * np.array([MIRROR, [1, 1, 1]]))[:, :2]
         in_crop = transform(source_to_crop(head.quad, len(hair)), lobes).tolist()
         covered = ramp(np.array([cv2.getRectSubPix(hair, (7, 7), lobe).mean() for lobe in in_crop]), (0.2, 0.6))

@@ -11,10 +11,10 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
 from tempcons.compositing.layers.lipstick import LUMA, estimate_light
-from tempcons.compositing.layers.surface import visible_skin
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import FrameBuffer
 

@@ -9,10 +9,11 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
 from tempcons.compositing.layer import Layer, Order
-from tempcons.compositing.layers.surface import DARK, visible_eyes
+from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import FrameBuffer
 
@@ -65,7 +66,7 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     dome = inside * ramp(drop, (0.0, 0.08)) * np.sin(np.pi * ((y - top) / (edge - top)).clip(0, 1)) ** 1.5
     lid += (FLATTENING * dome)[..., None].astype(np.float32) * (tone - lid)
     lid *= 1 - (LASH_DARKNESS * amount * inside * np.exp(-(((y - edge + LASH_LINE) / LASH_LINE) ** 2) / 2))[..., None]
-    visible = view.from_crop(visible_eyes(head.masks), head.quad)
+    visible = view.from_crop(visible_skin(head.masks, glasses=True), head.quad)
     opacity = visible * ramp(edge - y, (-1 / scale, 0.5 / scale))
     frame.write(view.slices, before, cv2.convertScaleAbs(source + opacity[..., None] * (lid - source)))
 

@@ -14,10 +14,11 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
-from tempcons.compositing.layers.surface import DARK, visible_skin
+from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.faces.tracking.mesh_tracking import TURNED

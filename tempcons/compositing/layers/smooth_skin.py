@@ -12,10 +12,11 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, gray, ramp
 from tempcons.compositing.layer import Layer, Order
-from tempcons.compositing.layers.surface import DARK, OCCLUSION_RAMP
+from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import in_front, opacity
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.video.buffer import FrameBuffer
 
@@ -98,9 +99,7 @@ def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) 
     points, masks, unit = grid.local(head.points), head.masks, head.pose.scale / grid.step
     features = np.max([fill_polygon(points[contour], grid.grid) for contour in FEATURES], axis=0)
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))
-    unoccluded = ramp(masks.face, OCCLUSION_RAMP) * (
-        1 - ramp(masks.hair + masks.occluder + masks.glasses, OCCLUSION_RAMP)
-    )
+    unoccluded = opacity(masks.face) * (1 - in_front(masks, glasses=True))
     skin = grid.from_crop(unoccluded, head.quad) * (1 - 2 * blur(outside, FEATHER * unit)).clip(0)
     # No parser labels beards, and some miss hair. Both differ in colour from the cheekbones.
     colours = np.log(blur(image, FEATHER * unit) + DARK)

@@ -14,13 +14,13 @@ from functools import cache, cached_property
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome
 from tempcons.compositing.layer import Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.faces.masks.parsing import Masks
+from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import Raster, fill_polygon, rasterise
 from tempcons.faces.template import append_rings, load_template
 from tempcons.video.buffer import FrameBuffer
@@ -28,10 +28,8 @@ from tempcons.video.buffer import FrameBuffer
 CHART = 512  # side of the UV chart in texels
 DARK = 6.0  # intensity added before taking a ratio, because black is noisy
 LIGHT_BLUR = 14.0  # sigma in texels of the blur that measures the light on the face
-FACE_DILATION = 11  # diameter in mask pixels; sets how far a beard may extend beyond the face
 DISPLACED_MARGIN = 0.25  # eye distances around the inner ring; there is no visible skin farther out
 NEGLIGIBLE = 1e-3  # smaller texture values change no intensity
-OCCLUSION_RAMP = 0.25, 0.7  # parser probabilities over which hair or an object starts to occlude the face
 MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
 MAX_KEYFRAMES = 64
 PNG_HEADER = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # 8-bit RGB, CHART px square
@@ -63,17 +61,6 @@ def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
     chart = rasterise(chart_points(), template.triangles, (CHART, CHART))
     x, y = cv2.split(chart.interpolate(append_rings(template.shape)[:, :2], outside=9.0))
     return x, y
-
-
-def visible_skin(masks: Masks) -> np.ndarray:
-    """Return a mask on the head crop of the face and its margin, minus occluding hair and objects."""
-    near_face = blur(cv2.dilate(ramp(masks.face, (0.1, 0.5)), disc(FACE_DILATION)), 2)
-    return near_face * (1 - ramp(masks.hair + masks.occluder, OCCLUSION_RAMP))
-
-
-def visible_eyes(masks: Masks) -> np.ndarray:
-    """Return :func:`visible_skin` (MASK_PX, MASK_PX) without the rims of glasses, which lie in front of the eyes."""
-    return visible_skin(masks) * (1 - ramp(masks.glasses, OCCLUSION_RAMP))
 
 
 def texels_per_eye_distance() -> float:

@@ -14,10 +14,11 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, disc, gray, masked_blur, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, beard_area, points_with_forehead
-from tempcons.compositing.layers.surface import DARK, OCCLUSION_RAMP
+from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.video.buffer import FrameBuffer
 
@@ -83,8 +84,7 @@ def _bare_skin(
     eyes = np.maximum(*(fill_polygon(points[eye], grid.grid) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)))
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))
     skin = (1 - 2 * blur(outside, FEATHER * unit)).clip(0) * (1 - 6 * blur(eyes, EYE_MARGIN * unit)).clip(0)
-    covered = ramp(masks.hair + masks.occluder + 2 * masks.glasses, OCCLUSION_RAMP)
-    skin *= grid.from_crop(1 - covered, head.quad)
+    skin *= grid.from_crop(1 - in_front(masks, glasses=True), head.quad)
     cheeks = (skin * (fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3)).ravel()
     cheek_colour = cheeks @ colours.reshape(-1, 3) / (cheeks.sum() + np.float32(1e-6))
     difference = masked_blur(colours, skin, 2 * FEATHER * unit) - cheek_colour  # too blurred to show a crease

@@ -6,9 +6,9 @@ import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import disc, guided_filter, ramp, smoothstep
-from tempcons.compositing.layers.surface import OCCLUSION_RAMP
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.pose import BROWS_Y
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
@@ -63,7 +63,7 @@ def lower_face_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
 
 def occlusion_mask(geometry: Geometry, index: int, size: int) -> np.ndarray:
     """Return a mask (size, size) in [0, 1] of hands and objects that occlude the face."""
-    occluder = ramp(geometry.masks(index).occluder, OCCLUSION_RAMP)
+    occluder = in_front(geometry.masks(index), hair=False)
     face = cv2.blur(cv2.dilate(silhouette(geometry.in_masks(index), occluder.shape), disc(5)), (3, 3))
     return geometry.to_crop(index, occluder * face, size)
 

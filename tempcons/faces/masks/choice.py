@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from tempcons.faces import mesh
-from tempcons.faces.masks import open_parser
+from tempcons.faces.masks import hands, open_parser
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.tracking import detection
 from tempcons.faces.tracking.head_tracking import Parser
@@ -12,7 +12,8 @@ from tempcons.weights.fetch import fetch_packaged
 
 def tracking_weights(commercial_use: bool) -> tuple[str, ...]:
     """Return the names of the downloads that the tracker needs."""
-    return mesh.WEIGHTS, detection.WEIGHTS, *(open_parser.WEIGHTS if commercial_use else ())
+    shared = mesh.WEIGHTS, detection.WEIGHTS, hands.PALM_WEIGHTS, hands.HAND_WEIGHTS
+    return (*shared, open_parser.PERSON_WEIGHTS) if commercial_use else shared
 
 
 def choose_parser(commercial_use: bool) -> Callable[[], Parser]:

@@ -111,11 +111,11 @@ class MeshDetection:
         return bool(np.linalg.norm(offset) < load_template().pose_of(other.measurement.points).scale)
 
 
-Parser = Callable[[MeshDetection, np.ndarray, np.ndarray], np.ndarray]
+Parser = Callable[[MeshDetection, np.ndarray, np.ndarray], tuple[np.ndarray, np.ndarray]]
 """Maps a detection, its head quad (4, 2) and the uint8 crop (MASK_PX, MASK_PX, 3) to float32 masks.
 
-The masks are (MASK_PX, MASK_PX, 4), in the order of :class:`Masks`. A parser is called for the frames of one head in
-order, and may keep state.
+The first are (MASK_PX, MASK_PX, 4), in the order of :class:`Masks`; the second is the head's silhouette. A parser is
+called for the frames of one head in order, and may keep state.
 """
 
 
@@ -189,8 +189,8 @@ class HeadTracker:
         """Add the next frame, and return the head of the frame ``lag`` frames earlier, if there is one."""
         quad = head_quad(detection.measurement.points)
         crop = detection.image.mask_crop(quad)
-        masks = self.parser(detection, quad, crop)
-        measurement = correct_yaw(detection.measurement, (masks[..., 0] + masks[..., 1]).clip(0, 1))
+        masks, outline = self.parser(detection, quad, crop)
+        measurement = correct_yaw(detection.measurement, outline)
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)

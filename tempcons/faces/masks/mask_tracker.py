@@ -1,0 +1,71 @@
+"""What both parsers share: when to parse again, and the hand tracker."""
+
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.faces.crop import source_to_crop, transform
+from tempcons.faces.masks import hands
+from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.masks.skin_model import DISC, SQUARE
+from tempcons.faces.template import load_template
+from tempcons.faces.tracking.head_tracking import MeshDetection, log_colours
+
+HAND_RADIUS = 2.2  # hands are tracked within this many eye distances of the face's centre
+HALO_WIDTH = 1.9  # width of the mask that may be hand, in finger widths
+MOTION_THRESHOLD = 0.08  # change of a log colour that counts as motion
+SEARCH_MOTION, REPARSE_MOTION = 0.025, 0.004  # moving fractions around the outline that trigger a search; new masks
+SEARCH_FRAMES = 15  # maximum frames between searches for hands
+SECOND_HAND_FRAMES = 4  # minimum frames between them while a hand is tracked
+MAX_REUSE_FRAMES = 3  # frames that reuse the masks while nothing crosses the outline
+
+
+class Snapshot(NamedTuple):
+    """A frame that later ones are compared with; by default, one long ago."""
+
+    frame: int = -SEARCH_FRAMES
+    colours: np.ndarray = np.empty(0)  # see :func:`log_colours`
+
+
+class MaskTracker:
+    """A :data:`~tempcons.faces.tracking.head_tracking.Parser` for one head; subclasses implement :meth:`parse`.
+
+    An occluder has to cross the face's outline, so most of the work is skipped while nothing moves there.
+    """
+
+    def __init__(self) -> None:
+        self._hands, self.is_occluded = hands.HandTracker(), False
+        self.now, self._last_parse, self._last_search = Snapshot(0), Snapshot(), Snapshot()
+
+    def __call__(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        self.now = Snapshot(self.now.frame + 1, log_colours(crop))
+        if self._hands.hands or self.is_occluded or self.is_stale(self._last_parse, MAX_REUSE_FRAMES, REPARSE_MOTION):
+            self._last_parse, self._parsed = self.now, self.parse(detection, quad, crop)
+            face = (self._parsed[0][::2, ::2, 0] > 0.5).view(np.uint8)
+            self._band = cv2.dilate(face, np.ones((11, 11), np.uint8)) > cv2.erode(face, DISC)
+        return self._parsed
+
+    def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+        """Return what a parser does, for the current frame."""
+        raise NotImplementedError
+
+    def is_stale(self, earlier: Snapshot, frames: int, motion: float = SEARCH_MOTION) -> bool:
+        """Return whether a snapshot is older than ``frames``, or a fraction of the outline has moved since."""
+        if self.now.frame - earlier.frame > frames:
+            return True
+        low, high = cv2.erode(earlier.colours, SQUARE), cv2.dilate(earlier.colours, SQUARE)
+        is_moved = np.maximum(self.now.colours - high, low - self.now.colours)[self._band].max(1) > MOTION_THRESHOLD
+        return bool(is_moved.sum() >= motion * len(is_moved))
+
+    def hand_masks(self, detection: MeshDetection, quad: np.ndarray, may_search: bool = True) -> np.ndarray:
+        """Track the hands; return uint8 masks (2, MASK_PX, MASK_PX) of their skeletons, and of a halo around them."""
+        may_search &= not self._hands.hands or self.now.frame - self._last_search.frame >= SECOND_HAND_FRAMES
+        if search := may_search and self.is_stale(self._last_search, SEARCH_FRAMES):
+            self._last_search = self.now
+        points, masks = detection.measurement.points, np.zeros((2, MASK_PX, MASK_PX), np.uint8)
+        radius = HAND_RADIUS * load_template().pose_of(points).scale
+        for hand in self._hands(detection.image, points[:, :2].mean(0), radius, search):
+            hand = transform(source_to_crop(quad, MASK_PX), hand)
+            masks |= [hands.hand_mask(hand, MASK_PX, width * hands.finger_width(hand)) for width in (1, HALO_WIDTH)]
+        return masks
