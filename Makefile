@@ -1,15 +1,23 @@
 # make demo    a style on the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
 # make lint    ruff and mypy
-# make setup   only the virtual environment and the four files that it needs (the others do it first)
+# make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
+# Without a GPU, TORCH=cpu installs PyTorch's much smaller CPU build.
 
 PYTHON ?= python3
 VENV ?= .venv
 DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
+TORCH ?=
+UV ?= $(shell command -v uv)
 
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
+RUNNABLE := $(VENV)/.runnable
+PIP := $(RUN)/python -m pip install --disable-pip-version-check
+# Only uv can choose a build of PyTorch by its name.
+USED_UV := $(or $(UV),$(if $(TORCH),$(RUN)/uv))
+INSTALL := $(if $(USED_UV),$(USED_UV) pip install --python $(RUN)/python $(TORCH:%=--torch-backend=%),$(PIP)) -c requirements.txt -e
 
 # The oldest and the newest Python that work, as in pyproject.toml.
 OLDEST := 3.11
@@ -37,12 +45,17 @@ venv-rebuild:
 	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
 	$(PYTHON) -m venv --clear $(VENV)
 
-$(INSTALLED): pyproject.toml requirements.txt $(REBUILD)
-	$(RUN)/python -m pip install --disable-pip-version-check -c requirements.txt -e ".[dev]"
+$(RUNNABLE): pyproject.toml requirements.txt $(REBUILD)
+	$(if $(filter $(RUN)/uv,$(USED_UV)),$(PIP) uv)
+	$(INSTALL) .
+	touch $@
+
+$(INSTALLED): $(RUNNABLE)
+	$(INSTALL) ".[dev]"
 	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
 	touch $@
 
-demo: $(INSTALLED)
+demo: $(RUNNABLE)
 	$(RUN)/python train.py $(DEMO_ARGS)
 
 # One thread for each process: more would fight over the cores.

@@ -54,7 +54,7 @@ align:
   face: auto  # auto | largest | 0, 1, ... in order of appearance, then of size | all: edit everybody
   face_box: null  # [left, top, right, bottom] where the face is first seen
 
-# an edit for each person, the most prominent first: [smile,older]; [smile@320x180,older@500x170] for the faces at these pixels
+# an edit for each person, as align.face numbers them: [smile,older]; [smile@320x180,older@500x170] for the faces at these pixels
 people: null
 
 render:

@@ -6,6 +6,7 @@ import sys
 from tempcons import commands
 from tempcons.runtime.exit_codes import exit_on_error
 from tempcons.runtime.pipes import tolerate_closed_pipes
+from tempcons.settings.help import help_text
 
 
 def main() -> None:
@@ -15,6 +16,9 @@ def main() -> None:
     tolerate_closed_pipes()
     arguments = sys.argv[1:]
     with exit_on_error():
+        if arguments in (["--help"], ["-h"]):
+            print(help_text(), end="")
+            sys.exit(0)
         if arguments and arguments[0] in commands.names():
             commands.run(arguments[0], arguments[1:])
         else:

@@ -17,7 +17,7 @@ from tempcons.faces.settings import AlignConfig
 from tempcons.faces.tracking.detection import WEIGHTS as FACE_DETECTOR
 from tempcons.inversion.settings import InversionConfig
 from tempcons.planning.unused_settings import warn_of_edit_with_people
-from tempcons.settings.cli import CONF
+from tempcons.settings.help import CONF
 from tempcons.settings.old_names import nearest_inversion, without_gone
 from tempcons.settings.people import settings_per_person
 from tempcons.settings.typed import build_dataclass

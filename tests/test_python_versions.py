@@ -47,7 +47,7 @@ def fake_python(path: Path, prelude: str = "") -> Path:
 
 
 def make_setup(python: Path, venv: Path) -> subprocess.CompletedProcess:
-    command = ["make", "setup", f"PYTHON={python}", f"VENV={venv}"]
+    command = ["make", "setup", f"PYTHON={python}", f"VENV={venv}", "UV="]
     return subprocess.run(command, cwd=ROOT, capture_output=True, encoding="utf-8")
 
 
@@ -74,7 +74,7 @@ def test_make_says_what_to_install(tmp_path, prelude, message):
 @pytest.mark.parametrize(("prelude", "is_kept"), [("", True), (TOO_OLD, False), ("sys.modules['pip'] = None", False)])
 def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelude, is_kept):
     venv = fake_python(tmp_path / "venv" / "bin" / "python", prelude).parent.parent
-    for name in ("pyvenv.cfg", ".installed"):
+    for name in ("pyvenv.cfg", ".runnable", ".installed"):
         (venv / name).touch()
     process = make_setup(fake_python(tmp_path / "python"), venv)
     assert process.returncode == 0
@@ -85,3 +85,10 @@ def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelud
 def test_make_does_not_clear_a_folder_that_is_not_a_venv(tmp_path):
     process = make_setup(fake_python(tmp_path / "python"), tmp_path)
     assert process.returncode and "is no virtual environment" in process.stderr and "--clear" not in process.stdout
+
+
+@needs_make
+def test_the_demo_installs_no_tools_and_can_take_the_cpu_build(tmp_path):
+    command = ["make", "--dry-run", "demo", f"VENV={tmp_path}/venv", "UV=", "TORCH=cpu"]
+    steps = subprocess.check_output(command, cwd=ROOT, encoding="utf-8")
+    assert "--torch-backend=cpu" in steps and "[dev]" not in steps and "train.py" in steps

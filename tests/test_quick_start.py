@@ -32,3 +32,8 @@ def test_help_and_errors_need_no_pytorch(tmp_path):
     command = [sys.executable, "-c", PROGRAM, str(ROOT), *helps, "--cfg job", *WRONG]
     ended = subprocess.run(command, cwd=tmp_path, capture_output=True, encoding="utf-8", check=False)
     assert ended.returncode == 0, ended.stderr
+
+
+def test_the_quick_help_is_the_one_that_hydra_prints():
+    quick, hydra = (subprocess.check_output([sys.executable, ROOT / "train.py", *a, "--help"]) for a in ([], ["train"]))
+    assert quick == hydra and b"nada_sketch" in quick

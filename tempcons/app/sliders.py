@@ -5,7 +5,7 @@ from functools import cache
 
 import yaml
 
-from tempcons.settings.cli import CONF
+from tempcons.settings.help import CONF
 
 # Title, and the lowest and highest strength at which three test faces still looked real, in the page's order.
 # An edit that is missing here comes last, with strengths from 0 to 1.

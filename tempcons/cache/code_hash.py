@@ -12,7 +12,7 @@ PACKAGE = "tempcons"
 # Modules that no result depends on: argument handling, messages and the cache itself.
 IGNORED = {
     PACKAGE,
-    *(f"{PACKAGE}.{name}" for name in ("cache", "errors", "settings.cli", "settings.old_names")),
+    *(f"{PACKAGE}.{name}" for name in ("cache", "errors", "settings.cli", "settings.help", "settings.old_names")),
     *(f"{PACKAGE}.runtime.{name}" for name in ("events", "progress")),
 }
 

@@ -11,7 +11,7 @@ import yaml
 
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.results import Domain, Part, Span
-from tempcons.settings.cli import CONF
+from tempcons.settings.help import CONF
 from tempcons.settings.old_names import without_gone
 from tempcons.settings.prompts import check_length
 from tempcons.settings.retouch import Retouch

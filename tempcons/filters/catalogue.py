@@ -19,6 +19,7 @@ from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
 from tempcons.settings.effects import DYES, effect_table
+from tempcons.settings.help import CONF
 from tempcons.settings.retouch import retouches_named
 from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, describe, parse_text
 from tempcons.weights.arrays import asset_licence
@@ -111,8 +112,6 @@ def _load_ready_made(name: str, colour: str | None) -> Filter:
 
 
 def _edit_files() -> dict[str, Path]:
-    from tempcons.settings.cli import CONF  # lazy, because Hydra is slow to import and a valid name doesn't need it
-
     return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
 
 

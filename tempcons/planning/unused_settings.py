@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from tempcons.editing.config import EDIT_CONF_DIR, TIMES, EditConfig
-from tempcons.settings.cli import CONF
+from tempcons.settings.help import CONF
 from tempcons.settings.people import SHARED
 
 log = logging.getLogger(__name__)

@@ -5,26 +5,21 @@ import re
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from functools import cache
-from pathlib import Path
 
 import hydra
-import yaml
 from hydra.errors import HydraException, MissingConfigException, OverrideParseException
 from omegaconf import DictConfig
 from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
 from tempcons.errors import ConfigError, near_names
 from tempcons.runtime.exit_codes import exit_on_error
+from tempcons.settings.help import CONF
 from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.old_names import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument, texts_in
 from tempcons.settings.text.parser import describe, parse_text
 
-# conf/ is inside an installed package, and next to the package in a checkout.
-PACKAGE = Path(__file__).parents[1]
-CONF = next(parent / "conf" for parent in (PACKAGE, PACKAGE.parent) if (parent / "conf").is_dir())
 SWEEP_FLAGS = ("-m", "--multirun")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
@@ -75,19 +70,6 @@ def _explain(error: HydraException) -> ConfigError:
         name, value = ambiguous.groups()
         hints = [f"quote the value: {for_shell(name, value)}, or add --multirun to run one job per value"]
     return ConfigError("config", finding, " ".join(hints))
-
-
-@cache
-def edits() -> str:
-    """List the name and description of every edit, one per line."""
-    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # Hydra resolves the help at every start
-    files = {path.stem: yaml.load(path.read_bytes(), loader) for path in sorted((CONF / "edit").glob("*.yaml"))}
-    return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in files.items())
-
-
-def program() -> str:
-    """Return the command that the user called, for use in hints."""
-    return "python train.py" if Path(sys.argv[0]).name == "train.py" else "tempcons"
 
 
 def compose(settings: Sequence[str]) -> DictConfig:

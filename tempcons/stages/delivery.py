@@ -10,7 +10,7 @@ from tempcons.filters.from_run import save_run_filter
 from tempcons.metrics.delivered import FRAME_GAPS
 from tempcons.report.report import Run, print_tables, provenance, write_report
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
-from tempcons.settings.cli import program
+from tempcons.settings.help import program
 from tempcons.stages.job import Job
 from tempcons.stages.people import PersonEdit
 from tempcons.video.buffer import Frame

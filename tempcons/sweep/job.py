@@ -13,8 +13,8 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key, write_json
 from tempcons.errors import ConfigError, TempconsError, near_names
-from tempcons.settings.cli import CONF
 from tempcons.settings.effects import OWN_FILE_VARIABLE
+from tempcons.settings.help import CONF
 from tempcons.settings.old_names import ENDS
 from tempcons.sweep.gpu import reserve_gpu
 from tempcons.sweep.names import hash_files, run_name

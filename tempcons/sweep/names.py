@@ -13,7 +13,7 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key
 from tempcons.errors import TempconsError
-from tempcons.settings.cli import CONF, edits, program
+from tempcons.settings.help import CONF, edits, program
 from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.quoting import FILES
 from tempcons.settings.saved_run import find_saved_config, load_saved_run

@@ -114,9 +114,9 @@ def test_a_style_recolours_the_whole_frame(clip, aligned) -> None:
         np.stack(list(composited_frames(clip, aligned, replace(edited, frames=negative), replace(DETAIL, recolour=on))))
         for on in (True, False)
     )
-    corner = np.s_[:, :2, :2]
-    np.testing.assert_allclose(recoloured[corner], 255 - clip.frames.array[corner], atol=1)
-    np.testing.assert_array_equal(plain[corner], clip.frames.array[corner])
+    background = np.s_[:, :, 52:]
+    np.testing.assert_allclose(recoloured[background], 255 - clip.frames.array[background], atol=1)
+    np.testing.assert_array_equal(plain[background], clip.frames.array[background])
 
 
 @pytest.mark.parametrize("lowest", [SIZE // 2, SIZE])

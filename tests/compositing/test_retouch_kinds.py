@@ -6,6 +6,7 @@ import cv2
 import numpy as np
 import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
+from videos import demo_clip
 
 from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.layers.eyelids import ClosedEyes
@@ -14,15 +15,26 @@ from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.raster import fill_polygon
+from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.settings.effects import effect_table
 from tempcons.settings.retouch import Retouch
+from tempcons.video.buffer import RgbBuffer
+from tempcons.video.read import probe, read_pyav
 
 SKINS = pytest.mark.parametrize("skin", [LIGHT_SKIN, DARK_SKIN], ids=["light", "dark"])
 # The scalp's background goes with a replacement, which is never stored.
 STORED = [kind for kind in effect_table().effects if kind != "scalp"]
 FOREHEAD = 151  # a mesh point
+
+
+@pytest.fixture(scope="module")
+def man():
+    frames = map(RgbBuffer, read_pyav(probe(demo_clip()), [0]))
+    [(frame, [(head, _)])] = Tracker(PersonChoice(), choose_parser(False), 30)(frames)
+    return head, frame.pixels.astype(float)
 
 
 def with_eyes(head, image):
@@ -40,11 +52,14 @@ def test_a_retouch_survives_a_filter_file(kind):
 
 
 @pytest.mark.parametrize("kind", STORED)
-@pytest.mark.parametrize("shift", [(-150, -140), (-2000, 0)], ids=["corner", "outside"])
-def test_a_head_at_or_beyond_the_edge_leaves_the_far_corner(kind, shift):
-    head, image = face()
-    moved = replace(head, points=head.points + np.append(shift, 0), quad=head.quad + shift)
-    np.testing.assert_allclose(painted(mesh_layer_for(Retouch(kind)), moved, image)[-1, -1], image[-1, -1], atol=1)
+def test_half_a_head_is_edited_like_the_whole_and_one_outside_not_at_all(kind, man):
+    head, image = man
+    layer = mesh_layer_for(Retouch(kind))
+    half, outside = (replace(head, points=head.points - [x, 0, 0], quad=head.quad - [x, 0]) for x in (300, 2000))
+    whole = painted(layer, head, image)[:, 300:]
+    error, change = (np.abs(other - whole).mean() for other in (painted(layer, half, image[:, 300:]), image[:, 300:]))
+    assert error <= 0.35 * change + 0.02
+    np.testing.assert_allclose(painted(layer, outside, image), image, atol=0.5)
 
 
 @SKINS

@@ -19,6 +19,7 @@ from tempcons.faces.tracking.mesh_tracking import CROP_PX, head_quad, map_mesh
 # pairs from different clips below 0.8.
 SAME_PERSON = 0.87
 SAME_SHADING = 0.9  # the same for the shading alone; different people in 28 clips scored up to 0.88
+MAX_SKIN_CHANGE = 0.06  # of the log colours of unoccluded skin, from one frame to the next
 CHART_PX = 64
 BLUR_PX = 1.2
 LOG_OFFSET = 20.0  # intensity that is added before taking the logarithm
@@ -42,10 +43,24 @@ def similarity_in_any_light(first: np.ndarray, second: np.ndarray) -> float:
     return float(max(first @ second, 2 * first[shading] @ second[shading] + SAME_PERSON - SAME_SHADING))
 
 
+def is_replaced(before: MeshDetection, after: MeshDetection) -> bool:
+    """Return whether consecutive frames show different people. An occluder leaves part of the face as it was."""
+    changes = np.abs(_log_chart(before) - _log_chart(after)).max(2)[_chart_raster().index >= 0]
+    descriptors = map(appearance_descriptor, (before, after))
+    return np.percentile(changes, 25) > MAX_SKIN_CHANGE and similarity_in_any_light(*descriptors) < SAME_PERSON
+
+
+def _log_chart(detection: MeshDetection) -> np.ndarray:
+    points = map_mesh(detection.image.from_frame, detection.measurement.points)
+    image, (x, y) = (
+        cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX),
+        cv2.split(_chart_raster().interpolate(points[:, :2])),
+    )
+    return np.log(cv2.remap(image, x, y, cv2.INTER_LINEAR) + LOG_OFFSET)
+
+
 def _shading_features(detection: MeshDetection) -> np.ndarray:
-    points, chart = map_mesh(detection.image.from_frame, detection.measurement.points), _chart_raster()
-    image, on_face = cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX), chart.index >= 0
-    unwrapped = np.log(cv2.remap(image, chart.interpolate(points[:, :2]), None, cv2.INTER_LINEAR) + LOG_OFFSET)  # type: ignore[call-overload]
+    unwrapped, on_face = _log_chart(detection), _chart_raster().index >= 0
     symmetric = (unwrapped + unwrapped[:, ::-1])[on_face & on_face[:, ::-1]].ravel()
     return symmetric - symmetric.mean()
 

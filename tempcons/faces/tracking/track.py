@@ -6,7 +6,7 @@ from collections.abc import Callable
 import numpy as np
 
 from tempcons.faces.head import Head, TrackedHead
-from tempcons.faces.tracking.appearance import SAME_PERSON, appearance_descriptor, similarity_in_any_light
+from tempcons.faces.tracking.appearance import is_replaced
 from tempcons.faces.tracking.detection import Detection
 from tempcons.faces.tracking.frame_edge import follow_past_edge
 from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh
@@ -63,7 +63,7 @@ class Track:
         *earlier, jump = self._jumps
         if min(self._previous.presence, self.last.presence) < LOST or jump < PEAK_RATIO * np.median(earlier or [0]):
             return False
-        return similarity_in_any_light(*map(appearance_descriptor, (self._previous, self.last))) < SAME_PERSON
+        return is_replaced(self._previous, self.last)
 
     def deliver(self, heads: list[TrackedHead]) -> None:
         """Append the latest head to the list of its frame, as soon as it is smoothed."""
