@@ -200,6 +200,10 @@ def test_a_run_keeps_to_its_person_after_a_cut(tmp_path, face, frames) -> None:
     assert tracked(tmp_path, "filters/02_cut", face=face).frame_ids.tolist() == list(frames)
 
 
+def test_somebody_who_keeps_still_loses_the_edit_only_to_a_face_that_moves(tmp_path) -> None:
+    assert tracked(tmp_path, "interview").frame_ids.tolist() == list(range(12))
+
+
 def test_a_choice_of_nobody_is_an_error(tmp_path) -> None:
     clip = read_clip(ClipConfig("demo", num_frames=2), Cache(tmp_path))
     with pytest.raises(ConfigError, match=r"no face for align\.face_box"):

@@ -92,11 +92,12 @@ class Selector:
         is_absent = self._watched is None and self.person not in faces
         is_vacant = self.person is None or (is_absent and self._each_scene)
         if is_vacant or self.may_be_portrait:
-            alive = dict(faces)
-            if len(faces) > 1 and not self._choice.is_named:
-                people, amounts = list(faces), deformations(list(faces.values()), coming())
-                alive = {people[index]: faces[people[index]] for index in without_portraits(amounts)}
-            if is_vacant or self.person not in alive:
+            people: list[int | None] = [*faces] if is_vacant or self.person in faces else [*faces, self.person]
+            if len(people) > 1 and not self._choice.is_named:
+                amounts = [*deformations(list(faces.values()), coming()), 0.0]  # the last is of an absent still face
+                people = [people[index] for index in without_portraits(amounts[: len(people)])]
+            if is_vacant or self.person not in people:
+                alive = {person: face for person, face in faces.items() if person in people}
                 for portrait in faces.keys() - alive.keys():
                     log.info(
                         "align: a face that doesn't move is left out; align.face_box=%s selects it", faces[portrait]
