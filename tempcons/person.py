@@ -111,7 +111,8 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     keyframes = None if for_any_edit else _sufficient_keyframes(config, EditProbe(geometry, family))
     inverted = store_crops(geometry.aligned if keyframes is None else geometry.aligned.select(keyframes), context.cache)
     if needs_codes:
-        latents = invert(inverted, config.inversion, context, config.draft)
+        inversion = config.inversion if keyframes is None else config.inversion.for_keyframes()
+        latents = invert(inverted, inversion, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)
         latents = Latents(codes, inverted.frame_ids, family.generator, f"mean-{inverted.key}")

@@ -1,6 +1,7 @@
 """Settings of the inversion methods, in a module that loads without Lightning."""
 
-from dataclasses import dataclass, field
+import math
+from dataclasses import dataclass, field, replace
 
 from tempcons.errors import ConfigError, check_number, near_names
 
@@ -113,6 +114,12 @@ class InversionConfig:
     def encoder(self) -> str | None:
         """The name of the encoder, or None if the method needs none."""
         return None if self.source == OPTIMISATION else self.source
+
+    def for_keyframes(self) -> "InversionConfig":
+        """Return shorter settings for layers on the mesh. These are ratios of two renders, in which detail cancels."""
+        codes = self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2))
+        noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
+        return replace(self, codes=codes, noise=noise)
 
     def __post_init__(self) -> None:
         if self.source not in SOURCES:

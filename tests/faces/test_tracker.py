@@ -79,11 +79,13 @@ def test_a_selected_person_is_reidentified_after_a_cut_and_never_replaced(man, o
 
 
 def test_a_cut_that_changes_only_the_face_is_found(speaker):
-    woman = next(read_pyav(probe(shared_clip("people/speaker.mp4")), [0]))
-    [[hers]], [[his]] = follow([woman]), follow(speaker[-1:])
-    matrix = cv2.estimateAffinePartial2D(*(tracked.head.points[:, :2].astype(np.float32) for tracked in (hers, his)))[0]
+    stranger = next(read_pyav(probe(shared_clip("people/speaker.mp4")), [0]))
+    [[theirs]], [[his]] = follow([stranger]), follow(speaker[-1:])
+    matrix = cv2.estimateAffinePartial2D(*(tracked.head.points[:, :2].astype(np.float32) for tracked in (theirs, his)))[
+        0
+    ]
     swapped = speaker[-1].copy()
-    swapped[90:270, 120:245] = cv2.warpAffine(woman, matrix, (360, 360))[90:270, 120:245]
+    swapped[90:270, 120:245] = cv2.warpAffine(stranger, matrix, (360, 360))[90:270, 120:245]
     assert [len(heads) for heads in follow([*speaker, *[swapped] * 3])] == [1] * len(speaker) + [0] * 3
 
 

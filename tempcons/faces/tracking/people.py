@@ -9,20 +9,21 @@ from tempcons.faces.tracking.appearance import SAME_PERSON, appearance_descripto
 from tempcons.faces.tracking.head_tracking import MeshDetection
 
 GALLERY_SIZE = 24  # appearance descriptors that are kept of a person
+Similarity = Callable[[np.ndarray, np.ndarray], float]
 
 
 class People:
     """The people of a clip, numbered from 0 as they appear, and by size among those who appear together.
 
     Args:
-        similarity: of two appearance descriptors.
+        similarity: of two appearance descriptors, when a face is first seen. Later tries, which are many, are strict.
         known: descriptors of person 0, from an earlier pass.
 
     Attributes:
         in_scene: where each person of the current scene was last seen.
     """
 
-    def __init__(self, similarity: Callable[[np.ndarray, np.ndarray], float], known: Sequence[np.ndarray]) -> None:
+    def __init__(self, similarity: Similarity, known: Sequence[np.ndarray]) -> None:
         self.in_scene: dict[int, MeshDetection] = {}
         self._similarity, self._known = similarity, known
         self._rivals = defaultdict[int, set[int]](set)  # those who have been in one frame with a person
@@ -32,16 +33,20 @@ class People:
         """Add a view of a person."""
         self._galleries[person].append(appearance_descriptor(face))
 
-    def likeness(self, person: int, descriptor: np.ndarray) -> float:
+    def likeness(self, person: int, descriptor: np.ndarray, similarity: Similarity = np.dot) -> float:
         """Return the similarity of a descriptor to the nearest view of a person."""
         views = [*self._galleries[person], *(self._known if person == 0 else ())]
-        return max((self._similarity(descriptor, view) for view in views), default=0.0)
+        return max((similarity(descriptor, view) for view in views), default=0.0)
 
     def identify(self, faces: Sequence[MeshDetection], tracked: Collection[int]) -> list[int]:
         """Return the person of each new face in a frame, given the people who are tracked elsewhere in it."""
         absent, matched = set(range(len(self._galleries))) - set(tracked), dict[int, int]()
         descriptors = enumerate(map(appearance_descriptor, faces))
-        scores = [(self.likeness(person, new), index, person) for index, new in descriptors for person in absent]
+        scores = [
+            (self.likeness(person, new, self._similarity), index, person)
+            for index, new in descriptors
+            for person in absent
+        ]
         for score, index, person in sorted(scores, reverse=True):
             # People often come back in a new pose, but to where they were, or to a scene of their own.
             last, is_alone = self.in_scene.get(person), len(self.in_scene) == len(faces) == 1
