@@ -55,6 +55,9 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
     if cuts:
         log.warning("align: %d scenes, each handled on its own; cuts before frames %s", len(cuts) + 1, cut_ids)
     parts = [part for part in np.split(positions, np.searchsorted(positions, cuts)) if len(part)]
+    if len(parts) == len(positions) > 1:
+        remedy = "set align.scene_cuts=false if it is one scene, or edit the pictures with tempcons apply"
+        raise InputError("align", f"all {len(parts)} scenes last a single frame", remedy)
     scenes = [_track_scene(clip, landmarks, part, config) for part in parts]
     tracked = {name: np.concatenate([arrays[name] for arrays in scenes]) for name in scenes[0]}
     _check_size(tracked, clip.frames.size, size)

@@ -12,9 +12,9 @@ from tempcons.report.report import Run, print_tables, provenance, write_report
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.settings.help import program
 from tempcons.stages.job import Job
-from tempcons.stages.people import PersonEdit
+from tempcons.stages.people import PersonEdit, composited_clip
 from tempcons.video.buffer import Frame
-from tempcons.video.output import Targets, write_edited
+from tempcons.video.output import Targets, write_edited, write_full
 
 log = logging.getLogger(__name__)
 
@@ -34,8 +34,12 @@ def deliver(edits: Sequence[PersonEdit], job: Job) -> dict[str, Path]:
             frames = composite.render(prefetch(frames), job.clip)
         return frames
 
-    with opencv_in_one_thread():
-        files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
+    if not job.is_photo and any(person.config.edit.domain == "out" for person in edits):
+        # Added to subsampled planes, a change of all colours would leave fringes of the old ones.
+        files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
+    else:
+        with opencv_in_one_thread():
+            files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
     weights = provenance(config, job.clip, job.context)["weights"]
     files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
     if not job.is_direct:

@@ -146,6 +146,11 @@ def test_smoothing_does_not_reach_across_a_cut(run) -> None:
     assert blurred.cuts == () and np.abs(blurred.quads - aligned.quads).max() > 5
 
 
+def test_scenes_of_single_frames_are_refused(run) -> None:
+    with pytest.raises(InputError, match=r"all 2 scenes last a single frame.*align\.scene_cuts=false"):
+        run(make_clip(2, dark=1), MOVING[:2])
+
+
 def test_gaps_are_filled_within_their_scene(run) -> None:
     clip = make_clip(11, first=40, dark=5)
     aligned = run(clip, missing(4, 5, points=jumping()), on_missing="interpolate")
