@@ -3,16 +3,18 @@
 import argparse
 import logging
 import os
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
+from tempcons.painting.canvas import frame_id_in
 from tempcons.painting.run import paint
 from tempcons.painting.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
 from tempcons.runtime.allocator import keep_freed_memory
 
-DESCRIPTION = """Propagate paint from a frame's face to the whole video: make-up, a scar, a tattoo, a mole removed.
+DESCRIPTION = """Propagate the edit of one frame to the whole video: make-up, a tattoo, a hat, a haircut, a shirt.
 
 tempcons paint talk.mp4 painted.png
 tempcons paint talk.mp4 left.png right.png
@@ -48,3 +50,8 @@ def main(arguments: Sequence[str]) -> None:
     for path in filter(None, (painted.result, painted.layer)):
         print(f"result: {path}")
     print(f"filter: {painted.filter}")
+    if painted.next_frame:
+        ids = ",".join(map(str, [*painted.frame_ids, frame_id_in(painted.next_frame)]))
+        others = [setting for setting in settings if not setting.startswith("frame=")]
+        command = ["tempcons", "paint", *files, str(painted.next_frame), f"frame={ids}", *others]
+        print(f"next frame: {painted.next_frame}\ncorrect the edit in it, then: {shlex.join(command)}")

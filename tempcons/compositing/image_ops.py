@@ -1,5 +1,7 @@
 """Image filters for compositing. Crops are (N, N, 3) float32 with intensities from 0 to 255."""
 
+from functools import reduce
+
 import cv2
 import numpy as np
 
@@ -124,3 +126,24 @@ def is_monochrome(crop: np.ndarray) -> bool:
     colours = crop[::4, ::4].reshape(-1, 3).astype(np.float32)
     powers = np.vander(colours.mean(1) / 255, 3)
     return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME_TOLERANCE)
+
+
+def distance_to(mask: np.ndarray) -> np.ndarray:
+    """Return each pixel's distance (H, W) in px to a bool mask; it is very large if the mask is empty."""
+    return np.minimum(cv2.distanceTransform((~mask).view(np.uint8), cv2.DIST_L2, 5), 1e6)
+
+
+def grown(mask: np.ndarray, radius: float) -> np.ndarray:
+    """Dilate a bool mask (H, W) by a radius in px, or erode it by a negative one; large radii cost no more."""
+    return distance_to(mask) <= radius if radius >= 0 else distance_to(~mask) > -radius
+
+
+def connected_to(mask: np.ndarray, seeds: np.ndarray) -> np.ndarray:
+    """Return the connected components of a bool mask (H, W) that contain any of the seeds."""
+    count, labels = cv2.connectedComponents(mask.view(np.uint8))
+    return (np.bincount(labels[seeds & mask], minlength=count) > 0)[labels]
+
+
+def channel_max(values: np.ndarray) -> np.ndarray:
+    """Take the maximum over the channels of (H, W, C). This is several times faster than ``max``."""
+    return reduce(np.maximum, np.moveaxis(values, 2, 0))

@@ -15,11 +15,13 @@ from tempcons.compositing.layers import (
     tan,
     wrinkles,
 )
+from tempcons.compositing.layers.portrait.layer import Portrait
 
 # By their names in filter files.
 KINDS: dict[str, type[Layer]] = {
     "surface": surface.Surface,
     "paint": paint.Paint,
+    "portrait": Portrait,
     "glasses": accessory.Glasses,
     "lipstick": lipstick.Lipstick,
     "eye_colour": eye_colour.EyeColour,

@@ -58,6 +58,13 @@ class Viewport:
         matrix = crop_to_source(self.local(np.pad(quad, [(0, 0), (0, 1)]))[:, :2], len(image))
         return cv2.warpAffine(image, matrix, self.grid[::-1], borderMode=cv2.BORDER_REPLICATE)
 
+    def from_view(self, image: np.ndarray, other: Viewport) -> np.ndarray:
+        """Resample an image from another viewport's grid onto this one's."""
+        ratio = other.step / self.step
+        shift = self.local(np.zeros(3)) - ratio * other.local(np.zeros(3))
+        matrix = np.column_stack([ratio * np.eye(2), shift[:2]])
+        return cv2.warpAffine(image, matrix, self.grid[::-1], borderMode=cv2.BORDER_REPLICATE)
+
     def downsample(self, image: np.ndarray) -> np.ndarray:
         """Average an image (H, W, ...) over the cells of the grid, giving (h, w, ...)."""
         (height, width), (rows, columns) = self.size, self.grid
@@ -126,3 +133,9 @@ def estimate_softness(frame: FrameBuffer, points: np.ndarray) -> float:
     ratio = (sharp[edges].mean() + 1e-6) / (soft[edges].mean() + 1e-6)
     variance = PROBE_PX**2 / max(ratio**2 - 1, 1e-3) - 1 / 2  # central differences and the pixels' area blur too
     return float(np.sqrt(np.clip(variance, MIN_SOFTNESS_PX**2, MAX_SOFTNESS_PX**2)))
+
+
+def estimate_grain(image: np.ndarray) -> float:
+    """Estimate the standard deviation of the noise in an image (H, W, 3) uint8, from its flattest quarter."""
+    detail = cv2.Laplacian(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY), cv2.CV_32F)
+    return float(np.sqrt(max(np.percentile(cv2.blur(detail * detail, (8, 8))[::8, ::8], 25), 0) / 20))

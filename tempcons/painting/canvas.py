@@ -9,6 +9,7 @@ from pathlib import Path
 import numpy as np
 from PIL import Image
 
+from tempcons.compositing.layers.portrait.coverage import MIN_POOR_FRAMES
 from tempcons.errors import NoFaceError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -24,6 +25,7 @@ log = logging.getLogger(__name__)
 MAX_CANDIDATES = 300  # only this many frames with a face are considered, from the start
 SIDE_YAW = 0.55  # sine of the yaw that shows a cheek well
 MIN_YAW_DIFFERENCE = 0.2  # difference in that sine which justifies a separate frame
+KEYFRAME_REACH = 0.45  # the same difference up to which one keyframe covers hair and headwear
 OPEN_EYE = 0.045  # gap between the eyelids, relative to the face's height
 OCCLUSION_COST = 4.0  # for a fully occluded face
 MOUTH_COST = 2.0  # for a mouth gap equal to the face's height
@@ -37,21 +39,24 @@ def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
     Raises:
         TempconsError: the source can't be read, has no such frame, or shows no face.
     """
-    footage, paths = Footage.open(source, settings.apply), []
+    footage = Footage.open(source, settings.apply)
     positions = list(map(footage.position_of, settings.frames)) or best_frames(footage, settings.poses)
-    for position in dict.fromkeys(positions):
-        png = encode_frame(footage.clip, position)
-        stem = f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
-        names = (settings.apply.root / FOLDER / f"{stem}{f'_{number}' * (number > 1)}.png" for number in count(1))
-        paths.append(next(path for path in names if not path.exists() or (path.is_file() and path.read_bytes() == png)))
-        with atomic_file(paths[-1]) as partial:
-            partial.write_bytes(png)
-    return paths
+    return [write_frame(footage, position) for position in dict.fromkeys(positions)]
 
 
-def encode_frame(clip: Clip, position: int) -> bytes:
-    """Encode a frame as a PNG with the colour profile of its source."""
-    png, image = io.BytesIO(), Image.fromarray(clip.frames.take(position))
+def write_frame(footage: Footage, position: int, pixels: np.ndarray | None = None) -> Path:
+    """Write a frame, or ``pixels`` (H, W, 3) in its place, under a name that holds no other picture."""
+    png, stem = encode_frame(footage.clip, position, pixels), f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
+    names = (footage.settings.root / FOLDER / f"{stem}{f'_{number}' * (number > 1)}.png" for number in count(1))
+    path = next(path for path in names if not path.exists() or (path.is_file() and path.read_bytes() == png))
+    with atomic_file(path) as partial:
+        partial.write_bytes(png)
+    return path
+
+
+def encode_frame(clip: Clip, position: int, pixels: np.ndarray | None = None) -> bytes:
+    """Encode a frame, or ``pixels`` in its place, as a PNG with the colour profile of its source."""
+    png, image = io.BytesIO(), Image.fromarray(clip.frames.take(position) if pixels is None else pixels)
     image.save(png, "PNG", compress_level=1, icc_profile=source_profile(clip.source))
     return png.getvalue()
 
@@ -85,7 +90,20 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
         chosen += [int(costs.argmin())] if np.isfinite(costs).any() else []
     if poses and len(chosen) < 3:
         log.info("frame: the head turns enough for %d of 3 poses; clip.start looks at a later part", len(chosen))
+    if len(covering := _covering_set(np.column_stack([yaw, pitch]), base_costs, chosen)) > len(chosen):
+        ids = ",".join(map(str, footage.clip.frame_ids[positions[covering].astype(int)]))
+        log.info(
+            "frame: the head turns, so an edit of hair or headwear needs several keyframes: frame=%s writes them", ids
+        )
     return positions[chosen].astype(int).tolist()
+
+
+def _covering_set(views: np.ndarray, costs: np.ndarray, chosen: list[int]) -> list[int]:
+    """Greedily add good frames to the chosen indices until nearly all poses (T, 2) are within reach of one."""
+    reaches = np.linalg.norm(views[:, None] - views, axis=2) < KEYFRAME_REACH
+    while (missing := ~reaches[chosen].any(0)).sum() >= MIN_POOR_FRAMES:
+        chosen = [*chosen, int((missing * reaches[:, missing].sum(1) / (1 + costs)).argmax())]
+    return chosen
 
 
 def frontal_cost(head: Head) -> float:

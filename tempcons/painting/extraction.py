@@ -12,7 +12,7 @@ from tempcons.compositing.image_ops import blur, disc, gray, ramp
 
 SAMPLES = 20_000  # pixels that the colour map is fitted on
 IRLS_ITERATIONS = 8  # iterations of its robust fit
-RIDGE = 1e-4  # its regularisation towards the identity
+RIDGE = 1e-3  # its regularisation towards the identity
 COLOUR_BIN, CLIP_MARGIN = 24, 2  # in intensities (0 to 255)
 BLURS_PX = 0.0, 0.5, 0.7, 1.0, 1.4, 2.0, 2.8  # candidates for the picture's blur relative to its frame
 WEAK, STRONG = 2.5, 5.0  # hysteresis thresholds, in multiples of the median noise
@@ -43,32 +43,29 @@ class PaintFilm(NamedTuple):
         return self.transmission * frame + self.colour
 
 
-def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray) -> np.ndarray:
+def fit_colours(picture: np.ndarray, frame: np.ndarray, is_face: np.ndarray, valid: np.ndarray) -> np.ndarray:
     """Fit the matrix (7, 3) for :func:`recolour`, which undoes a global colour change of the picture.
 
-    The fit uses Tukey's weights. It starts outside the mask ``is_face`` (H, W), so that make-up on the whole face isn't
-    mistaken for a colour change.
+    The fit uses Tukey's weights, within the mask ``valid`` (H, W). It starts on one side of the mask ``is_face``, the
+    less changed one, so that neither make-up on the whole face nor a new background is mistaken for a colour change.
     """
     stride = max(1, is_face.size // SAMPLES) | 1
     source, target = (blur(image, 2).reshape(-1, 3)[::stride] for image in (picture, frame))
-    terms, change, is_outside = (
-        _polynomial_terms(source).astype(np.float64),
-        target - source,
-        ~is_face.ravel()[::stride],
-    )
+    terms, change = _polynomial_terms(source).astype(np.float64), target - source
+    outside, face = ((mask & valid).ravel()[::stride] for mask in (~is_face, is_face))
+    sizes = [np.percentile(np.abs(change[side]).max(1), 70) if side.any() else np.inf for side in (outside, face)]
+    is_seed = face if sizes[0] > 2 * sizes[1] + 4 else outside
     # Balance the colours, or a plain background would outweigh the skin of neck and ears. Ignore clipped colours.
     bins = (target // COLOUR_BIN).astype(int) @ [1, 256, 256**2]
     _, index, counts = np.unique(bins, return_inverse=True, return_counts=True)
-    prior = ((source > CLIP_MARGIN) & (source < 255 - CLIP_MARGIN)).all(1) / np.maximum(counts[index], SAMPLES / 200)
+    is_clipped = (np.abs(source - 127.5) > 127.5 - CLIP_MARGIN) & (np.abs(change) > CLIP_MARGIN)
+    prior = ((outside | face) & ~is_clipped.any(1)) / np.maximum(counts[index], SAMPLES / 200)
     matrix = np.zeros((7, 3))
-    for iteration in range(IRLS_ITERATIONS if prior[is_outside].any() else 0):
+    for iteration in range(IRLS_ITERATIONS if prior[is_seed].any() else 0):
         errors = np.linalg.norm(terms @ matrix - change, axis=1)
-        typical = np.percentile(errors[is_outside], 60, weights=prior[is_outside], method="inverted_cdf")
-        weights = (
-            prior
-            * (is_outside | (iteration >= IRLS_ITERATIONS // 2))
-            * (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
-        )
+        typical = np.percentile(errors[is_seed], 50, weights=prior[is_seed], method="inverted_cdf")
+        tukey = (1 - (errors / (4 * typical + 1)) ** 2).clip(0) ** 2
+        weights = prior * (is_seed | (iteration >= IRLS_ITERATIONS // 2)) * tukey
         weighted = terms.T * (weights / weights.sum())
         matrix = np.linalg.solve(weighted @ terms + RIDGE * np.eye(7), weighted @ change)
     return matrix.astype(np.float32)

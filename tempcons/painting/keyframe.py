@@ -7,7 +7,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import disc
+from tempcons.compositing.image_ops import connected_to, grown
+from tempcons.compositing.layers.paint import Paint
 from tempcons.compositing.layers.surface import project_chart
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
@@ -18,14 +19,15 @@ from tempcons.painting.extraction import PaintFilm, extract, fit_colours, recolo
 from tempcons.painting.likeness import Likeness, measure_likeness
 from tempcons.painting.matching import align
 from tempcons.painting.picture import Picture, grid_matrix
+from tempcons.painting.redrawing import undo_redrawing
+from tempcons.painting.separation import GAP, MIN_WIDTH, STRONG, Separation
 from tempcons.video.buffer import RgbBuffer
 
 EYES_PX = 160  # images are downscaled as long as the eye distance stays above this
 OVERVIEW_PX = 640  # the same for the longer side of the whole frame
 MARGIN = 0.6  # eye distances around the mesh's rings; the noise is measured there too
 MIN_PAINT_CHANGE = 4.0  # change of intensity that counts as paint
-WARNING_CHANGE = 16.0  # paint outside the face causes a warning from this change of intensity
-WARNING_WIDTH = 0.05  # and from this width, in eye distances
+PORTRAIT_PX = 2048  # longest side at which the edit beyond the face is kept
 
 
 class Patch(NamedTuple):
@@ -63,12 +65,28 @@ class Keyframe:
             to_grid = grid_matrix(view)
             correction = np.linalg.inv(to_grid) @ align(picture, self.frame.read(view.slices, view.step)) @ to_grid
             to_frame = correction[:2] @ np.vstack([to_frame, [0, 0, 1]])
-        return self._extract_patch(view, to_frame)
+        frame, picture, inside = self._register(view, to_frame)
+        if self.picture.is_layer:
+            return Patch(view, frame, picture, PaintFilm.of_layer(self.picture.on_grid(to_frame, view)[0]))
+        return Patch(view, frame, picture, extract(picture, frame, scale / view.step, inside))
+
+    @cached_property
+    def separation(self) -> Separation:
+        """The parts of the edit, in the whole frame."""
+        view = self._whole
+        frame, picture, _ = self._register(view, self.to_frame)
+        points, scale = view.local(self.head.points), self.head.pose.scale / view.step
+        skin = project_chart(self.head, append_rings(self.head.points), view)[2] > 0.5
+        skin = skin & (silhouette(view.local(_with_forehead(self.head)), view.grid) > 0) | (
+            silhouette(points, view.grid) > 0
+        )
+        return Separation(picture, frame, points, scale, grown(skin, MIN_WIDTH * scale / 2))
 
     @cached_property
     def skin(self) -> np.ndarray:
-        """The mask (h, w) in [0, 1], on the patch ``face``, of where a filter is visible."""
-        return project_chart(self.head, append_rings(self.head.points), self.face.view)[2]
+        """The mask (h, w) in [0, 1], on the patch ``face``, of the paint that goes on the mesh."""
+        weight = self.face.view.from_view(self.separation.on_mesh, self._whole)
+        return project_chart(self.head, append_rings(self.head.points), self.face.view, Paint.lip_inset)[2] * weight
 
     @property
     def painted_area(self) -> float:
@@ -83,56 +101,64 @@ class Keyframe:
         patch, scale = self.face, self.head.pose.scale / self.face.view.step
         return measure_likeness(patch.picture, patch.frame, patch.view.local(self.head.points), scale)
 
-    def left_out(self, others: list[Head]) -> list[str]:
-        """Describe where there is paint that is neither on this face nor on those of ``others``, largest first."""
-        patch, heads = self._extract_patch(self._overview, self.to_frame), [self.head, *others]
-        view, size = patch.view, patch.frame.shape[:2]
-        skin = np.max([project_chart(head, append_rings(head.points), view)[2] for head in heads], axis=0)
-        width = WARNING_WIDTH * self.head.pose.scale / view.step
-        painted, kernel = patch.film.over(patch.frame), disc(7)  # an image model moves edges by a few pixels
-        is_paint = (
-            np.maximum(painted - cv2.dilate(patch.frame, kernel), cv2.erode(patch.frame, kernel) - painted).max(2)
-            > WARNING_CHANGE
+    def left_out(self, others: list["Keyframe"]) -> list[str]:
+        """Describe the edits that are neither on this person nor on those of ``others``, largest first."""
+        parts = self.separation
+        background = parts.background & parts.changed
+        for other in others:
+            background &= self._whole.from_view(other.separation.background.view(np.uint8), other._whole) > 0
+        inside = np.zeros_like(background)
+        for index in np.flatnonzero(~parts.covered):
+            inside |= fill_polygon(parts.points[mesh.OPENINGS[index]], inside.shape) > 0.99
+        return self.describe(background, "in the background") + self.describe(
+            inside & (parts.change > STRONG) & ~connected_to(parts.changed, ~parts.grown(inside, GAP)),
+            "in the eyes or the mouth",
         )
-        outside = is_paint & (cv2.dilate(skin, disc(2 * round(width) + 1)) < 0.5)
-        marks = cv2.dilate(outside.view(np.uint8), disc(2 * round(2 * width) + 1))  # merge nearby strokes
-        count, labels = cv2.connectedComponents(marks)
-        areas, points = np.bincount(labels[outside], minlength=count), view.local(self.head.points)
-        openings = np.max([fill_polygon(points[contour], size) for contour in mesh.OPENINGS], axis=0)
-        on_face, locations = silhouette(points, size), []
+
+    def describe(self, mask: np.ndarray, place: str) -> list[str]:
+        """Say where the marks in a bool mask of ``separation`` are, largest first."""
+        width = MIN_WIDTH * self.separation.scale
+        count, labels = cv2.connectedComponents(grown(mask, 4 * width).view(np.uint8))  # merge nearby strokes
+        areas, locations = np.bincount(labels[mask], minlength=count), []
         for label in np.argsort(-areas)[: (areas > max(width**2, 4)).sum()]:
-            mark = outside & (labels == label)
-            centre = (np.argwhere(mark).mean(0)[::-1] + 0.5) * view.step
-            if openings[mark].mean() > 0.5:
-                location = "in the eyes or the mouth"
-            else:
-                location = "on what covers the face" if on_face[mark].mean() > 0.5 else self._describe_direction(centre)
-            locations.append(f"{location} at x={centre[0]:.0f}, y={centre[1]:.0f}")
+            centre = np.argwhere(mask & (labels == label)).mean(0)[::-1] * self._whole.step
+            locations.append(f"{place} at x={centre[0]:.0f}, y={centre[1]:.0f}")
         return locations
 
-    def _describe_direction(self, point: np.ndarray) -> str:
-        x, y = point - self.head.points[:, :2].mean(0)
-        return f"{('left of', 'right of')[int(x > 0)] if abs(x) > abs(y) else ('above', 'below')[int(y > 0)]} the face"
+    def release(self) -> None:
+        """Free the images of the whole frame, which take some hundred MB, once the sprites are baked."""
+        vars(self).pop("separation", None)
 
     @property
-    def _overview(self) -> Viewport:
-        return _with_step(Viewport(0, 0, self.frame.size), max(self.frame.size) // OVERVIEW_PX)
+    def _whole(self) -> Viewport:
+        step = max(int(self.head.pose.scale // EYES_PX), -(-max(self.frame.size) // PORTRAIT_PX))
+        return _with_step(Viewport(0, 0, self.frame.size), step)
 
     @cached_property
     def _colour_matrix(self) -> np.ndarray:
-        view = self._overview
+        view = _with_step(Viewport(0, 0, self.frame.size), max(self.frame.size) // OVERVIEW_PX)
         picture, inside = self.picture.on_grid(self.to_frame, view)
         is_face = silhouette(view.local(self.head.points), view.grid) > 0
-        return fit_colours(picture, self.frame.read(view.slices, view.step).astype(np.float32), is_face | ~inside)
+        return fit_colours(picture, self.frame.read(view.slices, view.step).astype(np.float32), is_face, inside)
 
-    def _extract_patch(self, view: Viewport, to_frame: np.ndarray) -> Patch:
+    def _register(self, view: Viewport, to_frame: np.ndarray) -> tuple[np.ndarray, np.ndarray, np.ndarray]:
+        """Return the frame, the picture in the frame's geometry and colours, and a mask of what the picture shows."""
         frame = self.frame.read(view.slices, view.step).astype(np.float32)
         picture, inside = self.picture.on_grid(to_frame, view)
         if self.picture.is_layer:
-            film = PaintFilm.of_layer(picture)
-            return Patch(view, frame, film.over(frame), film)
+            return frame, PaintFilm.of_layer(picture).over(frame).clip(0, 255), inside
         picture = np.where(inside[..., None], recolour(picture, self._colour_matrix), frame)
-        return Patch(view, frame, picture, extract(picture, frame, self.head.pose.scale / view.step, inside))
+        return (
+            frame,
+            undo_redrawing(picture, frame, view.local(self.head.points), self.head.pose.scale / view.step),
+            inside,
+        )
+
+
+def _with_forehead(head: Head) -> np.ndarray:
+    """Return the mesh with the upper part of its first ring, which reaches the hairline."""
+    ring = append_rings(head.points)[mesh.POINTS : mesh.POINTS + len(mesh.OUTLINE)]
+    return np.concatenate([head.points, ring[head.pose.to_head(head.points[mesh.OUTLINE])[:, 1] < 0]])
 
 
 def _with_step(view: Viewport, step: int) -> Viewport:

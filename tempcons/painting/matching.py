@@ -22,6 +22,7 @@ FINE_PX = 1280  # longer side at which the shortlist is compared again
 SHORTLIST = 8
 PLACEMENT_FRAMES = 16  # among which a cropped or padded picture is located
 MAX_MISMATCH = 0.6  # a picture with a larger mismatch doesn't show the frame
+MAX_PARTIAL_MISMATCH, TILES, BEST_TILES = 0.35, 16, 8  # unless the best of 16 x 16 tiles match this well
 ASPECT_TOLERANCE = 0.02  # relative difference up to which aspect ratios are the same
 OPAQUE = 250  # alpha from which a pixel counts as opaque
 CORNERS, MIN_CORNERS, INLIER_PX = 160, 8, 1.0
@@ -35,6 +36,12 @@ class Match(NamedTuple):
     position: int  # in the clip
     to_frame: np.ndarray  # (2, 3) affine map from the picture's pixels to the frame's
     mismatch: float  # difference of their detail: 0 for identical images, about 1 for unrelated images
+    partial_mismatch: float = 0.0  # the same in the parts that match best, which even a large edit leaves
+
+    @property
+    def is_found(self) -> bool:
+        """Whether the picture shows this frame."""
+        return self.mismatch <= MAX_MISMATCH or self.partial_mismatch <= MAX_PARTIAL_MISMATCH
 
 
 def find_frames(footage: Footage, pictures: Sequence[np.ndarray], known_positions: Sequence[int | None]) -> list[Match]:
@@ -140,6 +147,16 @@ class _Template:
             key=lambda pair: pair[1],
         )
 
+    def partial_mismatch(self, detail: np.ndarray, matrix: np.ndarray) -> float:
+        """Return the mismatch that ``BEST_TILES`` tiles with some contrast reach."""
+        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        old, new = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags) - 128.0, self.detail - 128.0
+        error, contrast = (
+            cv2.resize(values * self.valid, (TILES, TILES), interpolation=cv2.INTER_AREA) + 2
+            for values in (np.abs(old - new), 0.75 * (np.abs(old) + np.abs(new)))
+        )
+        return float(np.sort(error / contrast, axis=None)[BEST_TILES - 1])
+
     def _mismatch(self, detail: np.ndarray, matrix: np.ndarray) -> float:
         flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
         warped = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags, borderMode=cv2.BORDER_REFLECT)
@@ -152,11 +169,13 @@ class _Template:
 
 def _match_frame(frame: np.ndarray, position: int, coarse: _Template, fine: _Template) -> Match:
     initial, upscale = coarse.register(_band_pass(frame, coarse.size))[0], resize_matrix(coarse.size, fine.size)
-    matrix, mismatch = fine.register(_band_pass(frame, fine.size), upscale @ initial @ np.linalg.inv(upscale))
+    detail = _band_pass(frame, fine.size)
+    matrix, mismatch = fine.register(detail, upscale @ initial @ np.linalg.inv(upscale))
     return Match(
         position,
         (resize_matrix(fine.size, frame.shape) @ matrix @ fine.from_picture)[:2],
         mismatch,
+        fine.partial_mismatch(detail, matrix),
     )
 
 

@@ -8,21 +8,26 @@ from pathlib import Path
 
 from filelock import FileLock
 
+from tempcons.compositing.layers.portrait.coverage import Coverage
+from tempcons.compositing.layers.portrait.layer import Portrait
+from tempcons.compositing.renderer import Renderer
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import ConfigError, InputError
-from tempcons.faces.head import Head
+from tempcons.faces.head import Head, TrackedHead
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.apply import OPEN_WEIGHTS, apply_filter
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
+from tempcons.frames import evenly_spaced
 from tempcons.painting.bake import bake_paint
-from tempcons.painting.canvas import best_frames, frame_id_in
+from tempcons.painting.canvas import best_frames, frame_id_in, write_frame
 from tempcons.painting.footage import Footage
 from tempcons.painting.keyframe import Keyframe
-from tempcons.painting.matching import MAX_MISMATCH, Match, find_frames, has_aspect, resize_matrix
+from tempcons.painting.matching import Match, find_frames, has_aspect, resize_matrix
 from tempcons.painting.picture import Picture
 from tempcons.painting.settings import FOLDER, PaintSettings
+from tempcons.painting.sprites import bake_sprites
 from tempcons.runtime.progress import track
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.images import source_profile
@@ -35,6 +40,7 @@ NAME = "painted"
 TEMPLATE_LICENCE = {"face-template": "Apache-2.0"}  # from assets/template.md
 MAX_PICTURES = 12
 MIN_PAINTED_AREA = 2e-4  # painted area, in squared eye distances
+PLATE_FRAMES = 8  # in which uncovered background is looked for
 MAX_LISTED = 5  # locations of left-out paint that a message lists
 
 
@@ -46,7 +52,10 @@ class Painted:
     filter: Path  # for ``tempcons apply``
     layer: Path | None  # the edit as a separate layer, with ``render.layer``
     frame_ids: tuple[int, ...]  # the frame of each picture
-    left_out: tuple[str, ...]  # locations of paint that isn't in the filter
+    left_out: tuple[str, ...]  # locations of paint that is in neither video nor filter
+    clip_only: tuple[str, ...] = ()  # locations of edits that are in the video, but not in the filter
+    poorly_covered: tuple[tuple[int, int], ...] = ()  # first and last frame id of stretches that need a keyframe
+    next_frame: Path | None = None  # the frame to edit for them, with the edit so far
 
 
 @dataclass(frozen=True)
@@ -57,6 +66,9 @@ class Baked:
     frame_ids: tuple[int, ...]
     left_out: tuple[str, ...]
     person: PersonChoice  # selects the people who were painted
+    for_clip: Filter  # with all of the edit; it fits this clip alone, and can't be stored
+    clip_only: tuple[str, ...]
+    coverage: Coverage  # fills as ``for_clip`` is rendered
 
 
 def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Painted:
@@ -64,7 +76,7 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
 
     Raises:
         TempconsError: a file can't be read or written, or a picture isn't a frame of the clip, shows another face,
-            or has no paint on the face.
+            or has no paint on the person.
     """
     if not 1 <= len(paths) <= MAX_PICTURES:
         raise ConfigError("paint", f"{len(paths)} painted pictures", f"give 1 to {MAX_PICTURES}")
@@ -74,8 +86,27 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
         )
     footage = Footage.open(source, settings.apply)
     baked = bake_pictures(footage, paths, settings)
-    files = _write_results(baked.filter, replace(footage, settings=replace(footage.settings, person=baked.person)))
-    return Painted(files["full"], files["filter"], files.get("layer"), baked.frame_ids, baked.left_out)
+    files = _write_results(baked, replace(footage, settings=replace(footage.settings, person=baked.person)))
+    spans = tuple(baked.coverage.poor_spans())
+    results = files["full"], files["filter"], files.get("layer")
+    return Painted(*results, baked.frame_ids, baked.left_out, baked.clip_only, spans, _write_next_frame(baked, footage))
+
+
+def _write_next_frame(baked: Baked, footage: Footage) -> Path | None:
+    """If the keyframes don't cover the clip, say where, and write the frame to edit next."""
+    if not (spans := baked.coverage.poor_spans()) or (head := baked.coverage.next_keyframe) is None:
+        return None
+    times = (footage.clip.timestamps_s[list(map(footage.position_of, span))] for span in spans)
+    listed = _listed([f"{start:.1f}s to {end:.1f}s" for start, end in times])
+    log.warning("paint: the keyframes don't cover %s, where the person looks too different", listed)
+    position = footage.position_of(head.frame_id)
+    frame = RgbBuffer(footage.clip.frames.take(position))
+    Renderer(baked.for_clip.layers).render(head.frame_id, frame, [TrackedHead(head, 0)])
+    return write_frame(footage, position, frame.pixels)
+
+
+def _listed(items: Sequence[str]) -> str:
+    return "; ".join(items[:MAX_LISTED]) + f"; and {len(items) - MAX_LISTED} more" * (len(items) > MAX_LISTED)
 
 
 def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettings) -> Baked:
@@ -87,16 +118,30 @@ def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettin
     followed = enumerate(track(islice(follower(footage.frames()), last + 1), "following the face", last + 1))
     tracked = {position: frame_heads for position, (_, frame_heads) in followed if position in positions}
     heads = {position: [head for head, _ in frame_heads] for position, frame_heads in tracked.items()}
-    keyframes, left_out = [], []
+    keyframes, left_out, clip_only, sprites, worn = [], [], [], [], []
     for picture, match in zip(pictures, matches, strict=True):
         picture_keyframes, locations = _make_keyframes(footage, picture, match, heads[match.position])
         keyframes += picture_keyframes
         left_out += [f"{picture.path.name}: {location}" for location in locations]
+        for keyframe in picture_keyframes:
+            frames = footage.clip.frames
+            own, portable, lacking = bake_sprites(keyframe, map(frames.take, evenly_spaced(len(frames), PLATE_FRAMES)))
+            sprites += own
+            worn += portable
+            clip_only += [f"{picture.path.name}: {location}" for location in lacking]
+            keyframe.release()
+    if clip_only:
+        log.info("paint: the filter lacks what belongs to this clip alone: %s", _listed(clip_only))
     licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
-    # Encode and decode the layer, so that the saved file reproduces this video exactly.
-    filter_ = Filter(NAME, (decode_layer(*encode_layer(bake_paint(keyframes))),), licences, commercial_use=True)
+    # Encode and decode the paint, so that the saved file reproduces it exactly.
+    on_face, portrait = decode_layer(*encode_layer(bake_paint(keyframes))), Portrait(tuple(sprites))
+    filter_, for_clip = (
+        Filter(NAME, (layer, on_face) if layer.sprites else (on_face,), licences, commercial_use=True)
+        for layer in (Portrait(tuple(worn)), portrait)
+    )
     person = _painted_person(follower, [number for frame_heads in tracked.values() for _, number in frame_heads])
-    return Baked(filter_, tuple(footage.clip.frame_ids[positions].tolist()), tuple(left_out), person)
+    frame_ids = tuple(footage.clip.frame_ids[positions].tolist())
+    return Baked(filter_, frame_ids, tuple(left_out), person, for_clip, tuple(clip_only), portrait.coverage)
 
 
 def _painted_person(follower: Tracker, tracks: list[int]) -> PersonChoice:
@@ -122,7 +167,7 @@ def _match_pictures(
     opaque = [index for index, picture in enumerate(pictures) if picture.may_show_frame]
     opaque_matches = find_frames(footage, [pictures[i].pixels for i in opaque], [known[i] for i in opaque])
     matches, best = dict(zip(opaque, opaque_matches, strict=True)), None
-    matched = {index for index, match in matches.items() if match.mismatch <= MAX_MISMATCH}
+    matched = {index for index, match in matches.items() if match.is_found}
     pictures = [
         picture.as_cutout() if picture.is_layer and index in matched else picture
         for index, picture in enumerate(pictures)
@@ -166,20 +211,23 @@ def _make_keyframes(
     if not all(keyframe.likeness.is_own_face for keyframe in keyframes):
         finding = f"the face in {picture.path} is not that of frame {frame_id}, or is painted over entirely"
         raise InputError("paint", finding, "tempcons swaps no faces: keep the person's own eyes, nose and mouth")
-    locations = keyframes[0].left_out(heads[1:])
-    listed = "; ".join(locations[:MAX_LISTED]) + f"; and {len(locations) - MAX_LISTED} more" * (
-        len(locations) > MAX_LISTED
-    )
-    if not (painted := [keyframe for keyframe in keyframes if keyframe.painted_area > MIN_PAINTED_AREA]):
-        finding = f"{picture.path} has no paint on the face of frame {frame_id}" + f" (only {listed})" * bool(locations)
-        raise InputError("paint", finding, "paint on the skin, brows or lips; align.face chooses another person")
+    locations = keyframes[0].left_out(keyframes[1:])
+    listed = _listed(locations)
+    painted = [
+        keyframe for keyframe in keyframes if keyframe.painted_area > MIN_PAINTED_AREA or keyframe.separation.regions
+    ]
+    if not painted:
+        finding = f"{picture.path} has no paint on the person in frame {frame_id}" + f" (only {listed})" * bool(
+            locations
+        )
+        raise InputError("paint", finding, "edit the face, hair or clothes; align.face chooses another person")
     log.info("paint: %s is frame %d", picture.path.name, frame_id)
     if locations:
-        log.warning("paint: paint outside the face is left out of %s: %s", picture.path.name, listed)
+        log.warning("paint: these edits of %s are left out: %s", picture.path.name, listed)
     return painted, locations
 
 
-def _write_results(filter_: Filter, footage: Footage) -> dict[str, Path]:
+def _write_results(baked: Baked, footage: Footage) -> dict[str, Path]:
     """Write the filter and the video under the first unused stem, and return the files by name."""
     folder, name = footage.settings.root / FOLDER, f"{footage.stem}_{NAME}"
     try:
@@ -188,12 +236,14 @@ def _write_results(filter_: Filter, footage: Footage) -> dict[str, Path]:
             taken = {path.stem.removesuffix("_layer") for path in folder.iterdir()}
             stems = (name + f"_{number}" * (number > 1) for number in count(1))
             stem = next(stem for stem in stems if stem not in taken)
-            path = save_filter(folder / f"{stem}{SUFFIX}", filter_)
+            path = save_filter(folder / f"{stem}{SUFFIX}", baked.filter)
     except OSError as error:
         raise InputError("paint", f"can't write to {folder} ({error.strerror})", "set output.root") from error
     source = footage.clip.source
     try:
-        files = apply_filter(filter_, source, Targets(folder, stem, f"{stem}_layer", source.name), footage.settings)
+        files = apply_filter(
+            baked.for_clip, source, Targets(folder, stem, f"{stem}_layer", source.name), footage.settings
+        )
     except BaseException:
         path.unlink()
         raise

@@ -184,13 +184,13 @@ def test_a_turned_pose_covers_the_side_and_the_nose_hides_the_far_cheek(tmp_path
     assert green[front] > 80 and green[profile] == 0 and blue[front] > 30 and blue[profile] > 30
 
 
-def test_paint_outside_the_face_is_named_and_left_out(tmp_path, take, caplog):
+def test_paint_in_the_background_is_named_and_left_out(tmp_path, take, caplog):
     frame, head = take.canvas
     outside = cv2.circle(frame.copy(), (30, 150), 12, BLUE, -1)
     painted = paint(tmp_path, take, dot(outside, head, CHIN))
-    assert painted.left_out == ("painted.png: left of the face at x=30, y=150",) and "x=30, y=150" in caplog.text
+    assert painted.left_out == ("painted.png: in the background at x=30, y=150",) and "x=30, y=150" in caplog.text
     assert not change(read_all(painted.result), take.frames)[:, :, :60].any()
-    with pytest.raises(InputError, match=r"no paint on the face of frame 3 \(only left of the face at x=30"):
+    with pytest.raises(InputError, match=r"no paint on the person in frame 3 \(only in the background at x=30"):
         paint(tmp_path, take, outside)
 
 
@@ -199,7 +199,7 @@ def test_pictures_that_are_not_painted_frames_are_refused(tmp_path, take):
     for picture, settings, message in [
         (dot(frame, head, CHIN)[::-1], [], "is not a frame of"),
         (np.full((5, 9, 3), 90, np.uint8), [], "is not a frame of"),
-        (frame, [], "has no paint on the face"),
+        (frame, [], "has no paint on the person"),
         (dot(frame, head, 4, radius=1.2), [], "is painted over entirely"),
         (np.zeros((40, 90, 4), np.uint8), [], "transparent layer of 90x40, and the frames are 360x360"),
         (frame, ["frame=6"], "has no frame 6; it has 0 to 5"),

@@ -24,12 +24,24 @@ def estimate_white(frame: FrameBuffer) -> float:
     return float(np.percentile(frame.read(full_window(frame), step).max(2), WHITE_PERCENTILE)) + 1
 
 
+def skin_difference(skin_ratio: np.ndarray, white_ratio: float) -> np.ndarray:
+    """Return the part (3,) of the log ratio of two faces' colours that is due to their skin, and not to the light.
+
+    Skin counts as different only to the extent that it differs both absolutely and relative to the frame's white. A
+    change of exposure alters only the former, and a lamp that comes into view only the latter.
+    """
+    absolute = np.log(skin_ratio)
+    change = absolute - absolute.mean() + np.median([0, absolute.mean(), absolute.mean() - np.log(white_ratio)])
+    return (change * ramp(np.abs(change).max(), OTHER_SKIN_RAMP)).clip(-np.log(MAX_GAIN), np.log(MAX_GAIN))
+
+
 @dataclass(frozen=True)
 class Paint(Surface):
     """A painted surface: ``-darken`` is the opacity, and ``brighten`` is opacity * paint colour / skin colour."""
 
     skin: np.ndarray  # (3,) ``Head.light`` of the painted frame
     white: float  # :func:`estimate_white` of the painted frame
+    lip_inset = 0.02  # the mesh's lips end too early, which leaves a bare rim on painted ones
 
     def to_arrays(self) -> Arrays:
         return {**super().to_arrays(), "skin": self.skin, "white": np.array([self.white])}
@@ -45,18 +57,10 @@ class Paint(Surface):
         return replace(self, darken=factor * self.darken, brighten=factor * self.brighten)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
-        """Adapt the paint so that it keeps its colours on darker or lighter skin.
-
-        Skin counts as different only to the extent that it differs both absolutely and relative to the frame's white. A
-        change of exposure alters only the former, and a lamp that comes into view only the latter.
-        """
-        absolute = np.log(self.skin / head.light)
-        relative = absolute - np.log(self.white / estimate_white(frame))
-        brightness = np.median([0, absolute.mean(), relative.mean()])
-        change = absolute - absolute.mean() + brightness
-        change = (change * ramp(np.abs(change).max(), OTHER_SKIN_RAMP)).clip(-np.log(MAX_GAIN), np.log(MAX_GAIN))
+        """Adapt the paint so that it keeps its colours on darker or lighter skin."""
+        change = skin_difference(self.skin / head.light, self.white / estimate_white(frame))
         if not change.any():
             return super().fitted_to(head, frame)
         contrast = np.abs(np.log((self.brighten + 0.01) / (0.01 - self.darken))).max(2, keepdims=True)
         gain = np.exp(ramp(contrast, PIGMENT_RAMP) * change.astype(np.float32))
-        return Surface(self.darken, gain * self.brighten, self.displacement).fitted_to(head, frame)
+        return Surface.fitted_to(replace(self, brighten=gain * self.brighten), head, frame)

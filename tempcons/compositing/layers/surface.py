@@ -69,8 +69,13 @@ def texels_per_eye_distance() -> float:
     return float(np.linalg.norm(on_chart) / np.linalg.norm(on_face))
 
 
-def project_chart(head: Head, points: np.ndarray, view: Viewport) -> tuple[Raster, np.ndarray, np.ndarray]:
+def project_chart(
+    head: Head, points: np.ndarray, view: Viewport, lip_inset: float = 0.0
+) -> tuple[Raster, np.ndarray, np.ndarray]:
     """Rasterise a mesh with its rings (N, 3) on the grid of a viewport.
+
+    Args:
+        lip_inset: how far, in eye distances, the texture continues into the mouth.
 
     Returns:
         The raster, the visible skin (h, w), and the texture's weight (h, w), which is 0 in the eyes and mouth.
@@ -78,7 +83,8 @@ def project_chart(head: Head, points: np.ndarray, view: Viewport) -> tuple[Raste
     points = view.local(points)
     raster, scale = rasterise(points, load_template().triangles, view.grid), head.pose.scale / view.step
     visible = view.from_crop(visible_skin(head.masks), head.quad)
-    openings = np.max([fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS], axis=0)
+    mouth, *eyes = (fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS)
+    openings = np.max([ramp(blur(mouth, lip_inset * scale), (0.6, 1)) if lip_inset else mouth, *eyes], axis=0)
     # Erode, because chart coordinates are meaningless where they are interpolated across the mesh's border.
     on_mesh = cv2.erode((raster.index >= 0).view(np.uint8), np.ones((3, 3), np.uint8))
     return raster, visible, visible * on_mesh * (1 - 2 * blur(openings, 0.02 * scale)).clip(0)
@@ -92,6 +98,7 @@ class Surface(Layer):
     brighten: np.ndarray  # (CHART, CHART, 3), 0 or more
     displacement: Displacement
     _mip_levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False, init=False)
+    lip_inset = 0.0  # see :func:`project_chart`
 
     @property
     def order(self) -> Order:
@@ -177,7 +184,7 @@ class Surface(Layer):
         # A change of shape comes with little more than shading, so on a large face half the resolution is enough.
         step = 2 if offsets.any() and grid.step >= 3 else 1
         grid = replace(grid, step=grid.step + grid.step % step)
-        raster, visible, weight = project_chart(head, displaced, grid)
+        raster, visible, weight = project_chart(head, displaced, grid, self.lip_inset)
         before = frame.read(view.slices)
         source = cv2.cvtColor(before, cv2.COLOR_RGB2RGBA)  # OpenCV is fastest with four channels
         if offsets.any():

@@ -10,9 +10,9 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray_crop, resized
+from tempcons.compositing.image_ops import GRID, blur, load_crop, pixel_grid, resized
+from tempcons.compositing.keyframe_flow import blend_films, correspond, sample, structure
 from tempcons.compositing.replacement.paste import Patch
-from tempcons.compositing.replacement.smoothing import CropValues, Motion, crop_motion, warp_to_frame
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Part
@@ -20,7 +20,7 @@ from tempcons.results import Aligned, Part
 MAX_INTERVAL_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # longest interval between keyframes
 MAX_CHANGE = 8.0  # intensity by which the eyes or the mouth may change between keyframes
 CHANGE_PX = 128  # side at which that change is measured
-HALF_WEIGHT_ERROR = 12.0  # intensity; a keyframe's weight halves where the source differs from it by this much
+MIN_VISIBILITY = 0.2  # where neither keyframe shows a pixel, their distance in time decides
 MOTION_MARGIN = 0.04  # fraction of the crop's side; more than a face moves between two keyframes
 
 
@@ -58,41 +58,34 @@ def propagate(patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned) ->
     """Yield a patch for each aligned frame, given the patches of the keyframes.
 
     Between two keyframes the patch is a weighted mean of both, warped along the flow. A keyframe weighs more if it is
-    nearer in time, and where its source looks like the current frame.
+    nearer in time, and where it passes the forward-backward check.
     """
-    motion = crop_motion(aligned.frames)
     positions = np.searchsorted(aligned.frame_ids, keyframes.frame_ids).tolist()
     earlier: tuple[int, Patch] | None = None
     for later in zip(positions, patches, strict=True):
         if earlier is not None and later[0] - earlier[0] > 1:
-            yield from _interpolate_patches(dict([earlier, later]), aligned.frames, motion)
+            yield from _interpolate_patches(dict([earlier, later]), aligned.frames)
         yield later[1]
         earlier = later
 
 
-def _interpolate_patches(ends: dict[int, Patch], frames: Frames, motion: Motion) -> Iterator[Patch]:
+def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Patch]:
     """Yield the patches between two keyframes, given by index. Only the window that these change is computed."""
     (first, last), [size] = ends, {len(patch.keep) for patch in ends.values()}
     boxes, margin = np.array([patch.box for patch in ends.values()]), round(MOTION_MARGIN * size)
     (left, top), (right, bottom) = (boxes[:, :2].min(0) - margin).clip(0), boxes[:, 2:].max(0) + margin
     window = slice(top, bottom), slice(left, right)
 
-    def gray_source(index: int) -> np.ndarray:
-        """Return the source's grey intensities as (size, size)."""
-        return cv2.resize(gray_crop(frames, index).astype(np.float32), (size, size))
-
-    values = {index: CropValues(np.dstack([patch.keep, patch.add]), index) for index, patch in ends.items()}
-    sources = {index: CropValues(gray_source(index)[..., None], index) for index in ends}
+    films = {index: np.dstack([patch.add, 1 - patch.keep]).astype(np.float32) for index, patch in ends.items()}
+    sources = {index: structure(load_crop(frames, index, GRID)) for index in ends}
+    grid = pixel_grid((size, size))[window]
     for current in range(first + 1, last):
-        source, warped, weights = gray_source(current)[window], [], []
+        source, warped, weights = structure(load_crop(frames, current, GRID)), [], []
         for index, other in ((first, last), (last, first)):
-            error = (
-                blur((warp_to_frame(sources[index], current, motion, window)[..., 0] - source) ** 2, 2)
-                / HALF_WEIGHT_ERROR**2
-            )
-            warped.append(warp_to_frame(values[index], current, motion, window))
-            weights.append(abs(other - current) / (1 + error))
-        mean = warped[0] + (weights[1] / sum(weights))[..., None] * (warped[1] - warped[0])
+            flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index], 1))
+            warped.append(sample(films[index], grid + flow * (size / GRID), cv2.INTER_CUBIC))
+            weights.append(abs(other - current) * (visible + MIN_VISIBILITY))
+        film = blend_films(warped, weights)
         patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
-        patch.keep[window], patch.add[window] = mean[..., 0], mean[..., 1:]
+        patch.keep[window], patch.add[window] = 1 - film[..., 3], film[..., :3]
         yield patch

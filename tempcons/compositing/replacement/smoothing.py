@@ -7,14 +7,14 @@ neighbours get less weight there, because the teeth would blur otherwise.
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import lru_cache, partial, reduce
+from functools import lru_cache, partial
 from itertools import chain, repeat
 from typing import NamedTuple
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import gray_crop
+from tempcons.compositing.image_ops import channel_max, gray_crop, pixel_grid
 from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
@@ -26,8 +26,6 @@ FLOW_CACHE_SIZE = 128  # a second smoothing pass needs the same flows a few fram
 DIS = DISFlow(upscale=1)
 
 Motion = Callable[[int, int], np.ndarray]
-Window = tuple[slice, slice]
-FULL_WINDOW = slice(None), slice(None)
 
 
 class CropValues(NamedTuple):
@@ -87,23 +85,17 @@ def _agreement(first: np.ndarray, second: np.ndarray) -> np.ndarray:
     return np.exp(-((difference / MAX_DIFFERENCE**2) ** 2))[..., None]
 
 
-def channel_max(values: np.ndarray) -> np.ndarray:
-    """Take the maximum over the channels of (H, W, C). This is several times faster than ``max``."""
-    return reduce(np.maximum, np.moveaxis(values, 2, 0))
-
-
-def warp_to_frame(frame: CropValues, to: int, motion: Motion, window: Window = FULL_WINDOW) -> np.ndarray:
-    """Warp a frame's values onto a window of the frame at position ``to``, giving (h, w, C)."""
+def warp_to_frame(frame: CropValues, to: int, motion: Motion) -> np.ndarray:
+    """Warp a frame's values onto the frame at position ``to``."""
     flow, size = motion(to, frame.position), len(frame.values)
-    return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)), window)
+    return warp_image(frame.values, cv2.resize(flow * (size / len(flow)), (size, size)))
 
 
-def warp_image(image: np.ndarray, flow: np.ndarray, window: Window = FULL_WINDOW) -> np.ndarray:
-    """Sample image(p + flow(p)) in a window, for a float32 image (H, W, C) and a flow (H, W, 2) in px.
+def warp_image(image: np.ndarray, flow: np.ndarray) -> np.ndarray:
+    """Sample image(p + flow(p)), for a float32 image (H, W, C) and a flow (H, W, 2) in px.
 
     The image's border is replicated.
     """
-    rows, columns = (np.arange(side, dtype=np.float32)[part] for side, part in zip(flow.shape, window, strict=False))
-    x, y = flow[window][..., 0] + columns, flow[window][..., 1] + rows[:, None]
+    x, y = cv2.split((pixel_grid(flow.shape) + flow).astype(np.float32, copy=False))
     parts = np.split(image, range(4, image.shape[2], 4), axis=2)  # OpenCV remaps at most four channels
     return np.dstack([cv2.remap(part, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE) for part in parts])

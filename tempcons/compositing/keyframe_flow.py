@@ -1,0 +1,110 @@
+"""Propagate keyframes along the source's optical flow: the one method for edited frames and for generated ones.
+
+A *field* (H, W, 2) holds the position in a keyframe of each pixel of a frame. A *film* (H, W, 4) is an edit as a
+premultiplied colour and an opacity: ``edited = (1 - opacity) * frame + colour``. Both are float32.
+"""
+
+from collections.abc import Sequence
+from itertools import combinations
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, gray, pixel_grid
+
+# The forward-backward check of the paper's Eq. 9, in px squared; see ``warp.visible_xu``.
+ROUND_TRIP_RELATIVE, ROUND_TRIP_ABSOLUTE = 0.01, 0.5
+MORPH_PX = 128  # longer side at which films are aligned with each other
+
+
+class Correspondence(NamedTuple):
+    """How a frame relates to a keyframe's source."""
+
+    flow: np.ndarray  # (H, W, 2) px, from the frame to the keyframe
+    visible: np.ndarray  # (H, W) in [0, 1]: the keyframe shows this pixel too
+
+
+def sample(image: np.ndarray, field: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
+    """Sample an image with up to four channels at a field's positions; its border is replicated."""
+    return cv2.remap(image, field, None, method, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
+
+
+def follow(field: np.ndarray, flow: np.ndarray) -> np.ndarray:
+    """Return ``field(p + flow(p))``. Beyond its border, the field continues with its mean slope."""
+    ends = pixel_grid(flow.shape) + flow
+    beyond = ends - ends.clip(0, np.array(flow.shape[1::-1], np.float32) - 1)
+    slopes = (field[:, -1] - field[:, 0]).mean(0) / field.shape[1], (field[-1] - field[0]).mean(0) / len(field)
+    return sample(field, ends) + cv2.transform(beyond, np.column_stack(slopes))
+
+
+def structure(image: np.ndarray, sigma: float = 3.0) -> np.ndarray:
+    """Return the local contrast (H, W) in [-1, 1] of a float32 image (H, W, 3), which hardly depends on the light."""
+    grey = gray(image)
+    mean = blur(grey, sigma)
+    detail = grey - mean
+    return detail / (np.abs(detail) + 0.12 * mean + 3)
+
+
+def dense_flow(start: np.ndarray, end: np.ndarray, finest_level: int = 0) -> np.ndarray:
+    """Estimate the flow (H, W, 2) between images (H, W) in [-1, 1] by dense inverse search (Kroeger et al. 2016)."""
+    search = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
+    search.setFinestScale(finest_level)
+    search.setVariationalRefinementIterations(2)
+    padding = [(0, max(0, max(48, max(start.shape) // 2) - side)) for side in start.shape]  # its pyramid needs room
+    images = (cv2.convertScaleAbs(np.pad(image, padding), alpha=127, beta=128) for image in (start, end))
+    return search.calc(*images, None)[: len(start), : start.shape[1]]  # type: ignore[call-overload]
+
+
+def correspond(frame: np.ndarray, source: np.ndarray, finest_level: int = 0) -> Correspondence:
+    """Match the :func:`structure` of a frame with that of a keyframe's source, which is roughly aligned to it.
+
+    A pixel is visible if the flow leads there and back, and if it looks alike at both ends.
+    """
+    forward = dense_flow(frame, source, finest_level)
+    ends = pixel_grid(frame.shape) + forward
+    backward, warped = sample(dense_flow(source, frame, 1), ends), sample(source, ends)
+    error, lengths = (flow @ np.ones(2, np.float32) for flow in ((forward + backward) ** 2, forward**2 + backward**2))
+    tolerance = ROUND_TRIP_RELATIVE * lengths + 4 * ROUND_TRIP_ABSOLUTE  # the way back has half the resolution
+    unlike = blur((frame - warped) ** 2, 2) / (blur(frame**2 + warped**2, 2) + 0.02)
+    return Correspondence(forward, 1 / (1 + (error / tolerance) ** 2 + np.square(np.square(unlike / 0.35))))
+
+
+def spread(values: np.ndarray, weights: np.ndarray, stiffness: float) -> np.ndarray:
+    """Smooth values (H, W, C) with weights (H, W) in [0, 1], the more widely the less weight is near.
+
+    Each level of a pyramid is drawn to the coarser one with the weight ``stiffness``, and the coarsest to 0.
+    """
+    levels = [(values * weights[..., None], weights)]
+    while len(levels) < 2 or max(levels[-1][1].shape) > 3:
+        levels.append((cv2.pyrDown(levels[-1][0]), cv2.pyrDown(levels[-1][1])))
+    smooth = np.zeros_like(levels[-1][0])
+    for level in range(len(levels) - 1, 0, -1):
+        (total, weight), pull = levels[level], stiffness / 3 ** (level - 1)
+        smooth = (total + pull * smooth) / (weight[..., None] + pull)
+        smooth = cv2.pyrUp(smooth, dstsize=levels[level - 1][1].shape[::-1])
+    return smooth
+
+
+def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | float]) -> np.ndarray:
+    """Average the films that several keyframes give for one frame, with positive weights: numbers, or maps (H, W).
+
+    Keyframes never agree exactly. Each film is first warped to the weighted mean of their shapes, as in a morph, so
+    that an edge moves from one place to the other rather than showing twice.
+    """
+    if len(films) == 1:
+        return films[0]
+    size, total = films[0].shape[1::-1], sum(weights)
+    fractions = [np.asarray(weight / total, np.float32) for weight in weights]
+    small = [max(2, side * min(MORPH_PX, max(size)) // max(size)) for side in size]
+    shapes = [cv2.resize(film, small, interpolation=cv2.INTER_AREA) for film in films]
+    shapes = [(gray(film[..., :3]) / 255 + film[..., 3] - 0.9).clip(-1, 1) for film in shapes]
+    offsets = np.zeros((len(films), *shapes[0].shape, 2), np.float32)
+    for first, second in combinations(range(len(films)), 2):
+        flow = blur(dense_flow(shapes[first], shapes[second]) - dense_flow(shapes[second], shapes[first]), 2) / 2
+        offsets[first] -= fractions[second].mean() * flow
+        offsets[second] += fractions[first].mean() * flow
+    blended, grid = np.zeros_like(films[0]), pixel_grid(films[0].shape)
+    for film, offset, fraction in zip(films, offsets * (max(size) / max(small)), fractions, strict=True):
+        blended += fraction[..., None] * sample(film, grid + cv2.resize(offset, size), cv2.INTER_CUBIC)
+    return blended

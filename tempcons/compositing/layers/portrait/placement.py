@@ -1,0 +1,144 @@
+"""Place a sprite in a frame of its own clip: its motion, its light, and what has come in front of it."""
+
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, channel_max, connected_to, gray, grown, pixel_grid, ramp
+from tempcons.compositing.keyframe_flow import correspond, follow, sample, spread, structure
+from tempcons.compositing.layers.portrait.sprite import SKULL, Scene, Sprite
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces.head import Head
+
+GRID_EYES_PX = 36  # about this many samples of the grid per eye distance; lengths below are in samples
+# Passes of the flow: the finest level of its pyramid, and the stiffness. Hair and cloth bend more than what is worn.
+HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 3.0), (1, 0.5), (0, 0.3))
+TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
+LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
+HEAD_RADIUS = 2.2  # eye distances
+VOTE_RADII = 3, 7, 12, 20
+NOVELTY_RAMP = 8.0, 20.0  # intensity by which an occluder differs from all colours that the keyframe has nearby
+
+
+class Observation(NamedTuple):
+    """A frame on the grid of a viewport."""
+
+    head: Head
+    view: Viewport
+    image: np.ndarray  # (h, w, 3) float32
+    person: np.ndarray  # (h, w) the segmenter's probability
+
+
+class Placement(NamedTuple):
+    """Maps (h, w, ...) float32 on that grid."""
+
+    field: np.ndarray
+    light: np.ndarray  # (h, w, 3) factors of the film's colour
+    occluded: np.ndarray
+    person: np.ndarray  # where the unedited person may be
+    removed: np.ndarray  # where they give way to the background
+    coverage: float  # the fraction of the edited part that the keyframe shows
+    repair: tuple[np.ndarray, np.ndarray] | None = None  # from :func:`rematched`
+
+
+def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
+    """Refine a sprite's posed field by optical flow, as far as that passes the forward-backward check."""
+    field = sprite.posed_field(seen.head, seen.view)
+    # The background moves differently, and would drag the outline along.
+    near = blur(grown((sample(scene.masks, field)[..., 0] > 127) | (seen.person > 0.6), 1.5).astype(np.float32), 1)
+    exposure = sprite.exposure(seen.head)
+    current = structure(seen.image) * near
+    for level, stiffness in BODY_PASSES if sprite.on_body else HEAD_PASSES:
+        source = sample(scene.source, field) * exposure
+        if level:  # large motions are found by whole areas, not by their detail
+            flow, visible = correspond(structure(seen.image, 12) * near, structure(source, 12) * near, level)
+        else:
+            flow, visible = correspond(current, structure(source) * near)
+        support = sample(scene.masks, follow(field, flow))[..., 1] * np.float32(1 / 255)
+        evidence = support * ramp(blur(np.abs(current), 1.5), (0, 0.2))
+        trust = ramp(blur(visible * evidence, 9) / (blur(evidence, 9) + 1e-4), TRUST_RAMP)
+        field = follow(field, (1 - sprite.turn(seen.head.pose)) * spread(flow, evidence * visible * trust, stiffness))
+    field = sprite.with_features(field, seen.head, seen.view)
+    person, support, removed, edited = cv2.split(sample(scene.masks, field) * np.float32(1 / 255))
+    source = sample(scene.source, field).astype(np.float32)
+    occluded = _occluders(seen, source * exposure, person)
+    edited = edited * (1 - 0.9 * occluded)
+    coverage = float(((visible * edited).sum() + 1) / (edited.sum() + 1))
+    light = _light(seen.image, source, cv2.erode(support, np.ones((5, 5))) * visible * (1 - occluded), exposure)
+    repair = None
+    if sprite.on_body:
+        film, weight = rematched(
+            sample(sprite.film, field - sprite.corner.astype(np.float32)), seen.image, source * light
+        )
+        occluded = np.maximum(occluded, 1 - float(ramp(np.array(coverage), LOST_RAMP)))
+        repair = film, weight * (1 - removed) * person * seen.person
+    person = blur(grown((person > 0.3) | (seen.person > 0.6), 4).astype(np.float32), 1)
+    return Placement(field, light, occluded, person, removed * person, coverage, repair)
+
+
+def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure: np.ndarray) -> np.ndarray:
+    """Return the smooth ratio (h, w, 3) of the frame to the keyframe's source: one colour, and local shadows."""
+    new, old = (
+        np.tensordot(weights, one, 2) + 8 * weights.sum() + 30 * GRID_EYES_PX**2 for one in (image / exposure, source)
+    )
+    overall = exposure * new / old
+    shading = np.log((gray(image) + 16) / (gray(source * overall) + 16))
+    return np.exp(blur(shading * weights, 8.5) / (blur(weights, 8.5) + 0.15))[..., None] * overall
+
+
+def _occluders(seen: Observation, source: np.ndarray, person: np.ndarray) -> np.ndarray:
+    """Find what has come in front of the person: areas whose colour the keyframe's source has nowhere nearby.
+
+    An occluder comes from outside. What lies wholly on the head is a side that a turn has revealed.
+    """
+    opponent = np.array([[1 / 3, 1 / 3, 1 / 3], [1, -1, 0], [0.5, 0.5, -1]])
+    new, old, nearby = cv2.transform(seen.image, opponent), cv2.transform(source, opponent), np.ones((9, 9), np.uint8)
+    low, high = cv2.erode(old, nearby), cv2.dilate(old, nearby)
+    # Shadows and highlights scale a colour.
+    novelty = channel_max(cv2.max(new - cv2.max(1.3 * high, 0.5 * high), cv2.min(1.3 * low, 0.5 * low) - new))
+    skull = seen.view.local(seen.head.pose.to_image(SKULL * [1, 0, 1]))[:2].astype(np.float32)
+    off_head = (
+        cv2.magnitude(*cv2.split(pixel_grid(person.shape) - skull))
+        > HEAD_RADIUS * seen.head.pose.scale / seen.view.step
+    )
+    is_inside, core = grown(person > 0.5, -4), grown(novelty > NOVELTY_RAMP[1], -2)
+    found = grown(grown(novelty > NOVELTY_RAMP[0], -1.5), 1.5) & ((seen.person > 0.5) | is_inside)
+    found = connected_to(connected_to(found, core & off_head & (seen.person > 0.5)), core & is_inside)
+    if not found.any():
+        return np.zeros_like(person)
+    # Its edge is a mix with the unedited person, which would show as a fringe.
+    difference = channel_max(cv2.absdiff(new, old))
+    purity = ramp(difference / (cv2.dilate(difference, nearby) + 1), (0.4, 0.8))
+    return blur(np.maximum(grown(grown(found, 3), -6), grown(found, 2) * purity), 0.6)
+
+
+def rematched(film: np.ndarray, image: np.ndarray, source: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Find the film of pixels that the flow has put on the wrong side of the edit's edge, by their colour.
+
+    A smooth field can't follow things that slide over each other. Where the frame differs from the warped source, the
+    nearby places at which that does look like it vote, as in "Image Analogies" (Hertzmann et al. 2001).
+
+    Returns:
+        Their mean film (h, w, 4), and the weight (h, w) with which it replaces the given one.
+    """
+    weighting = np.array([[1, 1, 1], [8, -8, 0], [4, 4, -8]], np.float32) * 1.5
+    new, old = (cv2.transform(cv2.log(one + 12), weighting) for one in (image, source))
+    (height, width), reach = image.shape[:2], VOTE_RADII[-1]
+    old, padded = (cv2.copyMakeBorder(one, *[reach] * 4, cv2.BORDER_REPLICATE) for one in (old, film))
+
+    def vote(x: int, y: int) -> tuple[np.ndarray, np.ndarray]:
+        window = slice(reach + y, reach + y + height), slice(reach + x, reach + x + width)
+        difference = cv2.subtract(new, old[window])
+        return cv2.exp(cv2.blur(cv2.transform(difference * difference, -np.ones((1, 3))), (3, 3)).clip(-30)), padded[
+            window
+        ]
+
+    total, weights = np.zeros_like(film), np.full((height, width), 1e-6, np.float32)
+    for index, radius in enumerate(np.repeat(VOTE_RADII, 8)):
+        weight, values = vote(round(radius * np.cos(2.4 * index)), round(radius * np.sin(2.4 * index)))
+        cv2.accumulateProduct(values, cv2.merge([weight] * 4), total)
+        weights += weight
+    mean = total / weights[..., None]
+    is_better = ramp(weights / (weights + 8 * vote(0, 0)[0] + 0.3), (0.3, 0.7))
+    return mean, blur(is_better * ramp(np.abs(mean[..., 3] - film[..., 3]), (0.55, 0.85)), 0.7)

@@ -1,0 +1,160 @@
+"""Bake the part of a keyframe's edit that lies beyond the mesh into sprites. Lengths are in eye distances."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_holes, gray, pixel_grid, ramp
+from tempcons.compositing.layers.paint import estimate_white
+from tempcons.compositing.layers.portrait.placement import GRID_EYES_PX
+from tempcons.compositing.layers.portrait.plate import MISMATCH_RAMP, Plate
+from tempcons.compositing.layers.portrait.sprite import Scene, Sprite, upright
+from tempcons.compositing.viewport import Viewport, estimate_softness
+from tempcons.faces import mesh
+from tempcons.faces.masks.person import segment_person
+from tempcons.faces.template import load_template
+from tempcons.painting.keyframe import Keyframe
+from tempcons.painting.separation import EDGE, GAP, STRONG, WEAK, Separation
+from tempcons.video.buffer import RgbBuffer
+
+# Heights below the centre of the skull.
+EARS, CHIN, SHOULDERS = 1.2, 2.1, 2.9
+REMOVAL_REACH = 0.5  # how far the unedited person may stick out from under a sprite
+WINDOW = 0.05  # in which the picture's detail is compared with the frame's
+
+
+def bake_sprites(
+    keyframe: Keyframe, other_frames: Iterable[np.ndarray]
+) -> tuple[list[Sprite], list[Sprite], list[str]]:
+    """Return the sprites for this clip, those for other takes, and the locations of what the latter lack.
+
+    Args:
+        other_frames: (H, W, 3) uint8, which may show the background that the edit uncovers.
+    """
+    parts = keyframe.separation
+    if not parts.regions:
+        return [], [], []
+    to_head = cv2.invertAffineTransform(upright(load_template().pose_of(parts.points)))
+    height = cv2.transform(pixel_grid(parts.face.shape), to_head)[..., 1]
+    on_body = [
+        (height[region] > SHOULDERS).mean() > 0.1 or np.median(height[region]) > CHIN
+        if parts.face[region].mean() < 0.3
+        else False
+        for region in parts.regions
+    ]
+    was_person, opacity = parts.people[0] > 0.4, _opacity(parts)
+    uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
+    plate = _clean_plate(parts, other_frames if uncovered.any() else ())
+    source = blur(parts.frame, 0.27 * max(parts.scale / GRID_EYES_PX, 1)).round().astype(np.uint8)
+    sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
+    for is_body in set(on_body):
+        weight = parts.feathered(
+            [region for region, flag in zip(parts.regions, on_body, strict=True) if flag == is_body]
+        )
+        support = was_person if is_body else was_person & (height < EARS) | parts.face
+        removed = _removal(parts, weight * opacity > 0.9, uncovered & (weight > 0))
+        masks = np.dstack([was_person, support, removed, support & parts.grown(weight > 0.5, 2 * GAP)])
+        scene = Scene(source, (255 * masks).astype(np.uint8), plate if removed.any() else None)
+        sprites.append(replace(_cut_out(keyframe, opacity, weight), on_body=is_body, scene=scene))
+    worn = np.zeros_like(opacity)
+    for region, is_body in zip(parts.regions, on_body, strict=True):
+        lacking += keyframe.describe(region & (height > CHIN), "on the body") if is_body else []
+        if not is_body or height[region].min() < 0:
+            worn = np.maximum(worn, parts.feathered([region]) * (1 - is_body * ramp(height, (EARS, CHIN))))
+    # Another take has other hair under the edit, which must neither show through it nor be replaced around it.
+    is_edited = blur(parts.grown(parts.grown(parts.changed, GAP), -GAP).astype(np.float32), 0.7)
+    skin = blur(parts.face.astype(np.float32), WINDOW * parts.scale)
+    portable = [_cut_out(keyframe, 1 - skin * (1 - opacity), worn * np.maximum(skin, is_edited))] if worn.any() else []
+    return sprites, portable, lacking
+
+
+def _opacity(parts: Separation) -> np.ndarray:
+    """Estimate how much of the frame the edit hides, (H, W), by regressing the picture's detail on the frame's.
+
+    What only shades or tints the person lets each frame's own detail through. The outline is always opaque.
+    """
+    sigma = max(WINDOW * parts.scale, 2)
+    new, old = (blur(gray(image), 0.8) - blur(gray(image), sigma) for image in (parts.picture, parts.frame))
+    covariance, new_variance, old_variance = (blur(product, sigma) for product in (new * old, new**2, old**2))
+    correlation = covariance / np.sqrt((new_variance + 0.5) * (old_variance + 0.5))
+    shows = ramp(blur(correlation, sigma), (0.6, 0.85)) * (covariance / (old_variance + 1e-3)).clip(0, 1)
+    # A wide edit hides all that is under it, also where it has the same colour by chance. A thin one has no margin.
+    cores, wide = (
+        parts.grown(parts.grown(parts.grown(parts.changed, GAP / 4), -2 * GAP), 2 * GAP),
+        np.zeros_like(parts.face),
+    )
+    for region in parts.regions:
+        wide |= region & parts.changed & parts.grown(cores, 5 * GAP * (cores[region].mean() > 0.5))
+    wide = parts.grown(parts.grown(wide, 2 * GAP), -1.7 * GAP)
+    thin = blur(ramp(parts.change, (WEAK, 2 * STRONG)), 0.7)
+    changed = np.maximum(blur(wide.astype(np.float32), sigma / 2), thin)
+    shows *= 1 - ramp(blur(parts.change, sigma), (3 * STRONG, 5 * STRONG))
+    inside = ramp(distance_to((parts.people[0] < 0.5) | (parts.matte[0] < 0.5)) / parts.scale, (GAP, 3 * GAP))
+    return changed * (1 - shows * np.maximum(inside, blur(parts.face.astype(np.float32), sigma)))
+
+
+def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Sprite:
+    parts, box = keyframe.separation, Viewport.around(np.argwhere(weight > 0)[:, ::-1], weight.shape, 3)
+    alpha, behind = (image[box.slices] for image in parts.matte)
+    picture, frame, opacity, alpha = (
+        parts.picture[box.slices],
+        parts.frame[box.slices],
+        opacity[box.slices][..., None],
+        alpha[..., None],
+    )
+    person = alpha * picture + (1 - alpha) * (picture - behind) * ramp(alpha, (0, 0.15))
+    film = np.dstack([opacity * person + (1 - opacity) * alpha * (picture - frame), opacity * alpha])
+    film = (film * weight[box.slices][..., None]).astype(np.float32)
+    film, corner = _rounded_off(film, parts.scale)
+    light, softness = (
+        keyframe.head.light,
+        estimate_softness(keyframe.frame, keyframe.head.points) / keyframe.head.pose.scale,
+    )
+    corner += [box.left, box.top]
+    return Sprite(film, corner, parts.points, parts.covered, light, estimate_white(keyframe.frame), softness)
+
+
+def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray]:
+    """Continue a film that the frame's border cuts off; return it, and the position (2,) of its new first pixel.
+
+    The longer the cut, the farther the thing is taken to go on. Downwards it doesn't end, as a body doesn't.
+    """
+    margin = round(scale)
+    padded = cv2.copyMakeBorder(film, *[margin] * 4, cv2.BORDER_REPLICATE)
+    inside = np.zeros(padded.shape[:2], bool)
+    inside[margin:, margin:-margin] = True
+    padded *= ramp(0.5 * distance_to(padded[..., 3] < 0.5) - distance_to(inside), (-2, 0))[..., None]
+    box = Viewport.around(np.argwhere(padded.any(2) | (not padded.any()))[:, ::-1], padded.shape, 3)
+    return padded[box.slices].copy(), np.array([box.left, box.top], np.float64) - margin
+
+
+def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> np.ndarray:
+    """Return where (H, W) the person of any frame gives way to the background: along the outline that is redrawn."""
+    was_person, is_person = parts.people[0] > 0.4, parts.matte[0] > 0.5
+    kept = was_person & is_person & ~replaced
+    kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
+    to_replaced, to_kept = distance_to(replaced), distance_to(kept)
+    zone = (to_replaced < to_kept) & (to_replaced < REMOVAL_REACH * parts.scale)
+    zone = parts.grown(parts.grown(zone, -3 * GAP), 5 * GAP) & zone | parts.grown(uncovered, 3 * GAP) & zone
+    return blur((zone & ~parts.grown(is_person, -GAP)).astype(np.float32), 0.02 * parts.scale)
+
+
+def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate:
+    """Take the background from the frame, then from the picture, then from other frames; fill in the rest."""
+    in_frame = ~parts.grown(parts.people[0] > 0.2, EDGE)
+    in_picture = ~parts.grown(parts.matte[0] > 0.1, EDGE / 2) & ~parts.grown(parts.background, 2 * REMOVAL_REACH)
+    plate = Plate.of(parts.frame.astype(np.uint8), in_frame)
+    prefers_picture = in_picture * (1 - ramp(distance_to(~in_frame) / parts.scale, (0, 2 * GAP)))
+    pixels, known = parts.frame + prefers_picture[..., None] * (parts.picture - parts.frame), in_frame | in_picture
+    for other in other_frames:
+        other = cv2.resize(other, known.shape[::-1], interpolation=cv2.INTER_AREA)
+        person = segment_person(other, parts.points[mesh.NOSE_BRIDGE, :2], parts.scale)
+        other = np.dstack([other, ~parts.grown(person > 0.1, 2 * EDGE)]).astype(np.float32)
+        other = cv2.warpAffine(other, plate.locate(RgbBuffer(other[..., :3].astype(np.uint8))), known.shape[::-1])
+        shows = other[..., 3] > 0.99
+        border = shows & known & parts.grown(shows & ~known, 2 * GAP)
+        if border.any() and channel_max(np.abs(other[..., :3] - pixels))[border].mean() < MISMATCH_RAMP[0]:
+            pixels, known = np.where(known[..., None], pixels, other[..., :3]), known | shows
+    return replace(plate, pixels=cv2.convertScaleAbs(fill_holes(pixels, known.astype(np.float32))))
