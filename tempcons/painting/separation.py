@@ -20,6 +20,7 @@ GAP = 0.1  # radius of the gaps in an edit that count as a part of it
 MIN_WIDTH = 0.05  # smaller specks are noise
 REACH = 2.5  # how far from the person an added thing may extend
 EDGE = 0.07  # uncertainty of the segmenter's outline
+LIP_HUE, LIP_BRIGHTNESS = 0.08, 0.25  # changes of their log colour from which lips count as edited
 MIN_PART = 0.02  # a speck of this area, relative to the main edit, is a slip of the image model
 MAX_OVERHANG = 0.04  # fraction of a mark that may lie off the skin, for the mark to go on the mesh
 
@@ -141,9 +142,20 @@ class Separation:
         return [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
 
     def feathered(self, regions: list[np.ndarray]) -> np.ndarray:
-        """Return the union of some regions, with a soft edge: (H, W) in [0, 1]."""
+        """Return the union of some regions, with a soft edge and without ``own_lips``: (H, W) in [0, 1]."""
         union = np.any([np.zeros_like(self.skin), *regions], axis=0)
-        return 1 - ramp(distance_to(union) / self.scale, (0, GAP))
+        return (1 - ramp(distance_to(union) / self.scale, (0, GAP))) * (1 - self.own_lips).clip(0)
+
+    @cached_property
+    def own_lips(self) -> np.ndarray:
+        """The weight (H, W) of lips that are redrawn in about their colour. Each frame's own speak better."""
+        lips = np.zeros(self.skin.shape, np.float32)
+        for half in (np.arange(11), np.arange(-10, 1)) if self.is_redrawn and not self.covered[0] else ():
+            lip = fill_polygon(self.points[[*mesh.OUTER_LIPS[half], *mesh.INNER_LIPS[half[::-1]]]], lips.shape)
+            new, old = (np.tensordot(lip, image, 2) / (lip.sum() + 1) + STRONG for image in (self.picture, self.frame))
+            if np.ptp(ratio := np.log(new / old)) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS:
+                lips = np.maximum(lips, lip)
+        return blur(lips, 0.02 * self.scale)
 
     @cached_property
     def matte(self) -> tuple[np.ndarray, np.ndarray]:

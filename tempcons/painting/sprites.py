@@ -22,6 +22,7 @@ from tempcons.video.buffer import RgbBuffer
 # Heights below the centre of the skull.
 EARS, CHIN, SHOULDERS = 1.2, 2.1, 2.9
 REMOVAL_REACH = 0.5  # how far the unedited person may stick out from under a sprite
+GRID_PX = 150  # the flow of a large sprite is computed on about this many samples squared
 WINDOW = 0.05  # in which the picture's detail is compared with the frame's
 
 
@@ -47,20 +48,24 @@ def bake_sprites(
     was_person, opacity = parts.people[0] > 0.4, _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
     plate = _clean_plate(parts, other_frames if uncovered.any() else ())
-    source = blur(parts.frame, 0.27 * max(parts.scale / GRID_EYES_PX, 1)).round().astype(np.uint8)
     sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
     for is_body in set(on_body):
         weight = parts.feathered(
             [region for region, flag in zip(parts.regions, on_body, strict=True) if flag == is_body]
         )
         support = was_person if is_body else was_person & (height < EARS) | parts.face
+        lacking += keyframe.describe((weight > 0.5) & (height > CHIN), "on the body")[: int(is_body)]
         removed = _removal(parts, weight * opacity > 0.9, uncovered & (weight > 0))
         masks = np.dstack([was_person, support, removed, support & parts.grown(weight > 0.5, 2 * GAP)])
-        scene = Scene(source, (255 * masks).astype(np.uint8), plate if removed.any() else None)
-        sprites.append(replace(_cut_out(keyframe, opacity, weight), on_body=is_body, scene=scene))
+        sprite = _cut_out(keyframe, opacity, weight)
+        step = max(
+            1, parts.scale / GRID_EYES_PX, np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale))) / GRID_PX
+        )
+        source = cv2.convertScaleAbs(blur(parts.frame, 0.27 * step))
+        scene = Scene(source, (255 * masks).astype(np.uint8), plate if removed.any() else None, step)
+        sprites.append(replace(sprite, on_body=bool(is_body), scene=scene))
     worn = np.zeros_like(opacity)
     for region, is_body in zip(parts.regions, on_body, strict=True):
-        lacking += keyframe.describe(region & (height > CHIN), "on the body") if is_body else []
         if not is_body or height[region].min() < 0:
             worn = np.maximum(worn, parts.feathered([region]) * (1 - is_body * ramp(height, (EARS, CHIN))))
     # Another take has other hair under the edit, which must neither show through it nor be replaced around it.
@@ -135,9 +140,11 @@ def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> 
     was_person, is_person = parts.people[0] > 0.4, parts.matte[0] > 0.5
     kept = was_person & is_person & ~replaced
     kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
-    to_replaced, to_kept = distance_to(replaced), distance_to(kept)
+    outline = was_person & ~parts.grown(was_person, -EDGE)
+    buried = outline & parts.grown(is_person, -2 * GAP)  # under something larger, which hides it in other frames too
+    to_replaced, to_kept = distance_to(replaced & outline & ~buried | uncovered), distance_to(kept | buried)
     zone = (to_replaced < to_kept) & (to_replaced < REMOVAL_REACH * parts.scale)
-    zone = parts.grown(parts.grown(zone, -3 * GAP), 5 * GAP) & zone | parts.grown(uncovered, 3 * GAP) & zone
+    zone = parts.grown(parts.grown(zone, -4 * GAP), 7 * GAP) & zone | parts.grown(uncovered, 3 * GAP) & zone
     return blur((zone & ~parts.grown(is_person, -GAP)).astype(np.float32), 0.02 * parts.scale)
 
 

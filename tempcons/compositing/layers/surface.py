@@ -14,7 +14,7 @@ from functools import cache, cached_property
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
 from tempcons.compositing.layer import Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.viewport import Viewport, camera_blur

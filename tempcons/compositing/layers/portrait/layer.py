@@ -19,12 +19,13 @@ from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.viewport import Viewport, camera_blur, estimate_grain, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
-MARGIN = 0.7  # eye distances around the sprites in which the flow is measured
+MARGIN = 0.6  # eye distances around the sprites in which the flow is measured
 MAX_BLENDED = 3  # keyframes in one frame
 MIN_WEIGHT = 0.12  # of a keyframe, relative to the best one
 MAX_SPRITES, MAX_STORED_PX = 256, 4096
@@ -105,8 +106,8 @@ def _observe(sprites: Sequence[Sprite], head: Head, frame: FrameBuffer) -> Obser
     """Read the part of a frame that the sprites may change; None if that is outside the frame."""
     scale, scene = head.pose.scale, sprites[0].scene
     # The grid keeps its step and its phase while the head moves; otherwise the flow would jitter.
-    usual = sprites[0].pose.scale * frame.size[0] / len(scene.source) if scene else scale
-    step = max(1, round(usual / GRID_EYES_PX * 2.0 ** round(np.log2(scale / usual))))
+    zoom = 2.0 ** round(np.log2(scale / sprites[0].pose.scale))
+    step = max(1, round(zoom * (scene.step if scene else sprites[0].pose.scale / GRID_EYES_PX)))
     box = Viewport.around(np.concatenate([sprite.bounds(head.pose) for sprite in sprites]), frame.size, MARGIN * scale)
     left, top = box.left % (8 * step), box.top % (8 * step)
     view = Viewport(box.left - left, box.top - top, (box.size[0] + top, box.size[1] + left), step)
@@ -119,7 +120,8 @@ def _observe(sprites: Sequence[Sprite], head: Head, frame: FrameBuffer) -> Obser
             frame.read(wide.slices, wide.step), wide.local(head.points)[mesh.NOSE_BRIDGE, :2], scale / wide.step
         )
         person = view.from_view(mask, wide)
-    return Observation(head, view, image, person)
+    occluders = np.pad(in_front(head.masks, hair=False)[1:-1, 1:-1], 1)  # nothing is known beyond the crop
+    return Observation(head, view, image, person, view.from_crop(occluders, head.quad))
 
 
 def _choose(sprites: Sequence[Sprite], seen: Observation) -> list[tuple[Sprite, float]]:
@@ -186,7 +188,7 @@ def _posed(sprite: Sprite, seen: Observation) -> Placement:
     head, view, nothing = seen.head, seen.view, np.zeros_like(seen.person)
     light = np.full_like(seen.image, sprite.exposure(head))
     return Placement(
-        sprite.with_features(sprite.posed_field(head, view), head, view), light, nothing, nothing, nothing, 1.0
+        sprite.with_features(sprite.posed_field(head, view), head, view), light, seen.in_front, nothing, nothing, 1.0
     )
 
 

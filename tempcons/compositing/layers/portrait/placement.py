@@ -11,9 +11,9 @@ from tempcons.compositing.layers.portrait.sprite import SKULL, Scene, Sprite
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
 
-GRID_EYES_PX = 36  # about this many samples of the grid per eye distance; lengths below are in samples
+GRID_EYES_PX = 36  # at most this many samples of the grid per eye distance; lengths below are in samples
 # Passes of the flow: the finest level of its pyramid, and the stiffness. Hair and cloth bend more than what is worn.
-HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 3.0), (1, 0.5), (0, 0.3))
+HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 2.0), (0, 0.6))
 TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
 LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
 HEAD_RADIUS = 2.2  # eye distances
@@ -28,6 +28,7 @@ class Observation(NamedTuple):
     view: Viewport
     image: np.ndarray  # (h, w, 3) float32
     person: np.ndarray  # (h, w) the segmenter's probability
+    in_front: np.ndarray  # (h, w) hands and objects, by the head's masks
 
 
 class Placement(NamedTuple):
@@ -55,6 +56,7 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
             flow, visible = correspond(structure(seen.image, 12) * near, structure(source, 12) * near, level)
         else:
             flow, visible = correspond(current, structure(source) * near)
+        stiffness *= 30 if sprite.covered[1:].all() and not sprite.on_body else 1  # what spans the eyes doesn't smile
         support = sample(scene.masks, follow(field, flow))[..., 1] * np.float32(1 / 255)
         evidence = support * ramp(blur(np.abs(current), 1.5), (0, 0.2))
         trust = ramp(blur(visible * evidence, 9) / (blur(evidence, 9) + 1e-4), TRUST_RAMP)
@@ -62,10 +64,17 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
     field = sprite.with_features(field, seen.head, seen.view)
     person, support, removed, edited = cv2.split(sample(scene.masks, field) * np.float32(1 / 255))
     source = sample(scene.source, field).astype(np.float32)
-    occluded = _occluders(seen, source * exposure, person)
+    # The head's masks also mark what the edit has replaced, such as a cap; but that is in the keyframe too.
+    is_new = blur(connected_to(seen.in_front > 0.1, grown(blur(visible, 2) < 0.3, -3)).astype(np.float32), 1)
+    occluded = np.maximum(_occluders(seen, source * exposure, person), seen.in_front * is_new)
     edited = edited * (1 - 0.9 * occluded)
     coverage = float(((visible * edited).sum() + 1) / (edited.sum() + 1))
-    light = _light(seen.image, source, cv2.erode(support, np.ones((5, 5))) * visible * (1 - occluded), exposure)
+    light = _light(
+        seen.image,
+        source,
+        cv2.erode(support, np.ones((5, 5))) * visible * (1 - occluded) * (1 - sprite.turn(seen.head.pose)),
+        exposure,
+    )
     repair = None
     if sprite.on_body:
         film, weight = rematched(

@@ -36,6 +36,7 @@ class Scene:
     # background; the part whose visibility is the coverage
     masks: np.ndarray
     plate: Plate | None  # None if the edit leaves the outline as it is
+    step: float  # px between the samples of the flow
 
 
 @dataclass(frozen=True)
@@ -106,8 +107,10 @@ class Sprite:
             torso = pose.to_image(NECK)[:2] + pose.scale * TORSO[: len(TORSO) * self.on_body]
             ends.append(np.concatenate([points[chosen, :2], cv2.transform(_outline()[None], upright(pose))[0], torso]))
         facing = np.minimum(-normals @ head.pose.view, -normals @ self.pose.view)
-        slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 100 ** (1 - self.encloses))
-        slack[: len(chosen)] = (0.03 + 0.5 * self.turn(head.pose)) / (ramp(facing, (-0.1, 0.5)) + 1e-3)
+        slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 10 ** (1 - self.encloses))
+        slack[: len(chosen)] = (0.03 + 0.5 * max(self.slip(head.pose), self.covered[1:].all())) / (
+            ramp(facing, (-0.1, 0.5)) + 1e-3
+        )
         # In a turn, the face comes to lie on the skull's outline, and takes its place.
         gaps = np.linalg.norm(ends[0][len(chosen) :, None] - ends[0][: len(chosen)], axis=2).min(1) / head.pose.scale
         slack[len(chosen) :] /= ramp(gaps, (0, 0.6)) + 0.02
