@@ -94,7 +94,7 @@ class ChosenFace:
         """
         resolved, library = Resolved(), self._workspace.library
         for choice in choices:
-            filter_, bake = library.find(choice), None
+            filter_, bake = library.find(choice, self._frames.clip.source), None
             if refine and self.refined is not None and library.has_run(choice):
                 bake = self._bake(choice, refined=True)
             if filter_ is None and (bake is None or not bake.done()):

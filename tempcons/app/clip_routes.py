@@ -5,7 +5,7 @@ import json
 import math
 import shutil
 from collections.abc import Mapping
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -13,8 +13,9 @@ from aiohttp import web
 
 from tempcons.app.export import Export, Plan
 from tempcons.app.finished import Results
+from tempcons.app.keyframes import bake_keyframe, painted_canvas, timeline_marks
 from tempcons.app.messages import describe_error
-from tempcons.app.opening import clamp_part, open_file
+from tempcons.app.opening import open_file
 from tempcons.app.pictures import PreviewImage, render_frame, render_portrait
 from tempcons.app.planning import plan_export, plan_run
 from tempcons.app.preview import encode_jpeg
@@ -23,14 +24,7 @@ from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.faces.tracking.selection import PersonChoice
-from tempcons.faces.tracking.tracker import LAG
-from tempcons.filters.filter import Filter
-from tempcons.filters.settings import ApplySettings
-from tempcons.painting.canvas import encode_frame, frame_id_in
-from tempcons.painting.footage import Footage
-from tempcons.painting.run import bake_pictures
-from tempcons.painting.settings import PaintSettings
+from tempcons.painting.run import Baked
 from tempcons.results import Span
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.weights.fetch import fetch_packaged
@@ -45,7 +39,7 @@ class ClipRoutes:
 
     def routes(self) -> list[web.RouteDef]:
         gets = {"source": self.source, "frame": self.frame, "face": self.face, "part": self.still}
-        gets |= {"canvas": self.canvas, "filter": self.filter, "hold": self.hold}
+        gets |= {"canvas": self.canvas, "filter": self.filter, "hold": self.hold, "keyframes": self.keyframes}
         posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint}
         posts |= {"save": self.save, "run": self.run, "stop": self.stop}
         return [
@@ -127,22 +121,37 @@ class ClipRoutes:
         return jpeg_response(await self._workspace.paint(lambda: encode_jpeg(session.frames.take(frame_id))))
 
     async def canvas(self, request: web.Request) -> web.Response:
-        """Return the frame ``id`` at full size, as a PNG to paint on."""
+        """Return the frame ``id`` at full size, as a PNG to paint on; ``with`` names a painting to show on it."""
         session = self._session(request)
         frame_id = _frame_id(request, session)
-        png = await asyncio.to_thread(encode_frame, session.clip, frame_id)
+        png = await asyncio.to_thread(painted_canvas, session, frame_id, self._painting(request))
         return download(png, f"{session.clip.source.stem}_frame_{frame_id}.png", "image/png")
 
     async def paint(self, request: web.Request) -> web.Response:
-        """Bake the painted frame in the request's body; return its tile, and where paint was left out."""
+        """Bake the painted frame in the request's body; return its tile, and where paint was left out.
+
+        ``with`` names the tile of a painting whose keyframes the new one has too.
+        """
         session, picture = self._session(request), await receive(request, self._workspace)
         try:
-            filter_, left_out = await asyncio.to_thread(_bake_paint, session, picture)
+            baked = await asyncio.to_thread(bake_keyframe, session, picture, self._painting(request))
         except TempconsError as error:
             message = describe_error(TempconsError("paint", error.what), picture, session.clip.source)
-            hint = "Download a frame, paint on the skin, brows or lips, and keep the whole head in the picture."
+            hint = "Download a frame, edit the face, hair or clothes, and keep the whole head in the picture."
             raise web.HTTPUnprocessableEntity(text=f"{message}. {hint}") from error
-        return web.json_response({"tile": asdict(self._workspace.library.add(filter_, "Paint")), "left_out": left_out})
+        tile = self._workspace.library.add(baked.filter, "Paint")
+        self._workspace.library.paintings[tile.name, session.clip.source] = baked
+        return web.json_response({"tile": asdict(tile), "left_out": baked.left_out})
+
+    async def keyframes(self, request: web.Request) -> web.Response:
+        """Return the timeline's marks for the painting that ``with`` names; null if it isn't one of this file."""
+        painting = self._painting(request)
+        return web.json_response(painting and timeline_marks(painting))
+
+    def _painting(self, request: web.Request) -> Baked | None:
+        return self._workspace.library.paintings.get(
+            (request.query.get("with", ""), self._session(request).clip.source)
+        )
 
     async def filter(self, request: web.Request) -> web.Response:
         """Return the edits of ``person`` as a filter file."""
@@ -181,17 +190,6 @@ class ClipRoutes:
 def _demo_clip() -> Path:
     fetch_packaged(["demo-clip"])
     return find_source(ClipConfig(DEMO))
-
-
-def _bake_paint(session: Session, picture: Path) -> tuple[Filter, list[str]]:
-    """Bake a painted frame. If its name says which frame it is, only the frames around that one are read."""
-    frame_id, part, total = frame_id_in(picture), session.part, len(session.frames)
-    if frame_id is not None:
-        part = clamp_part(frame_id - LAG, frame_id + LAG, total)
-    clip = ClipConfig("any") if total == 1 else ClipConfig("any", part.start, len(part))
-    settings = PaintSettings(replace(ApplySettings(), person=PersonChoice("all"), clip=clip))
-    baked = bake_pictures(Footage.open(session.clip.source, settings.apply), [picture], settings)
-    return baked.filter, list(baked.left_out)
 
 
 def _number(request: web.Request, name: str) -> float:

@@ -1,6 +1,7 @@
 """Write a result in worker processes. It is made in the temporary folder, and only the edited file is kept."""
 
 import asyncio
+import pickle
 import shlex
 import shutil
 from collections.abc import Sequence
@@ -12,6 +13,8 @@ from tempcons.app.chosen_face import job_kind, part_arguments
 from tempcons.app.finished import Finished, Results
 from tempcons.app.jobs import POLL_S, WorkerProcess
 from tempcons.app.workspace import Workspace
+from tempcons.compositing.layers.portrait.layer import Portrait
+from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import TempconsError
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
@@ -58,6 +61,12 @@ def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
     times = {name: seconds - offset_s for name, seconds in times.items() if seconds is not None and seconds >= offset_s}
     arguments = [f"edit.{name}={seconds:.3f}s" for name, seconds in times.items()]
     return [*arguments, f"edit.fade={span.fade_s:g}s"] if arguments else []
+
+
+def _as_exported(filter_: Filter) -> Filter:
+    """Return a filter as its file gives it back, but with all of its sprites."""
+    layers = (layer if isinstance(layer, Portrait) else decode_layer(*encode_layer(layer)) for layer in filter_.layers)
+    return replace(filter_, layers=tuple(layers))
 
 
 class Export:
@@ -125,7 +134,11 @@ class Export:
                 break
             path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", filter_pass.filter)
             settings = self._filter_settings(filter_pass, is_first=not commands)
-            file = await self._apply(path, file, settings)
+            # A filter file lacks what a painting has for this clip alone, so the worker gets the layers themselves.
+            await asyncio.to_thread(
+                path.with_suffix(".pickle").write_bytes, pickle.dumps(_as_exported(filter_pass.filter))
+            )
+            file = await self._apply(path.with_suffix(".pickle"), file, settings)
             commands.append(["apply", str(stored / path.name), "PREVIOUS_RESULT" if commands else name, *settings])
         return file, commands
 

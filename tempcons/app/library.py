@@ -3,6 +3,7 @@
 import re
 import secrets
 from functools import lru_cache
+from pathlib import Path
 from typing import NamedTuple
 
 from tempcons.app.tiles import OWN, Tile, list_tiles
@@ -11,6 +12,7 @@ from tempcons.errors import ConfigError
 from tempcons.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import MAX_STRENGTH
+from tempcons.painting.run import Baked
 from tempcons.settings.text.parser import parse_text
 
 OWN_PREFIX = "own:"
@@ -46,11 +48,13 @@ class Library:
 
     Attributes:
         tiles: by name, in the page's order.
+        paintings: by the name of their tile, and the file that they were painted on.
     """
 
     def __init__(self, family: str) -> None:
         self.tiles = {tile.name: tile for tile in list_tiles(family)}
         self._own: dict[str, Filter] = {}
+        self.paintings: dict[tuple[str, Path | None], Baked] = {}
 
     def add(self, filter_: Filter, title: str) -> Tile:
         """Add a filter that was loaded or painted, and return its tile."""
@@ -60,12 +64,16 @@ class Library:
         self.tiles[tile.name], self._own[tile.name] = tile, filter_
         return tile
 
-    def find(self, choice: Choice) -> Filter | None:
+    def find(self, choice: Choice, source: Path | None = None) -> Filter | None:
         """Return the filter for a choice, at strength 1; None if only the generator can make it.
+
+        On the ``source`` that it was made for, a painting has its clothes and uncovered background too.
 
         Raises:
             ConfigError: an unknown colour, or a filter that was loaded before the program was restarted.
         """
+        if painting := self.paintings.get((choice.name, source)):
+            return painting.for_clip
         if choice.name.startswith(OWN_PREFIX):
             if choice.name not in self._own:
                 raise ConfigError("page", "This filter is no longer loaded", "load it again")

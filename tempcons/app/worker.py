@@ -5,6 +5,7 @@ It reports to the server through files next to its log: its progress events, its
 
 import logging
 import os
+import pickle
 import signal
 import sys
 from collections.abc import Callable
@@ -40,13 +41,12 @@ def run(folder: str, *settings: str) -> None:
 
 
 def apply(filter_path: str, source: str, folder: str, *settings: str) -> None:
-    """Apply a filter file to a video or a photo, and write the result into a folder."""
+    """Apply a filter that the server has pickled to a video or a photo, and write the result into a folder."""
     from tempcons.filters.apply import apply_filter
-    from tempcons.filters.file import load_filter
     from tempcons.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    filter_ = load_filter(Path(filter_path))
+    filter_ = pickle.loads(Path(filter_path).read_bytes())
     apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
 
 

@@ -33,7 +33,9 @@ def resized(image: np.ndarray, size: int) -> np.ndarray:
 
 def pixel_grid(size: tuple[int, ...]) -> np.ndarray:
     """Return the coordinates x and y (H, W, 2) float32 of the pixels of an image of size (H, W, ...)."""
-    return np.dstack(np.meshgrid(np.arange(size[1], dtype=np.float32), np.arange(size[0], dtype=np.float32)))
+    grid = np.empty((*size[:2], 2), np.float32)
+    grid[..., 0], grid[..., 1] = np.arange(size[1], dtype=np.float32), np.arange(size[0], dtype=np.float32)[:, None]
+    return grid
 
 
 def gray(image: np.ndarray) -> np.ndarray:

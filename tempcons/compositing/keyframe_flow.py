@@ -32,10 +32,10 @@ def sample(image: np.ndarray, field: np.ndarray, method: int = cv2.INTER_LINEAR)
 
 def follow(field: np.ndarray, flow: np.ndarray) -> np.ndarray:
     """Return ``field(p + flow(p))``. Beyond its border, the field continues with its mean slope."""
-    ends = pixel_grid(flow.shape) + flow
-    beyond = ends - ends.clip(0, np.array(flow.shape[1::-1], np.float32) - 1)
+    grid = pixel_grid(flow.shape)
     slopes = (field[:, -1] - field[:, 0]).mean(0) / field.shape[1], (field[-1] - field[0]).mean(0) / len(field)
-    return sample(field, ends) + cv2.transform(beyond, np.column_stack(slopes))
+    linear, ends = np.column_stack(slopes), grid + flow
+    return sample(field - cv2.transform(grid, linear), ends) + cv2.transform(ends, linear)
 
 
 def structure(image: np.ndarray, sigma: float = 3.0) -> np.ndarray:
@@ -50,7 +50,7 @@ def dense_flow(start: np.ndarray, end: np.ndarray, finest_level: int = 0) -> np.
     """Estimate the flow (H, W, 2) between images (H, W) in [-1, 1] by dense inverse search (Kroeger et al. 2016)."""
     search = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
     search.setFinestScale(finest_level)
-    search.setVariationalRefinementIterations(2)
+    search.setVariationalRefinementIterations(1)
     padding = [(0, max(0, max(48, max(start.shape) // 2) - side)) for side in start.shape]  # its pyramid needs room
     images = (cv2.convertScaleAbs(np.pad(image, padding), alpha=127, beta=128) for image in (start, end))
     return search.calc(*images, None)[: len(start), : start.shape[1]]  # type: ignore[call-overload]

@@ -5,11 +5,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import count, islice
 from pathlib import Path
+from typing import NamedTuple
 
 from filelock import FileLock
 
 from tempcons.compositing.layers.portrait.coverage import Coverage
 from tempcons.compositing.layers.portrait.layer import Portrait
+from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.renderer import Renderer
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import ConfigError, InputError
@@ -58,6 +60,15 @@ class Painted:
     next_frame: Path | None = None  # the frame to edit for them, with the edit so far
 
 
+class BakedKeyframe(NamedTuple):
+    """One person in one picture."""
+
+    frame_id: int
+    keyframe: Keyframe
+    sprites: list[Sprite]
+    worn: list[Sprite]  # for other takes
+
+
 @dataclass(frozen=True)
 class Baked:
     """Painted pictures as a filter; the other fields are those of :class:`Painted`."""
@@ -66,9 +77,10 @@ class Baked:
     frame_ids: tuple[int, ...]
     left_out: tuple[str, ...]
     person: PersonChoice  # selects the people who were painted
-    for_clip: Filter  # with all of the edit; it fits this clip alone, and can't be stored
+    for_clip: Filter  # with all of the edit; it fits this clip alone
     clip_only: tuple[str, ...]
     coverage: Coverage  # fills as ``for_clip`` is rendered
+    keyframes: list[BakedKeyframe]
 
 
 def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Painted:
@@ -109,8 +121,14 @@ def _listed(items: Sequence[str]) -> str:
     return "; ".join(items[:MAX_LISTED]) + f"; and {len(items) - MAX_LISTED} more" * (len(items) > MAX_LISTED)
 
 
-def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettings) -> Baked:
-    """Bake painted pictures into a filter, without writing anything. Raises as :func:`paint` does."""
+def bake_pictures(
+    footage: Footage, paths: Sequence[Path], settings: PaintSettings, earlier: Baked | None = None
+) -> Baked:
+    """Bake painted pictures into a filter, without writing anything. Raises as :func:`paint` does.
+
+    Args:
+        earlier: its keyframes of other frames are kept.
+    """
     profile = source_profile(footage.clip.source)
     pictures, matches = _match_pictures(footage, [Picture.read(path, profile) for path in paths], settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
@@ -118,30 +136,30 @@ def bake_pictures(footage: Footage, paths: Sequence[Path], settings: PaintSettin
     followed = enumerate(track(islice(follower(footage.frames()), last + 1), "following the face", last + 1))
     tracked = {position: frame_heads for position, (_, frame_heads) in followed if position in positions}
     heads = {position: [head for head, _ in frame_heads] for position, frame_heads in tracked.items()}
-    keyframes, left_out, clip_only, sprites, worn = [], [], [], [], []
-    for picture, match in zip(pictures, matches, strict=True):
+    frame_ids, left_out, clip_only = tuple(footage.clip.frame_ids[positions].tolist()), [], []
+    keyframes = [baked for baked in earlier.keyframes if baked.frame_id not in frame_ids] if earlier else []
+    for picture, match, frame_id in zip(pictures, matches, frame_ids, strict=True):
         picture_keyframes, locations = _make_keyframes(footage, picture, match, heads[match.position])
-        keyframes += picture_keyframes
         left_out += [f"{picture.path.name}: {location}" for location in locations]
         for keyframe in picture_keyframes:
             frames = footage.clip.frames
             own, portable, lacking = bake_sprites(keyframe, map(frames.take, evenly_spaced(len(frames), PLATE_FRAMES)))
-            sprites += own
-            worn += portable
+            keyframes.append(BakedKeyframe(frame_id, keyframe, own, portable))
             clip_only += [f"{picture.path.name}: {location}" for location in lacking]
             keyframe.release()
     if clip_only:
         log.info("paint: the filter lacks what belongs to this clip alone: %s", _listed(clip_only))
     licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
     # Encode and decode the paint, so that the saved file reproduces it exactly.
-    on_face, portrait = decode_layer(*encode_layer(bake_paint(keyframes))), Portrait(tuple(sprites))
+    on_face = decode_layer(*encode_layer(bake_paint([baked.keyframe for baked in keyframes])))
+    worn = tuple(sprite for baked in keyframes for sprite in baked.worn)
+    portrait = Portrait(tuple(sprite for baked in keyframes for sprite in baked.sprites), worn)
     filter_, for_clip = (
         Filter(NAME, (layer, on_face) if layer.sprites else (on_face,), licences, commercial_use=True)
-        for layer in (Portrait(tuple(worn)), portrait)
+        for layer in (Portrait(worn, worn), portrait)
     )
     person = _painted_person(follower, [number for frame_heads in tracked.values() for _, number in frame_heads])
-    frame_ids = tuple(footage.clip.frame_ids[positions].tolist())
-    return Baked(filter_, frame_ids, tuple(left_out), person, for_clip, tuple(clip_only), portrait.coverage)
+    return Baked(filter_, frame_ids, tuple(left_out), person, for_clip, tuple(clip_only), portrait.coverage, keyframes)
 
 
 def _painted_person(follower: Tracker, tracks: list[int]) -> PersonChoice:

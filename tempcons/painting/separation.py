@@ -113,6 +113,19 @@ class Separation:
         return self._closed(self.changed) & ~attached | connected_to(outside, distance > REACH)
 
     @cached_property
+    def old_person(self) -> np.ndarray:
+        """The first of ``people``, with the things that the picture takes away and the segmenter doesn't know."""
+        outside = self.people[1] < 0.4
+        surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > 0.4), EDGE))
+        things = outside & (self.people[0] < 0.5) & self.changed & ~self.background
+        count, labels = cv2.connectedComponents(things.view(np.uint8))
+        old, new = (
+            np.bincount(labels[things], gray(cv2.absdiff(image, surroundings))[things] + STRONG, count)
+            for image in (self.frame, self.picture)
+        )
+        return np.maximum(self.people[0], (old > 2 * new)[labels])
+
+    @cached_property
     def covered(self) -> np.ndarray:
         """For each of ``mesh.OPENINGS``, whether the edit lies in front of it, as dark glasses or a veil do."""
         flags = []
@@ -164,7 +177,7 @@ class Separation:
         The segmenter gives the rough outline. Where the frame shows background, the change tells more, also of things
         that the segmenter doesn't know. In the remaining band, a pixel is a mix of the nearest colours on either side.
         """
-        (old, new), picture = self.people, self.picture
+        old, new, picture = self.old_person, self.people[1], self.picture
         was_empty = ~self.grown(old > 0.3, EDGE)
         empty = was_empty & (~self._closed(self.changed) | self.background) & ~self.grown(new > 0.5, EDGE / 2)
         unlike_empty = channel_max(np.abs(picture - _filled(picture, empty)))

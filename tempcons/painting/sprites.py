@@ -10,7 +10,7 @@ from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_
 from tempcons.compositing.layers.paint import estimate_white
 from tempcons.compositing.layers.portrait.placement import GRID_EYES_PX
 from tempcons.compositing.layers.portrait.plate import MISMATCH_RAMP, Plate
-from tempcons.compositing.layers.portrait.sprite import Scene, Sprite, upright
+from tempcons.compositing.layers.portrait.sprite import SHARP_POINTS, Scene, Sprite, upright
 from tempcons.compositing.viewport import Viewport, estimate_softness
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
@@ -22,7 +22,7 @@ from tempcons.video.buffer import RgbBuffer
 # Heights below the centre of the skull.
 EARS, CHIN, SHOULDERS = 1.2, 2.1, 2.9
 REMOVAL_REACH = 0.5  # how far the unedited person may stick out from under a sprite
-GRID_PX = 150  # the flow of a large sprite is computed on about this many samples squared
+GRID_PX = 115  # the flow of a large sprite is computed on about this many samples squared
 WINDOW = 0.05  # in which the picture's detail is compared with the frame's
 
 
@@ -45,7 +45,7 @@ def bake_sprites(
         else False
         for region in parts.regions
     ]
-    was_person, opacity = parts.people[0] > 0.4, _opacity(parts)
+    was_person, opacity = parts.old_person > 0.4, _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
     plate = _clean_plate(parts, other_frames if uncovered.any() else ())
     sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
@@ -96,7 +96,7 @@ def _opacity(parts: Separation) -> np.ndarray:
     thin = blur(ramp(parts.change, (WEAK, 2 * STRONG)), 0.7)
     changed = np.maximum(blur(wide.astype(np.float32), sigma / 2), thin)
     shows *= 1 - ramp(blur(parts.change, sigma), (3 * STRONG, 5 * STRONG))
-    inside = ramp(distance_to((parts.people[0] < 0.5) | (parts.matte[0] < 0.5)) / parts.scale, (GAP, 3 * GAP))
+    inside = ramp(distance_to((parts.old_person < 0.5) | (parts.matte[0] < 0.5)) / parts.scale, (GAP, 3 * GAP))
     return changed * (1 - shows * np.maximum(inside, blur(parts.face.astype(np.float32), sigma)))
 
 
@@ -115,7 +115,7 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Spr
     film, corner = _rounded_off(film, parts.scale)
     light, softness = (
         keyframe.head.light,
-        estimate_softness(keyframe.frame, keyframe.head.points) / keyframe.head.pose.scale,
+        estimate_softness(keyframe.frame, keyframe.head.points[SHARP_POINTS]) / keyframe.head.pose.scale,
     )
     corner += [box.left, box.top]
     return Sprite(film, corner, parts.points, parts.covered, light, estimate_white(keyframe.frame), softness)
@@ -137,7 +137,7 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
 
 def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> np.ndarray:
     """Return where (H, W) the person of any frame gives way to the background: along the outline that is redrawn."""
-    was_person, is_person = parts.people[0] > 0.4, parts.matte[0] > 0.5
+    was_person, is_person = parts.old_person > 0.4, parts.matte[0] > 0.5
     kept = was_person & is_person & ~replaced
     kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
     outline = was_person & ~parts.grown(was_person, -EDGE)
@@ -150,7 +150,7 @@ def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> 
 
 def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate:
     """Take the background from the frame, then from the picture, then from other frames; fill in the rest."""
-    in_frame = ~parts.grown(parts.people[0] > 0.2, EDGE)
+    in_frame = ~parts.grown(parts.old_person > 0.2, EDGE)
     in_picture = ~parts.grown(parts.matte[0] > 0.1, EDGE / 2) & ~parts.grown(parts.background, 2 * REMOVAL_REACH)
     plate = Plate.of(parts.frame.astype(np.uint8), in_frame)
     prefers_picture = in_picture * (1 - ramp(distance_to(~in_frame) / parts.scale, (0, 2 * GAP)))

@@ -228,6 +228,27 @@ def test_a_painted_frame_becomes_a_filter(app, tmp_path):
     assert ((painted - plain)[..., 2] > 40).sum() > 60
 
 
+def test_keyframes_beyond_the_face_are_marked_and_extended(app, tmp_path):
+    def is_green(image):
+        return (image[..., 1].astype(int) - image[..., 0] > 100).sum() > 400
+
+    app.slide("#time", 10)
+    path = app.download("#get-canvas", tmp_path)
+    cv2.imwrite(str(path), cv2.circle(cv2.imread(str(path)), (190, 335), 16, (20, 220, 20), cv2.FILLED))  # on the shirt
+    app.drop(path)
+    first = app.page.get_by_role("button", name="Keyframe at 0:00.").first
+    first.wait_for()
+    app.slide("#time", 40)
+    assert is_green(app.picture("own:", 40))
+    path = app.download("#get-canvas", tmp_path)
+    assert is_green(cv2.imread(str(path))), "the next frame has the edit so far"
+    app.drop(path)
+    app.page.locator("#marks .keyframe").nth(1).wait_for()
+    assert len(app.chosen) == 1
+    first.click()
+    assert is_green(app.picture("own:", 10))
+
+
 def test_edits_are_saved_as_a_filter_and_loaded_again(app, tmp_path):
     app.toggle("round_glasses", "goatee")
     app.slide("[aria-label='Goatee'][type=range]", 0.5)

@@ -14,7 +14,7 @@ export async function request(path, options) {
 
 export const get = async (path) => (await request(path)).json();
 export const post = async (path, body) => (await request(path, { method: "POST", body })).json();
-export const upload = (path, file) => post(`${path}?${new URLSearchParams({ name: file.name })}`, file);
+export const upload = (path, file, query = {}) => post(`${path}?${new URLSearchParams({ name: file.name, ...query })}`, file);
 export const openSocket = (path) => new WebSocket(`ws://${location.host}${path}`);
 
 // Save a response under the name that the server gives it. Unlike a link, this throws if the request fails.

@@ -56,7 +56,7 @@ export function turnOn(tile, where) {
   const tileOf = ({ name }) => store.tiles.get(name);
   let dropped = null;
   updateChoices((before) => {
-    const list = before.filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
+    const list = before.filter((choice) => ![tile.name, tile.replaces].includes(choice.name) && !conflict(tileOf(choice), tile));
     list.push({ name: tile.name, strength: Math.min(1, tile.high) });
     const reshaping = list.filter((choice) => tileOf(choice).reshapes);
     if (reshaping.length > MAX_RESHAPING) dropped = reshaping[0];

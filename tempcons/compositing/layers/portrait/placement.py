@@ -17,7 +17,7 @@ HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 2.0), (0, 0.6))
 TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
 LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
 HEAD_RADIUS = 2.2  # eye distances
-VOTE_RADII = 3, 7, 12, 20
+VOTE_RADII = 3, 7, 14
 NOVELTY_RAMP = 8.0, 20.0  # intensity by which an occluder differs from all colours that the keyframe has nearby
 
 
@@ -29,6 +29,7 @@ class Observation(NamedTuple):
     image: np.ndarray  # (h, w, 3) float32
     person: np.ndarray  # (h, w) the segmenter's probability
     in_front: np.ndarray  # (h, w) hands and objects, by the head's masks
+    softness: float  # px
 
 
 class Placement(NamedTuple):
@@ -40,7 +41,8 @@ class Placement(NamedTuple):
     person: np.ndarray  # where the unedited person may be
     removed: np.ndarray  # where they give way to the background
     coverage: float  # the fraction of the edited part that the keyframe shows
-    repair: tuple[np.ndarray, np.ndarray] | None = None  # from :func:`rematched`
+    voted: np.ndarray | None  # the film from :func:`rematched`
+    repaired: np.ndarray  # and its weight
 
 
 def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
@@ -75,15 +77,15 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
         cv2.erode(support, np.ones((5, 5))) * visible * (1 - occluded) * (1 - sprite.turn(seen.head.pose)),
         exposure,
     )
-    repair = None
+    voted, repaired = None, np.zeros_like(person)
     if sprite.on_body:
-        film, weight = rematched(
+        voted, repaired = rematched(
             sample(sprite.film, field - sprite.corner.astype(np.float32)), seen.image, source * light
         )
         occluded = np.maximum(occluded, 1 - float(ramp(np.array(coverage), LOST_RAMP)))
-        repair = film, weight * (1 - removed) * person * seen.person
+        repaired *= (1 - removed) * person * seen.person
     person = blur(grown((person > 0.3) | (seen.person > 0.6), 4).astype(np.float32), 1)
-    return Placement(field, light, occluded, person, removed * person, coverage, repair)
+    return Placement(field, light, occluded, person, removed * person, coverage, voted, repaired)
 
 
 def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure: np.ndarray) -> np.ndarray:

@@ -23,6 +23,7 @@ SKULL, NECK = np.array([0, -0.4, 1.15]), np.array([0, 1.5, 1.4])
 SKULL_RADIUS = 1.55  # with hair
 TORSO = np.array([(x, y) for x in (-5, -2.5, -1, 1, 2.5, 5) for y in (1.4, 3, 7)])  # relative to the neck
 TURN_RAMP = 0.2, 0.7  # about the angle in radians between two poses
+SHARP_POINTS = [*mesh.EYE_CORNERS, 9, 2]  # span eyes and nose, where a frame's softness is measured
 CONTROL_POINTS = 60  # on the face
 FEATURE_REACH = 0.15, 0.5  # over this distance from lips and eyelids, the mesh gives way to a smooth field
 

@@ -1,0 +1,54 @@
+"""Edited frames on the page: hand one out, bake it when it comes back, and mark it on the timeline."""
+
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from tempcons.app.opening import clamp_part
+from tempcons.app.session import Session
+from tempcons.compositing.renderer import Renderer
+from tempcons.faces.head import TrackedHead
+from tempcons.faces.tracking.selection import PersonChoice
+from tempcons.faces.tracking.tracker import LAG
+from tempcons.filters.settings import ApplySettings
+from tempcons.painting.canvas import encode_frame, frame_id_in
+from tempcons.painting.footage import Footage
+from tempcons.painting.run import Baked, bake_pictures
+from tempcons.painting.settings import PaintSettings
+from tempcons.video.buffer import RgbBuffer
+from tempcons.video.clip import ClipConfig
+
+
+def painted_canvas(session: Session, frame_id: int, painting: Baked | None) -> bytes:
+    """Return a frame at full size as a PNG, with a painting on the face that is nearest to the painted one."""
+    frame = RgbBuffer(session.clip.frames.take(frame_id))
+    if painting is not None:
+        footage, painted = _footage(session, frame_id), painting.keyframes[-1].keyframe.head
+        heads = list(footage.heads())[footage.position_of(frame_id)]
+        heads.sort(key=lambda head: float(np.linalg.norm(head.points - painted.points)))
+        Renderer(painting.for_clip.layers).render(frame_id, frame, [TrackedHead(head, 0) for head in heads[:1]])
+    return encode_frame(session.clip, frame_id, frame.pixels)
+
+
+def bake_keyframe(session: Session, picture: Path, earlier: Baked | None) -> Baked:
+    """Bake an edited frame. If its name says which frame it is, only the frames around that one are read."""
+    footage = _footage(session, frame_id_in(picture))
+    return bake_pictures(footage, [picture], PaintSettings(footage.settings), earlier)
+
+
+def timeline_marks(painting: Baked) -> dict[str, Any]:
+    """Return the ids of the keyframes, and the poorly covered stretches among the frames that were shown so far."""
+    by_frame, poor = painting.coverage.by_frame, []
+    for first, last in painting.coverage.poor_spans():
+        worst = min(range(first, last + 1), key=lambda frame_id: by_frame.get(frame_id, 1))
+        poor.append({"first": first, "last": last, "worst": worst})
+    keyframes = sorted({baked.frame_id for baked in painting.keyframes})
+    return {"keyframes": keyframes, "poor": poor, "beyond_face": any(baked.sprites for baked in painting.keyframes)}
+
+
+def _footage(session: Session, around: int | None) -> Footage:
+    total = len(session.frames)
+    part = session.part if around is None else clamp_part(around - LAG, around + LAG, total)
+    clip = ClipConfig("any") if total == 1 else ClipConfig("any", part.start, len(part))
+    return Footage.open(session.clip.source, ApplySettings(person=PersonChoice("all"), clip=clip))
