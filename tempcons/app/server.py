@@ -101,7 +101,9 @@ class Server:
 
     async def edits(self, request: web.Request) -> web.Response:
         """List the generator's edits."""
-        return web.json_response([asdict(slider) for slider in sliders(self.options.family)])
+        return web.json_response(
+            [asdict(slider) | {"is_look": slider.is_style} for slider in sliders(self.options.family)]
+        )
 
     async def tiles(self, request: web.Request) -> web.Response:
         """List the tiles, and name the edits that are baked from one frame, and the folder of the results."""

@@ -39,7 +39,7 @@ class Slider:
     minus_title: str
     low: float
     high: float
-    is_style: bool  # whether it is a style
+    is_style: bool  # the route also has it as "is_look", its released name
 
 
 def sliders(family: str) -> list[Slider]:

@@ -59,7 +59,8 @@ def _strokes(size: tuple[int, ...], offsets: np.ndarray, unit: float) -> np.ndar
     axes = [[_cells(side, count, odd) for odd in (0, 1)] for side, count in zip(size, offsets.shape, strict=False)]
     for number, ((rows, down), (columns, across)) in enumerate(product(*axes)):
         shifts = ((number * TILE / 4 - offsets / unit) % TILE).astype(np.float32).take(rows, 0).take(columns, 1)
-        x, y = cv2.split((grid / np.float32(unit) + shifts) % TILE)  # OpenCV wraps only near the border
+        points = grid / np.float32(unit) + shifts
+        x, y = cv2.split(points - TILE * np.floor(points / TILE))  # % is slow, and OpenCV wraps only near the border
         total += np.outer(down, across)[..., None] * cv2.remap(_tile(), x, y, cv2.INTER_CUBIC, None, cv2.BORDER_WRAP)
     return 0.6 * np.tanh(total)
 
