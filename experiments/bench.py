@@ -79,10 +79,11 @@ def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
         raise ConfigError("bench", "--apply needs a clip and the program ffmpeg", "give --clip or clip.path=VIDEO")
     others = [setting for setting in settings if not setting.startswith("clip.path=")]
     encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
+    command = ["paint", clips[0], name] if Path(name).suffix == ".png" else ["apply", name, clips[0]]
     applied, transcoded = [], []
     for _ in range(runs):
         with TemporaryDirectory() as folder:
-            apply = [sys.executable, str(ROOT / "train.py"), "apply", name, clips[0], *others, f"output.root={folder}"]
+            apply = [sys.executable, str(ROOT / "train.py"), *command, *others, f"output.root={folder}"]
             applied.append(pd.Series(timed_process(apply)))
             transcode = ["ffmpeg", "-nostdin", "-v", "error", "-i", clips[0], *encoder, f"{folder}/plain.mp4"]
             transcoded.append(pd.Series(timed_process(transcode)))
@@ -115,7 +116,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     """Print the table."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--against", metavar="COMMIT", help="time this commit too")
-    parser.add_argument("--apply", metavar="FILTER", help="time this filter and a transcode in place of a run")
+    parser.add_argument("--apply", metavar="FILTER", help="time this filter or keyframe (.png) and a transcode")
     parser.add_argument("--runs", type=int, default=3, help="repetitions; default 3")
     parser.add_argument("--clip", type=Path, help="make the clip from this video, looped forwards and backwards")
     parser.add_argument("--frames", type=int, default=300, help="length of that clip; default 300")

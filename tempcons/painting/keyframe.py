@@ -68,7 +68,10 @@ class Keyframe:
         frame, picture, inside = self._register(view, to_frame)
         if self.picture.is_layer:
             return Patch(view, frame, picture, PaintFilm.of_layer(self.picture.on_grid(to_frame, view)[0]))
-        return Patch(view, frame, picture, extract(picture, frame, scale / view.step, inside))
+        film = extract(picture, frame, scale / view.step, inside)
+        lips, shadow = np.dsplit(view.from_view(self.separation.own_lips, self._whole), 2)
+        film = PaintFilm((1 - lips) * film.transmission + lips - shadow, (1 - lips) * film.colour)
+        return Patch(view, frame, picture, film)
 
     @cached_property
     def separation(self) -> Separation:

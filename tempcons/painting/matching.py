@@ -137,6 +137,11 @@ class _Template:
         if self.corners is not None and len(self.corners) >= MIN_CORNERS:
             start = cv2.transform(self.corners, matrix[:2])
             options = {"winSize": (15, 15), "maxLevel": 3, "flags": cv2.OPTFLOW_USE_INITIAL_FLOW}
+            options["criteria"] = (
+                cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS,
+                8,
+                0.02,
+            )  # on paint it never converges
             ends = cv2.calcOpticalFlowPyrLK(self.detail, detail, self.corners, start, **options)[0]  # type: ignore[call-overload]
             fitted = cv2.estimateAffine2D(self.corners, ends, ransacReprojThreshold=INLIER_PX, maxIters=300)[0]
             if fitted is not None and np.abs(fitted[:, :2] - np.eye(2)).max() < MAX_STRETCH:

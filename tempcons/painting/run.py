@@ -31,6 +31,7 @@ from tempcons.painting.picture import Picture
 from tempcons.painting.settings import FOLDER, PaintSettings
 from tempcons.painting.sprites import bake_sprites
 from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.images import source_profile
 from tempcons.video.output import Targets
@@ -97,7 +98,8 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
             "paint", f"frame lists {len(settings.frames)} frames for {len(paths)} pictures", "give one for each"
         )
     footage = Footage.open(source, settings.apply)
-    baked = bake_pictures(footage, paths, settings)
+    with opencv_in_one_thread():  # the flow would otherwise depend on the number of cores
+        baked = bake_pictures(footage, paths, settings)
     files = _write_results(baked, replace(footage, settings=replace(footage.settings, person=baked.person)))
     spans = tuple(baked.coverage.poor_spans())
     results = files["full"], files["filter"], files.get("layer")

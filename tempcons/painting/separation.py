@@ -20,7 +20,7 @@ GAP = 0.1  # radius of the gaps in an edit that count as a part of it
 MIN_WIDTH = 0.05  # smaller specks are noise
 REACH = 2.5  # how far from the person an added thing may extend
 EDGE = 0.07  # uncertainty of the segmenter's outline
-LIP_HUE, LIP_BRIGHTNESS = 0.08, 0.25  # changes of their log colour from which lips count as edited
+LIP_HUE, LIP_BRIGHTNESS = 0.1, 0.3  # changes of their log colour from which lips count as edited
 MIN_PART = 0.02  # a speck of this area, relative to the main edit, is a slip of the image model
 MAX_OVERHANG = 0.04  # fraction of a mark that may lie off the skin, for the mark to go on the mesh
 
@@ -155,20 +155,27 @@ class Separation:
         return [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
 
     def feathered(self, regions: list[np.ndarray]) -> np.ndarray:
-        """Return the union of some regions, with a soft edge and without ``own_lips``: (H, W) in [0, 1]."""
+        """Return the union of some regions, with a soft edge: (H, W) in [0, 1]."""
         union = np.any([np.zeros_like(self.skin), *regions], axis=0)
-        return (1 - ramp(distance_to(union) / self.scale, (0, GAP))) * (1 - self.own_lips).clip(0)
+        return 1 - ramp(distance_to(union) / self.scale, (0, GAP))
 
     @cached_property
     def own_lips(self) -> np.ndarray:
-        """The weight (H, W) of lips that are redrawn in about their colour. Each frame's own speak better."""
-        lips = np.zeros(self.skin.shape, np.float32)
-        for half in (np.arange(11), np.arange(-10, 1)) if self.is_redrawn and not self.covered[0] else ():
-            lip = fill_polygon(self.points[[*mesh.OUTER_LIPS[half], *mesh.INNER_LIPS[half[::-1]]]], lips.shape)
-            new, old = (np.tensordot(lip, image, 2) / (lip.sum() + 1) + STRONG for image in (self.picture, self.frame))
-            if np.ptp(ratio := np.log(new / old)) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS:
-                lips = np.maximum(lips, lip)
-        return blur(lips, 0.02 * self.scale)
+        """The weight of lips that are only redrawn, and the edit's shadow on them, as (H, W, 2).
+
+        Each frame's own lips speak better than the picture's, so the shadow is all that they take from it.
+        """
+        size = self.skin.shape
+        lower = fill_polygon(
+            self.points[[*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]], size
+        )  # nothing hangs over it
+        new, old = (np.tensordot(lower, image, 2) / (lower.sum() + 1) + STRONG for image in (self.picture, self.frame))
+        is_same = np.ptp(ratio := np.log(new / old)) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS
+        if not (self.is_redrawn and is_same) or self.covered[0]:
+            return np.zeros((*size, 2), np.float32)
+        weight = ramp(blur(fill_polygon(self.points[mesh.OUTER_LIPS], size), 0.04 * self.scale), (0.1, 0.8))
+        new, old = (blur(gray(image), 0.06 * self.scale) + 1 for image in (self.picture, self.frame))
+        return np.dstack([weight, weight * (1 - new / old).clip(0)])
 
     @cached_property
     def matte(self) -> tuple[np.ndarray, np.ndarray]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import cache
 
 import cv2
 import numpy as np
@@ -47,7 +48,7 @@ def bake_sprites(
     ]
     was_person, opacity = parts.old_person > 0.4, _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
-    plate = _clean_plate(parts, other_frames if uncovered.any() else ())
+    plate = cache(lambda: _clean_plate(parts, other_frames if parts.grown(uncovered, -EDGE).any() else ()))
     sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
     for is_body in set(on_body):
         weight = parts.feathered(
@@ -62,7 +63,7 @@ def bake_sprites(
             1, parts.scale / GRID_EYES_PX, np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale))) / GRID_PX
         )
         source = cv2.convertScaleAbs(blur(parts.frame, 0.27 * step))
-        scene = Scene(source, (255 * masks).astype(np.uint8), plate if removed.any() else None, step)
+        scene = Scene(source, (255 * masks).astype(np.uint8), plate() if removed.any() else None, step)
         sprites.append(replace(sprite, on_body=bool(is_body), scene=scene))
     worn = np.zeros_like(opacity)
     for region, is_body in zip(parts.regions, on_body, strict=True):
@@ -111,6 +112,8 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Spr
     )
     person = alpha * picture + (1 - alpha) * (picture - behind) * ramp(alpha, (0, 0.15))
     film = np.dstack([opacity * person + (1 - opacity) * alpha * (picture - frame), opacity * alpha])
+    lips = parts.own_lips[box.slices]
+    film = film * (1 - lips[..., :1]) + lips[..., 1:] * [0, 0, 0, 1]
     film = (film * weight[box.slices][..., None]).astype(np.float32)
     film, corner = _rounded_off(film, parts.scale)
     light, softness = (
@@ -131,7 +134,8 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
     inside = np.zeros(padded.shape[:2], bool)
     inside[margin:, margin:-margin] = True
     padded *= ramp(0.5 * distance_to(padded[..., 3] < 0.5) - distance_to(inside), (-2, 0))[..., None]
-    box = Viewport.around(np.argwhere(padded.any(2) | (not padded.any()))[:, ::-1], padded.shape, 3)
+    inside[-margin:] = False  # the film keeps its extent, which includes what the edit takes away
+    box = Viewport.around(np.argwhere(padded.any(2) | inside)[:, ::-1], padded.shape, 3)
     return padded[box.slices].copy(), np.array([box.left, box.top], np.float64) - margin
 
 

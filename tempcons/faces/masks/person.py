@@ -8,6 +8,7 @@ import numpy as np
 from tempcons.weights.lite import load_lite
 
 WEIGHTS, WIDTH, HEIGHT = "person-segmenter", 256, 144
+MAX_EYES_PX = 80  # the network sees far less, so a larger image is reduced first
 
 
 def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: bool = False) -> np.ndarray:
@@ -19,6 +20,9 @@ def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: 
             than the single view of head and chest, beyond which the result is 0.5.
     """
     size = image.shape[1::-1]
+    if scale > MAX_EYES_PX:
+        half = cv2.resize(image, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
+        return cv2.resize(segment_person(half, eyes / 2, scale / 2, thorough), size)
     views = [
         (eyes + np.array([0, scale * (span - 7) / 3]), span * scale) for span in ((7, 9, 12) if thorough else (10,))
     ]

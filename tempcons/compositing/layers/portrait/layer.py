@@ -69,7 +69,9 @@ class Portrait(Layer):
                     parts.append((seen, _choose(sprites, seen)))
         coverages = [render_part(chosen, seen, frame, amount * min(self.strength, 1)) for seen, chosen in parts]
         if coverages and self.sprites[0].scene:
-            self.coverage.add(head, min(coverages))
+            # A speck beside the main edit needs no keyframes of its own.
+            areas = np.array([chosen[0][0].film.size for _, chosen in parts])
+            self.coverage.add(head, float(np.min(np.compress(areas > 0.1 * areas.max(), coverages))))
 
     def to_arrays(self) -> Arrays:
         """Return the sprites for other takes."""

@@ -7,8 +7,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, fill_holes, pixel_grid, ramp
-from tempcons.compositing.keyframe_flow import sample
+from tempcons.compositing.image_ops import blur, channel_max, fill_holes, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.video.buffer import FrameBuffer, full_window
 
@@ -60,7 +59,8 @@ class Plate:
             image, is_background: the frame (h, w, 3) and a weight (h, w), float32 on the viewport's grid.
         """
         matrix = self.locate(frame) @ [[1, 0, view.left], [0, 1, view.top], [0, 0, 1]]
-        plate = sample(self.pixels, cv2.transform(pixel_grid(view.size), matrix))
+        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
+        plate = cv2.warpAffine(self.pixels, matrix, view.size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
         small = view.downsample(plate).astype(np.float32)
         mismatch = (channel_max(cv2.absdiff(image, small)) * is_background).sum() / (is_background.sum() + 1)
         trust = 1 - float(ramp(mismatch, MISMATCH_RAMP))

@@ -75,12 +75,14 @@ def _without_person(
     """Put the background in place of the person where weighted sprites redraw the outline; (H, W, 3) uint8."""
     background, total, removed = pixels, 0.0, np.zeros_like(seen.person)
     for sprite, weight, placement in placed:
-        if sprite.scene and sprite.scene.plate:
+        if sprite.scene and sprite.scene.plate and placement.removed.any():
             plate = sprite.scene.plate.behind(frame, seen.view, seen.image, 1 - ramp(placement.person, (0, 0.5)))
             total, removed = total + weight, removed + weight * placement.removed
             background = cv2.addWeighted(plate, weight / total, background, 1 - weight / total, 0)
+    if not removed.any():
+        return pixels
     removed = seen.view.upsample(removed * (1 - silhouette(seen.view.local(seen.head.points), seen.view.grid)))
-    return cv2.blendLinear(background, pixels, removed, 1 - removed) if total else pixels
+    return cv2.blendLinear(background, pixels, removed, 1 - removed)
 
 
 def _posed(sprite: Sprite, seen: Observation) -> Placement:
