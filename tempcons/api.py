@@ -143,7 +143,7 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
 
 @preserve_environment()
 def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settings: str) -> Painted:
-    """Propagate paint from a frame's face to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
+    """Propagate the edit of a frame to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
 
     Args:
         pictures: painted frames, or transparent layers with only the paint.

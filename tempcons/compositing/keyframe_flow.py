@@ -86,16 +86,18 @@ def spread(values: np.ndarray, weights: np.ndarray, stiffness: float) -> np.ndar
     return smooth
 
 
-def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | float]) -> np.ndarray:
+def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | float], morph: bool = True) -> np.ndarray:
     """Average the films that several keyframes give for one frame, with positive weights: numbers, or maps (H, W).
 
-    Keyframes never agree exactly. Each film is first warped to the weighted mean of their shapes, as in a morph, so
-    that an edge moves from one place to the other rather than showing twice.
+    Keyframes that were edited separately never agree. With ``morph``, each film is first warped to the weighted mean
+    of their shapes, so that an edge moves from one place to the other rather than showing twice.
     """
     if len(films) == 1:
         return films[0]
     size, total = films[0].shape[1::-1], sum(weights)
     fractions = [np.asarray(weight / total, np.float32) for weight in weights]
+    if not morph:
+        return np.sum([part[..., None] * film for part, film in zip(fractions, films, strict=True)], axis=0)
     small = [max(2, side * min(MORPH_PX, max(size)) // max(size)) for side in size]
     shapes = [cv2.resize(film, small, interpolation=cv2.INTER_AREA) for film in films]
     shapes = [(gray(film[..., :3]) / 255 + film[..., 3] - 0.9).clip(-1, 1) for film in shapes]

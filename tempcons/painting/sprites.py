@@ -133,7 +133,8 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
     padded = cv2.copyMakeBorder(film, *[margin] * 4, cv2.BORDER_REPLICATE)
     inside = np.zeros(padded.shape[:2], bool)
     inside[margin:, margin:-margin] = True
-    padded *= ramp(0.5 * distance_to(padded[..., 3] < 0.5) - distance_to(inside), (-2, 0))[..., None]
+    reach = 0.3 * blur(distance_to(padded[..., 3] < 0.5), 2 * GAP * scale)
+    padded *= ramp(reach - distance_to(inside), (-2, 0))[..., None]
     inside[-margin:] = False  # the film keeps its extent, which includes what the edit takes away
     box = Viewport.around(np.argwhere(padded.any(2) | inside)[:, ::-1], padded.shape, 3)
     return padded[box.slices].copy(), np.array([box.left, box.top], np.float64) - margin

@@ -82,10 +82,10 @@ def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Pat
     for current in range(first + 1, last):
         source, warped, weights = structure(load_crop(frames, current, GRID)), [], []
         for index, other in ((first, last), (last, first)):
-            flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index], 1))
+            flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index]))
             warped.append(sample(films[index], grid + flow * (size / GRID), cv2.INTER_CUBIC))
             weights.append(abs(other - current) * (visible + MIN_VISIBILITY))
-        film = blend_films(warped, weights)
+        film = blend_films(warped, weights, morph=False)  # the phases have made them agree
         patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
         patch.keep[window], patch.add[window] = 1 - film[..., 3], film[..., :3]
         yield patch
