@@ -177,7 +177,7 @@ def test_a_run_without_the_cache_gives_the_same_metrics(base, tmp_path):
     [
         ("logger.project=another", None),
         ("clip.num_frames=5", "clip"),
-        ("align.smoothing_s=0.5", "align"),
+        ("align.steady_s=0.1", "align"),
         ("inversion.noise.lr=0.1", "invert"),
         ("seed=1", "codes"),
         ("trainer.precision=bf16-mixed", "codes"),

@@ -57,11 +57,11 @@ def test_each_of_two_people_gets_their_own_edit(browser, frames, tmp_path):
     assert browser.page.locator("#faces rect").count() == 2
     assert browser.evaluate("document.querySelector('#go').disabled && document.querySelector('#tiles').disabled")
     browser.click("#faces rect:last-child")
-    browser.page.get_by_role("button", name="ChosenFace 2", pressed=True).wait_for()
+    browser.page.get_by_role("button", name="Person 2", pressed=True).wait_for()
     assert browser.page.locator("#faces").is_hidden()
     browser.toggle("sunglasses")
-    browser.page.get_by_role("button", name="ChosenFace 1").press("Enter")
-    browser.page.get_by_role("button", name="ChosenFace 1", pressed=True).wait_for()
+    browser.page.get_by_role("button", name="Person 1").press("Enter")
+    browser.page.get_by_role("button", name="Person 1", pressed=True).wait_for()
     assert browser.chosen == []
     browser.toggle("lipstick")
     browser.click("#go")
@@ -83,7 +83,7 @@ def test_a_tile_lands_on_the_person_who_was_clicked_just_before(browser, frames,
     half = frames[:2, :, 160:480]
     browser.open_file(encode(tmp_path / "two.mp4", np.concatenate([half, half[:, :, ::-1]], axis=2)))
     plain = browser.picture()
-    selectors = ["[title='ChosenFace 1']", "[data-edit=goatee]", "[title='ChosenFace 2']", "[data-edit=sunglasses]"]
+    selectors = ["[title='Person 1']", "[data-edit=goatee]", "[title='Person 2']", "[data-edit=sunglasses]"]
     browser.evaluate(f"{selectors}.forEach((selector) => document.querySelector(selector).click())")
     assert browser.edits == [["goatee"], ["sunglasses"]]
     assert changed(plain[:, 320:], browser.picture("sunglasses")[:, 320:]) > 1000

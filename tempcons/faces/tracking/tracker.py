@@ -146,7 +146,7 @@ class Tracker:
         if self._tracks or not is_thorough:
             candidates = search(frame, self.quarters, [track.last for track in self._tracks], small=is_thorough)
         else:
-            wants_largest = not self._is_numbered and self._selector.person is None  # smaller faces don't matter
+            wants_largest = not self._is_numbered and not self.people and not any(self.shows_others)
             candidates = search(frame, self.quarters) if wants_largest else []
             candidates = candidates or search_thoroughly(frame, self.quarters, CONFIDENT if self.people else 0.0)
         return [candidate.mesh for candidate in candidates]
