@@ -34,7 +34,9 @@ from tempcons.weights.arrays import asset_licence
 
 Pair = tuple[View, View]  # without and with an edit
 
-SEEDS, YAWS = (5, 8, 9, 6, 3, 2, 4, 7), (0.0, 0.0, 0.35, -0.35)  # one seed per person; the yaws are cycled
+# Seed and truncation of seven people with fair to olive skin, and of six with brown to dark skin.
+PEOPLE = [(seed, 0.5) for seed in (5, 8, 9, 6, 3, 2, 4)] + [(seed, 1.0) for seed in (26, 2, 16, 17, 38, 43)]
+YAWS = 0.0, 0.0, 0.35, -0.35  # they are cycled
 DETAIL_DONORS = 4, 2, 3  # indices of the people who supply fine detail: one frontal, two turned
 DETAIL_BLUR, WRINKLE_BLUR = 5.0, 6.0  # blurs in texels; finer detail comes from the donors
 # relative darkening of R, G and B in a skin fold, which lets red light through
@@ -66,15 +68,14 @@ GLASSES = {
 
 def render_pairs() -> dict[str, list[Pair]]:
     """Render the people without and with each edit."""
-    people, posed = People(), [(seed, YAWS[index % len(YAWS)]) for index, seed in enumerate(SEEDS)]
+    people, posed = People(), [(*person, YAWS[index % len(YAWS)]) for index, person in enumerate(PEOPLE)]
     beards = [
         people.views(*person, {"masculine": 0.5, "smile": -0.7}, [{"beard": 0.4}, {"beard": 0.95}]) for person in posed
     ]
-    # Skip the last person, who would grow a moustache with age.
-    older = [people.views(*person, {"smile": -0.6}, [{"older": 1.3, "smile": -0.3}]) for person in posed[:-1]]
+    older = [people.views(*person, {"smile": -0.6}, [{"older": 1.3, "smile": -0.3}]) for person in posed]
     # Vary the initial smile, because a displacement is selected by the expression that it starts from.
-    steps = enumerate(3 * ((-1.2, 2.0), (-0.6, 1.6), (0.6, 0.7)), 1)
-    smiles = [people.views(seed, 0, {"smile": start}, [{"smile": step}]) for seed, (start, step) in steps]
+    steps = zip(PEOPLE[1:], 4 * ((-1.2, 2.0), (-0.6, 1.6), (0.6, 0.7)), strict=True)
+    smiles = [people.views(*person, 0, {"smile": start}, [{"smile": step}]) for person, (start, step) in steps]
     return {
         "stubble": [(views[0], views[1]) for views in beards],
         "beard": [(views[0], views[2]) for views in beards],

@@ -1,12 +1,13 @@
-"""Train the head parser on portraits that teacher networks label (:mod:`.parser_labels`).
+"""Train the head parser on portraits (:mod:`.parser_labels`) and frames (:mod:`.parser_frames`) that teachers label.
 
-python -m experiments.fit_parser --portraits DATA/ffhq128 --hair hair_segmentation.tflite --work runs/parser \\
-    --out tempcons/assets/parser.safetensors
+python -m experiments.fit_parser --data DATA --portraits DATA/ffhq128 --hair hair_segmentation.tflite \\
+    --work runs/parser --out tempcons/assets/parser.safetensors
 
 Labels and checkpoints are kept in the work folder, so the same command resumes.
 """
 
 import argparse
+from dataclasses import replace
 from pathlib import Path
 
 import cv2
@@ -14,44 +15,42 @@ import numpy as np
 import torch
 import torch.nn.functional as F
 from torch import Tensor
-from torch.utils.data import DataLoader, Dataset
 
 from experiments.fit_encoder import load_trunk
+from experiments.parser_frames import LabelledFrames, label_frames
 from experiments.parser_labels import Portraits, label_portraits
-from experiments.parser_samples import make_sample
+from experiments.parser_samples import Sample, Sources, augment_lighting, frame_sample, frame_view, portrait_sample
+from tempcons.faces.masks import wide_crop
 from tempcons.networks.head_parser import CLASSES, HeadParser
+from tempcons.networks.head_parser_lite import SIZE
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.weights.assets import read_asset, save_asset
 
-BATCH = 12  # samples
+BATCH, FRAMES = 12, 4  # samples, and how many of them are real frames
 FROZEN_LAYERS = 6  # number of frozen layers at the start of the trunk
-DECODER_RATE = 6e-3
+DECODER_RATE = 3e-3
 # relative to each tensor's standard deviation, because folded batch norms scale them differently
-TRUNK_RATE = 3e-3
+TRUNK_RATE = 2e-3
 CLASS_WEIGHTS = 1.0, 2.0, 2.0, 3.0, 0.7, 1.0, 0.5
-HELD_OUT, SAVE_EVERY = 200, 250
-WITH_HEADWEAR = 1  # samples of each batch that are sure to show real headwear
+SAVE_EVERY = 250
 
 
-def make_batch(portraits: Portraits, indices: np.ndarray, random: np.random.Generator) -> list[Tensor]:
+def to_batch(samples: list[Sample]) -> list[Tensor]:
     """Return images (B, 3, S, S) in [-1, 1], and masks and loss weights (B, C, S, S)."""
-    samples = zip(*(make_sample(portraits, index, random) for index in indices), strict=True)
-    images, masks, weights = (torch.from_numpy(np.stack(part)).float().permute(0, 3, 1, 2) for part in samples)
-    return [2 * images - 1, masks.contiguous(), weights.contiguous()]
+    parts = zip(*((2 * sample.image - 1, sample.masks, sample.weights) for sample in samples), strict=True)
+    images, masks, weights = (torch.from_numpy(np.stack(part)).float().permute(0, 3, 1, 2) for part in parts)
+    return [images, masks.contiguous(), weights.contiguous()]
 
 
-class Batches(Dataset):
-    """The training batch of each step. Drawing it takes about as long as the step, so a worker does that."""
-
-    def __init__(self, portraits: Portraits) -> None:
-        self.portraits = portraits
-        self.with_headwear = HELD_OUT + np.flatnonzero(portraits.masks[HELD_OUT:, ..., 2].any((1, 2)))
-
-    def __getitem__(self, step: int) -> list[Tensor]:
-        random = np.random.default_rng(step)
-        indices = random.integers(HELD_OUT, len(self.portraits.images), BATCH)
-        indices[:WITH_HEADWEAR] = random.choice(self.with_headwear, WITH_HEADWEAR)
-        return make_batch(self.portraits, indices, random)
+def training_batch(sources: Sources, with_headwear: np.ndarray, step: int) -> list[Tensor]:
+    """Draw the batch of a step; one of its portraits is among the indices ``with_headwear``."""
+    random = np.random.default_rng(step)
+    indices = [random.choice(with_headwear), *random.integers(len(sources.portraits.images), size=BATCH - FRAMES - 1)]
+    samples = [portrait_sample(sources, index, random) for index in indices]
+    samples += [
+        frame_sample(sources, index, random) for index in random.integers(len(sources.frames.images), size=FRAMES)
+    ]
+    return to_batch([replace(sample, image=augment_lighting(sample.image, random)) for sample in samples])
 
 
 def initial_parser(start: Path | None) -> HeadParser:
@@ -63,7 +62,7 @@ def initial_parser(start: Path | None) -> HeadParser:
     return parser
 
 
-def train(parser: HeadParser, portraits: Portraits, steps: int, checkpoint: Path) -> HeadParser:
+def train(parser: HeadParser, sources: Sources, steps: int, checkpoint: Path) -> HeadParser:
     parser = parser.to(memory_format=torch.channels_last)  # type: ignore[call-overload]
     parser.trunk[:FROZEN_LAYERS].requires_grad_(False)
     for name, value in parser.named_parameters():
@@ -79,8 +78,9 @@ def train(parser: HeadParser, portraits: Portraits, steps: int, checkpoint: Path
         parser.load_state_dict(network)
         optimiser.load_state_dict(moments)
     class_weights = torch.tensor(CLASS_WEIGHTS)[:, None, None]
-    batches = DataLoader(Batches(portraits), batch_size=None, sampler=range(first, steps), num_workers=1)
-    for step, (images, masks, weights) in enumerate(batches, first):
+    with_headwear = np.flatnonzero(sources.portraits.masks[..., 2].any((1, 2)))
+    for step in range(first, steps):
+        images, masks, weights = training_batch(sources, with_headwear, step)
         for group, rate in zip(optimiser.param_groups, rates, strict=True):
             group["lr"] = rate * min((step + 1) / 30, 1, 2 * (1 - step / steps))
         loss = F.binary_cross_entropy_with_logits(parser(images), masks, weights * class_weights)
@@ -96,12 +96,17 @@ def train(parser: HeadParser, portraits: Portraits, steps: int, checkpoint: Path
 
 
 @torch.no_grad()
-def held_out_iou(parser: HeadParser, portraits: Portraits) -> dict[str, float]:
-    """Return the intersection over union of each class, on samples of the held-out portraits."""
-    images, masks, weights = make_batch(portraits, np.arange(HELD_OUT), np.random.default_rng(0))
+def held_out_iou(parser: HeadParser, frames: LabelledFrames) -> dict[str, float]:
+    """Return the intersection over union of each class that the frames show, in their head crops and wide crops."""
+    views = [cv2.getRotationMatrix2D((SIZE / 2, 0.3 * SIZE), 0, zoom) for zoom in (1, SIZE / wide_crop.SIZE)]
+    images, masks, weights = to_batch(
+        [frame_view(frames, index, view) for index in range(len(frames.images)) for view in views]
+    )
     predicted, true = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0, masks > 0.5
-    intersection, union = (((weights > 0.5) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
-    return {name: round(value, 3) for name, value in zip(CLASSES, (intersection / union).tolist(), strict=True)}
+    intersection, union = (((weights > 0.1) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))
+    return {
+        name: round(value, 3) for name, value in zip(CLASSES, (intersection / union).tolist(), strict=True) if value > 0
+    }
 
 
 def save_parser(path: Path, state: dict[str, Tensor]) -> None:
@@ -112,20 +117,29 @@ def save_parser(path: Path, state: dict[str, Tensor]) -> None:
 
 def main() -> None:
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    for name in ("portraits", "hair", "work", "out"):
+    for name in ("data", "portraits", "hair", "work", "out"):
         arguments.add_argument(f"--{name}", type=Path, required=True)
     arguments.add_argument("--start", type=Path, help="weights of a parser to start from")
     arguments.add_argument("--steps", type=int, default=5000)
+    arguments.add_argument("--every", type=int, default=1, help="use only every n-th portrait")
     args = arguments.parse_args()
     torch.manual_seed(0)
     cv2.setNumThreads(1)
     keep_freed_memory()
     args.work.mkdir(parents=True, exist_ok=True)
     if not (labels := args.work / "labels.npz").exists():
-        np.savez(labels, **vars(label_portraits(args.portraits, args.hair)))
-    portraits = Portraits(**np.load(labels))
-    parser = train(initial_parser(args.start), portraits, args.steps, args.work / "checkpoint.pt")
-    print(f"{len(portraits.images)} portraits; IoU: {held_out_iou(parser, portraits)}")
+        np.savez(labels, **vars(label_portraits(args.portraits, args.hair, args.every)))
+    frames = {}
+    for split in ("training", "test"):
+        if not (path := args.work / f"{split}.npz").exists():
+            np.savez(path, **label_frames(args.data, args.portraits, args.hair, split)._asdict())
+        frames[split] = LabelledFrames(**np.load(path))
+    sources, parser = Sources(Portraits(**np.load(labels)), frames["training"]), initial_parser(args.start)
+    counts = {name: len(parts) for name, parts in sources.cutouts.items()}
+    print(f"{len(sources.portraits.images)} portraits, {len(sources.frames.images)} frames, cut-outs: {counts}")
+    print(f"IoU before: {held_out_iou(parser.eval(), frames['test'])}")
+    parser = train(parser.train(), sources, args.steps, args.work / "checkpoint.pt")
+    print(f"IoU after: {held_out_iou(parser, frames['test'])}")
     save_parser(args.out, parser.state_dict())
 
 

@@ -53,23 +53,24 @@ class People:
         self.yaw_direction = torch.tensordot(yaws - yaws.mean(), codes, dims=1) / (POSE_SAMPLES * yaws.var())
         self.yaw_direction[POSE_ROWS:] = 0
 
-    def views(self, seed: int, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]) -> list[View]:
+    def views(self, seed: int, truncation: float, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]) -> list[View]:
         """Render a person unedited, and with each edit.
 
         Args:
+            truncation: 1 keeps the person as sampled; less pulls them towards the mean face, which is fair.
             yaw: sine of the head's yaw.
             start, edits: strengths of edit directions by name; ``start`` defines the unedited face.
         """
-        code = self._sample(seed) + self._change(start)
+        code = self._sample(seed, truncation) + self._change(start)
         for _ in range(2):
             code = code + (yaw - self._yaw(code)) * self.yaw_direction
         for probes in self.removal_probes:
             code = probes(code)
         return [self._unwrap(self.generator.synthesis(code + self._change(edit))) for edit in ({}, *edits)]
 
-    def _sample(self, seed: int) -> Tensor:
+    def _sample(self, seed: int, truncation: float = TRUNCATION) -> Tensor:
         z = torch.randn(1, self.generator.z_dim, generator=torch.Generator().manual_seed(seed))
-        code = torch.lerp(self.mean, self.generator.style(z), TRUNCATION)
+        code = torch.lerp(self.mean, self.generator.style(z), truncation)
         return code[:, None].repeat(1, self.generator.n_latent, 1)
 
     def _change(self, strengths: dict[str, float]) -> Tensor:

@@ -10,14 +10,17 @@ from pathlib import Path
 import cv2
 import numpy as np
 import torch
-from scipy.special import expit
+from scipy.special import expit, logit
 
 from experiments.judge import in_batches, read_faces
 from tempcons.compositing.image_ops import blur, disc, is_monochrome, ramp
 from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features
+from tempcons.faces.masks.hands import HandTracker
+from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.faces.masks.open_parser import PERSON_SIZE, PERSON_WEIGHTS
+from tempcons.faces.masks.parsing import load_parser, parse
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.family import load_own_encoder
@@ -59,7 +62,9 @@ def predict_hair(network: LiteNetwork, image: np.ndarray) -> np.ndarray:
         large = np.pad(2 * large - blur(large, 2), [(border, border), (border, border), (0, 0)], constant_values=0.5)
         output = network(np.pad(large, [(0, 0), (0, 0), (0, 1)]))[0][border:-border, border:-border]
         logits.append(cv2.resize(output[..., 1] - output[..., 0], SHAPE, interpolation=cv2.INTER_AREA)[:, ::side])
-    return expit(3 * (np.mean(logits, axis=0) - HAIR_LOGIT))
+    # The packaged parser errs in other places than the hair network, so their mean is better than either.
+    parsed = [parse(load_parser(), 255 * image[:, ::side])[:, ::side, 1] for _, side in VIEWS]
+    return expit(1.5 * (np.mean(logits, axis=0) - HAIR_LOGIT).clip(-2, 2) + 2 * logit(np.mean(parsed, axis=0)))
 
 
 def predict_person(image: np.ndarray) -> np.ndarray:
@@ -122,17 +127,25 @@ def label_portrait(
     return masks, np.dstack([hair_weight, skin_weight, headwear_weight, np.abs(2 * person - 1)])
 
 
+def find_hands(pixels: np.ndarray) -> list[np.ndarray]:
+    """Return the landmarks (21, 2) of each hand in a picture (S, S, 3) uint8, also of those that its edge cuts off."""
+    border = len(pixels) // 4
+    padded = np.pad(pixels, [(border, border), (border, border), (0, 0)])
+    image = HeadImage(padded, np.s_[:, :], np.array([[1.0, 0, -border], [0, 1, -border]]))
+    return HandTracker()(image, np.zeros(2), np.inf, search=True)
+
+
 @torch.no_grad()
-def label_portraits(folder: Path, teacher: Path) -> Portraits:
-    """Label the portraits that show one unoccluded face."""
+def label_portraits(folder: Path, teacher: Path, every: int) -> Portraits:
+    """Label those of every ``every``-th portrait that show one face and no hand, which would be labelled as face."""
     hair_network, mesh_network = LiteNetwork(teacher.read_bytes()), mesh.load_face_mesh()
     initial_mesh = load_template().shape * SIZE / 4 + [SIZE / 2, 0.47 * SIZE, 0]
-    (images, rows), encoder = read_faces(folder), load_own_encoder()[0]
+    (images, rows), encoder = read_faces(folder, every), load_own_encoder()[0]
     classifier = load_asset("attributes", "classifiers").tensors["hat"]
     hat_scores = in_batches(lambda batch: attribute_features("hat", encoder, batch) @ classifier, images)
     kept = []
     for image, row, score in zip(images.permute(0, 2, 3, 1).contiguous().numpy(), rows, hat_scores, strict=True):
-        if (row["faces"], row["mouth_hidden"]) != ("1", "0"):
+        if (row["faces"], row["mouth_hidden"]) != ("1", "0") or find_hands(image):
             continue
         points, presence = mesh_network(image, mesh.face_window(mesh_network(image, mesh.face_window(initial_mesh))[0]))
         if presence > 0.5:
