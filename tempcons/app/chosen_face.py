@@ -2,7 +2,7 @@
 
 An edit improves in up to three steps. A ready-made filter shows at once. Other edits are baked from one good frame,
 which the encoder inverts in seconds. Meanwhile a worker inverts the whole part as a run does, and the edits are baked
-again from that.
+again from that. Those in ``NEED_INVERSION`` skip the second step.
 """
 
 import asyncio
@@ -18,6 +18,7 @@ from tempcons.app.jobs import WorkerProcess
 from tempcons.app.library import Choice
 from tempcons.app.opening import Opened, clamp_part, format_place
 from tempcons.app.preview import Weighted
+from tempcons.app.tiles import NEED_INVERSION
 from tempcons.app.tracking import Subject
 from tempcons.app.worker import IDLE
 from tempcons.app.workspace import Workspace
@@ -45,7 +46,7 @@ class Resolved:
     """How a person's edits can be shown right now."""
 
     filters: list[Weighted] = field(default_factory=list)
-    replacements: list[Choice] = field(default_factory=list)  # they need the generator for each frame
+    replacements: list[Choice] = field(default_factory=list)  # they need the generator for each frame, or a run
     pending: list[Choice] = field(default_factory=list)  # they are being baked
 
 
@@ -97,7 +98,11 @@ class ChosenFace:
             filter_, bake = library.find(choice, self._frames.clip.source), None
             if refine and self.refined is not None and library.has_run(choice):
                 bake = self._bake(choice, refined=True)
-            if filter_ is None and (bake is None or not bake.done()):
+            if choice.name in NEED_INVERSION:
+                if bake is None:
+                    resolved.replacements.append(choice)
+                    continue
+            elif filter_ is None and (bake is None or not bake.done()):
                 bake = self._bake(choice, refined=False)
             if bake is not None and bake.done():
                 if bake.exception() is not None:
@@ -113,12 +118,13 @@ class ChosenFace:
     async def resolve_all(self, choices: Sequence[Choice], refine: bool = True) -> Resolved:
         """Call :meth:`resolve` until no edit is pending."""
         while (resolved := self.resolve(choices, refine)).pending:
-            await asyncio.wait([self._bake(choice, refined=False) for choice in resolved.pending])
+            await asyncio.wait([self._bake(choice, choice.name in NEED_INVERSION) for choice in resolved.pending])
         return resolved
 
-    def editor_for(self, frame_id: int) -> Editor | None:
-        """Return the best editor that has inverted a frame, if there is one."""
-        return next((editor for editor in (self.refined, self._quick) if editor and frame_id in editor.frame_ids), None)
+    def editor_for(self, frame_id: int, choices: Sequence[Choice]) -> Editor | None:
+        """Return the best editor that has inverted a frame well enough for some edits, if there is one."""
+        quick = None if any(choice.name in NEED_INVERSION for choice in choices) else self._quick
+        return next((editor for editor in (self.refined, quick) if editor and frame_id in editor.frame_ids), None)
 
     async def place_in(self, part: range) -> str:
         """Return the centre of the face where a part first shows it, in source pixels.

@@ -159,7 +159,7 @@ class ClipRoutes:
         for person, choices in await session.edits([request.query["person"]]):
             resolved = await person.resolve_all(choices)
             for choice in resolved.replacements:
-                finding = f"“{label(choice.name)}” can't be a filter, because it is generated for each video"
+                finding = f"“{label(choice.name)}” can't be a filter, because it needs a run on this video"
                 raise InputError("page", finding, "turn it off to save the other edits")
             return await download_filter(resolved.filters, [label(choice.name) for choice in choices], self._workspace)
         raise InputError("page", "First choose the face to edit")

@@ -78,7 +78,7 @@ async def _draw_replacements(
     session: Session, frame_id: int, edits: Edits, span: Span
 ) -> tuple[np.ndarray | None, list[str]]:
     """Return the frame at full size with the generator's pixels (None without any), and the missing edits."""
-    editors = [(person.editor_for(frame_id), choices) for person, choices in edits if choices]
+    editors = [(person.editor_for(frame_id, choices), choices) for person, choices in edits if choices]
     missing = [choice.name for editor, choices in editors if editor is None for choice in choices]
     people = [(editor.arguments, list(map(str, choices))) for editor, choices in editors if editor is not None]
     return await session.workspace.generate(generator_process.draw, frame_id, people, span) if people else None, missing

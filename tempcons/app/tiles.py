@@ -26,6 +26,7 @@ class Tile:
     high: float = MAX_STRENGTH
     is_filter: bool = True  # it needs no generator, so it shows at once and on the camera
     has_run: bool = False  # a run can make it for this face
+    needs_run: bool = False  # it has no preview until the clip is inverted
     reshapes: bool = False  # it changes the skin or the shape of the face; too many of these smear it
 
 
@@ -49,6 +50,8 @@ FILTER_TILES = (
     *_filter_tiles("Hair", "hair", "hair", _HAIR),
 )
 FACE_FILTERS = ("smile", "older")  # the generator's edits in the section "Face" that have a ready-made filter too
+# From the encoder's codes alone, these show a distorted mouth and another person's brows and blemishes.
+NEED_INVERSION = ("surprised", "feminine", "masculine")
 GROUPS = {
     **dict.fromkeys(("smile", "surprised", "angry"), "expression"),
     **dict.fromkeys(("younger", "older"), "age"),
@@ -77,7 +80,7 @@ def _generator_tile(name: str, is_style: bool) -> Tile:
         return replace(tile, section="Styles", group="style")
     if name == "glasses_off":
         return replace(tile, section="Glasses", low=1.0)
-    return replace(tile, reshapes=True)
+    return replace(tile, reshapes=True, needs_run=name in NEED_INVERSION)
 
 
 def tiles_for_text(text: str, tiles: Sequence[Tile]) -> list[Tile]:
@@ -101,7 +104,7 @@ def _tile_for(request: Request, tiles: dict[str, Tile]) -> Tile:
     if known is not None and request.strength == 1:
         return known
     words = " ".join(re.sub(r"[^\w#' -]", " ", request.text.lower()).split())  # other characters separate choices
-    group = known.group if known else kind if kind in DYES else ""
+    group = tiles[kind].group if kind in tiles else kind if kind in DYES else ""
     tile = Tile(words, words.capitalize(), words.capitalize(), OWN, group)
     if not request.filter:
         return replace(tile, is_filter=False, has_run=True, reshapes=True)

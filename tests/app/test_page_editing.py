@@ -66,7 +66,7 @@ def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
 
 
 def test_slow_tiles_show_their_time(app):
-    marks = [app.page.text_content(f"[data-edit={name}] small") for name in ("beard", "angry", "surprised")]
+    marks = [app.page.text_content(f"[data-edit={name}] small") for name in ("beard", "angry", "nada_sketch")]
     assert marks[:2] == ["", "< 1 min"] and re.fullmatch(r"~ \d+ min", marks[2])
 
 

@@ -19,6 +19,16 @@ def app(browser, source) -> AppPage:
     return browser
 
 
+def test_an_edit_that_needs_a_run_is_marked_and_shows_no_distorted_face(app):
+    def tile_picture(person):
+        url = f"/clips/{app.clip_id}/face?id=0&person={person}"
+        return app.evaluate(f"fetch('{url}').then(r => r.ok && r.arrayBuffer()).then(b => [...new Uint8Array(b)])")
+
+    for name in ("surprised", "feminine", "masculine"):
+        assert app.page.text_content(f"[data-edit={name}] small") == "needs a run"
+        assert tile_picture(f"{name}:1") == tile_picture("") != []
+
+
 def test_an_edit_is_baked_from_one_frame_and_then_refined(app):
     app.slide("#time", FRAMES - 1)
     plain = app.picture(frame=FRAMES - 1)
@@ -30,6 +40,14 @@ def test_an_edit_is_baked_from_one_frame_and_then_refined(app):
     assert app.evaluate(state)["error"] is None
     app.wait_for(f"{state}.then(state => state.revision >= 2)")  # the inversion, then the edit from it
     assert changed(plain, app.picture("angry:1", FRAMES - 1), 10) > 200
+
+
+def test_an_edit_that_needs_a_run_shows_once_the_clip_is_inverted(app):
+    before = app.picture("angry:1", FRAMES - 1)
+    app.toggle("masculine")
+    assert changed(before, app.picture("masculine:1", FRAMES - 1), 10) > 200
+    assert app.page.text_content("[data-edit=masculine] small") != "needs a run"
+    app.toggle("masculine")
 
 
 def test_a_typed_style_is_its_tile_and_replaces_other_changes_of_the_face(app):

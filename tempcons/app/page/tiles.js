@@ -68,6 +68,7 @@ function showWait(button, tile) {
 
 function describeWait(tile) {
   if (tile.is_filter || !store.clip) return [""];
+  if (tile.needs_run && !currentFace()?.whole) return ["needs a run", "it shows once the face is learned, which choosing it starts"];
   if (tile.isBaked || store.clip.photo) return ["< 1 min", "it is made for this face first"];
   if (currentFace()?.whole) return ["slow", "each frame is generated when it is first shown"];
   const wait = formatMinutes(store.clip.inversion_s);
@@ -128,7 +129,8 @@ const isLoading = { filters: false, generator: false };
 function pictureUrl(tile) {
   const face = currentFace(), edit = [{ name: tile.name, strength: Math.min(1, tile.high) }];
   if (store.view === "camera") return cameraFace && `/camera/face?${new URLSearchParams({ person: formatPerson(edit), n: cameraFace })}`;
-  return face && `/clips/${store.clipId}/face?${new URLSearchParams({ id: face.poster, person: formatPerson(edit, face.place) })}`;
+  const learned = tile.needs_run && face?.whole ? "&learned" : ""; // until then, its picture is the unedited face
+  return face && `/clips/${store.clipId}/face?${new URLSearchParams({ id: face.poster, person: formatPerson(edit, face.place) })}${learned}`;
 }
 
 function loadPictures() {
