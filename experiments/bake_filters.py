@@ -17,12 +17,15 @@ import torch
 
 from experiments.generated_faces import LICENCE
 from experiments.generated_views import People, View
+from tempcons.compositing.baking.effect_surface import effect_surface
 from tempcons.compositing.image_ops import blur, disc, gray, ramp
 from tempcons.compositing.layers.accessory import Glasses
+from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.displacement import Displacement, fit_displacement
+from tempcons.compositing.layers.facial_hair import FacialHair
 from tempcons.compositing.layers.glasses_model import LensShape
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, LIDS
-from tempcons.compositing.layers.surface import CHART, Surface, chart_points
+from tempcons.compositing.layers.surface import CHART, Relief, Surface, chart_points
 from tempcons.faces import mesh
 from tempcons.faces.masks import parsing
 from tempcons.faces.raster import fill_polygon
@@ -30,6 +33,8 @@ from tempcons.faces.template import load_template
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
 from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.settings.colours import parse_colour
+from tempcons.settings.effects import effect_table
 from tempcons.weights.arrays import asset_licence
 
 Pair = tuple[View, View]  # without and with an edit
@@ -41,7 +46,6 @@ DETAIL_DONORS = 4, 2, 3  # indices of the people who supply fine detail: one fro
 DETAIL_BLUR, WRINKLE_BLUR = 5.0, 6.0  # blurs in texels; finer detail comes from the donors
 # relative darkening of R, G and B in a skin fold, which lets red light through
 SHADOW = np.array([0.85, 1.05, 1.1], np.float32)
-HAIR = np.array([1.05, 1.0, 0.95], np.float32)  # the same under dark hair
 STRAND_CONTRAST = 0.22  # standard deviation of the log intensity of dense hair
 WIDENING = 0.65  # fraction of the generated smile's widening that is kept
 LIFT = 0.45  # lift of the mouth's corners, relative to that widening
@@ -117,13 +121,13 @@ def fine_detail(views: Sequence[View], sigma: float) -> np.ndarray:
 def to_surface(change: np.ndarray, displacement: Displacement | None = None) -> Surface:
     """Convert a log ratio (CHART, CHART, 3) to a layer."""
     ratio = np.exp(change).astype(np.float32)
-    return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0), displacement or Displacement.none())
+    return Relief(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0), displacement or Displacement.none())
 
 
-def bake_facial_hair(pairs: Sequence[Pair], area: np.ndarray, fringe: float, depth: float = 1.1) -> Surface:
+def bake_facial_hair(pairs: Sequence[Pair], area: np.ndarray, fringe: float, depth: float = 1.85) -> Surface:
     """Bake the hair within a mask ``area`` (CHART, CHART); it thins out strand by strand over ``fringe`` texels.
 
-    Its log darkening is ``depth`` times the generator's.
+    Its optical depth at the densest places is ``depth``.
     """
     change = blur(mean_change(pairs), DETAIL_BLUR / 2).clip(max=0)
     strands = fine_detail([pairs[index][1] for index in DETAIL_DONORS], DETAIL_BLUR)
@@ -133,15 +137,17 @@ def bake_facial_hair(pairs: Sequence[Pair], area: np.ndarray, fringe: float, dep
         soft = blur(mask, width)
         return ramp(soft - 0.7 * soft * (1 - soft) * standard, (0.1, 0.95))
 
-    # Sparse hair is as dark as dense hair, with more skin between the strands.
-    contrast = STRAND_CONTRAST * ramp(-change, (0.02, 0.45)) ** 0.7
-    hair = (depth * change + contrast * standard).clip(max=0.03)[..., None] * HAIR
+    density = (change / np.percentile(change[area > 0.5], 15)).clip(0, 1.1) ** 1.3
+    # Where hair is sparse, its strands are what covers the skin; where it is dense, they shade each other.
+    opacity = -np.expm1(-depth * density * np.exp(-0.36 * standard))
+    shading = np.exp(STRAND_CONTRAST * (np.roll(standard, 2, axis=1) + 0.5 * blur(standard, 2.5) - density / 3))
     coverage = (
         thin_out(area, fringe)
         * thin_out(1 - region_mask(mesh.OUTER_LIPS), 2)
         * thin_out(1 - region_mask(mirror_contour(NOSE)), 2.5)
     )
-    return to_surface(np.log1p(coverage[..., None] * np.expm1(hair)))
+    textures = (cv2.merge([(coverage * opacity * factor).astype(np.float32)] * 3) for factor in (-1, shading))
+    return FacialHair(next(textures), next(textures), Displacement.none())
 
 
 def bake_beards(pairs: dict[str, list[Pair]]) -> dict[str, Surface]:
@@ -155,9 +161,9 @@ def bake_beards(pairs: dict[str, list[Pair]]) -> dict[str, Surface]:
     goatee = region_mask(mirror_contour(GOATEE))
     return {
         "beard": bake_facial_hair(pairs["beard"], full, 5),
-        "goatee": bake_facial_hair(pairs["beard"], np.maximum(goatee, np.roll(goatee, 12, axis=0)), 9, depth=1),
-        "moustache": bake_facial_hair(pairs["beard"], region_mask(mirror_contour(MOUSTACHE), 15), 7, depth=0.95),
-        "stubble": bake_facial_hair(pairs["stubble"], full, 6, depth=1.25),
+        "goatee": bake_facial_hair(pairs["beard"], np.maximum(goatee, np.roll(goatee, 12, axis=0)), 9, depth=1.7),
+        "moustache": bake_facial_hair(pairs["beard"], region_mask(mirror_contour(MOUSTACHE), 15), 7, depth=1.9),
+        "stubble": bake_facial_hair(pairs["stubble"], full, 6, depth=0.6),
     }
 
 
@@ -180,14 +186,30 @@ def plain_skin_mask() -> np.ndarray:
 def bake_older(pairs: Sequence[Pair]) -> Surface:
     """Bake wrinkles, and the shadows of sagging skin."""
     wrinkles = fine_detail([pairs[index][1] for index in DETAIL_DONORS], WRINKLE_BLUR)
-    # Limit the generator's deep creases on the lower cheeks, and its highlights, which depend on its lighting.
-    deepest = 0.34 - ramp(Y, (220, 270)) * (0.2 + 0.09 * ramp(FROM_MIDLINE, (70, 100)))
-    wrinkles = np.where(
-        wrinkles < 0, deepest * np.tanh(1.4 * wrinkles / deepest), deepest / 3 * np.tanh(3 * wrinkles / deepest)
-    )
-    skin = plain_skin_mask()
+    # Limit the generator's deep creases on the lower cheeks. Its finest lines would look like cracks.
+    deepest = 0.3 - ramp(Y, (220, 270)) * (0.17 + 0.06 * ramp(FROM_MIDLINE, (70, 100)))
+    wrinkles = deepest * np.tanh(1.5 * blur(wrinkles, 1.1) / deepest)
+    skin, sagging = plain_skin_mask(), effect_surface(effect_table().effects["sagging"])
     folds = blur(skin * mean_change(pairs), DETAIL_BLUR / 2) / (blur(skin, DETAIL_BLUR / 2) + 0.05)
-    return to_surface((skin * (blur(wrinkles, 0.6) + 1.3 * folds.clip(max=0.03)))[..., None] * SHADOW)
+    change = skin * (np.minimum(wrinkles, wrinkles / 2) + 1.2 * folds) + gray(sagging.darken + sagging.brighten)
+    change -= skin * blur(change, 24) / (blur(skin, 24) + 0.05)  # no region gets lighter or darker
+    return to_surface(change[..., None] * SHADOW, sagging.displacement)
+
+
+def neck_texture() -> np.ndarray:
+    """Draw a neck's sagging rings and its two cords as a grey image (CHART, CHART) uint8; 128 changes nothing."""
+    random, across = np.random.default_rng(0), FROM_MIDLINE / (CHART / 2)
+
+    def noise(width: float, height: float) -> np.ndarray:
+        values = cv2.GaussianBlur(random.standard_normal((CHART, CHART), np.float32), (0, 0), width, sigmaY=height)
+        return values / values.std()
+
+    rings = np.abs(np.sin((Y + 130 * across**2 + 7 * noise(40, 20)) / 15)) ** 0.6
+    creases = cv2.remap(noise(14, 2), X, (Y + 130 * across**2) % CHART, cv2.INTER_LINEAR)
+    cords = np.cos(17 * across + 0.4 * noise(30, 60)) * np.exp(-((across / 0.4) ** 2))
+    relief = (0.16 + 0.11 * noise(30, 14)) * (rings - rings.mean()) + 0.035 * creases - 0.12 * cords
+    window = (1 - ramp(across, (0.75, 1))) * ramp(Y, (40, 140)) * (1 - ramp(Y, (380, 500)))
+    return np.rint(128 + 255 * window * relief).clip(0, 255).astype(np.uint8)
 
 
 def bake_smile(pairs: Sequence[Pair]) -> Surface:
@@ -200,10 +222,14 @@ def bake_smile(pairs: Sequence[Pair]) -> Surface:
     shape, corner = load_template().shape, mesh.OUTER_LIPS[10]
     distance = np.hypot(np.abs(shape[:, 0]) - shape[corner, 0], shape[:, 1] - shape[corner, 1])
     offsets[..., 1] -= LIFT * offsets[:, corner, :1] * np.exp(-((distance / LIFT_RADIUS) ** 2))
-    gains = np.array([displacement.gains[0], *2 * [displacement.gains[1:].mean()]])
+    # The mesh hardly registers what a smile does to the eyes, so that comes from action units.
+    eyes = effect_surface(effect_table().effects["cheek_raiser"])
+    offsets += eyes.displacement.offsets
+    gains = np.array([displacement.gains[0], *eyes.displacement.gains[1:]])
     change = mean_change(pairs) * plain_skin_mask()
     folds = blur(change, 1.5) - blur(change, 24)
     folds *= plain_skin_mask() * ramp(Y, (190, 215))  # below the eyes
+    folds += gray(eyes.darken + eyes.brighten)
     return to_surface(folds[..., None] * SHADOW, displacement._replace(offsets=offsets, gains=gains))
 
 
@@ -213,7 +239,8 @@ def make_filters(pairs: dict[str, list[Pair]]) -> list[Filter]:
     licences = {"MobileStyleGAN": LICENCE, "edit directions": asset_licence("directions")} | parser
     surfaces = bake_beards(pairs) | {"older": bake_older(pairs["older"]), "smile": bake_smile(pairs["smile"])}
     glasses = {name: Glasses.of(lens, *map(np.array, colours)) for name, (lens, *colours) in GLASSES.items()}
-    return [Filter(name, (layer,), licences, False) for name, layer in surfaces.items()] + [
+    beneath = {"older": [Ageing(parse_colour("grey", "hair"), coats=0.35)]}
+    return [Filter(name, (*beneath.get(name, []), layer), licences, False) for name, layer in surfaces.items()] + [
         Filter(name, (layer,), parser, False) for name, layer in glasses.items()
     ]
 
@@ -224,7 +251,9 @@ def main() -> None:
     parser.add_argument("--out", type=Path, required=True, help="output folder")
     args = parser.parse_args()
     keep_freed_memory()
-    args.out.mkdir(parents=True, exist_ok=True)
+    for folder in (args.out, args.out.with_name("effects")):
+        folder.mkdir(parents=True, exist_ok=True)
+    cv2.imwrite(str(args.out.with_name("effects") / "neck.png"), neck_texture())
     for filter_ in make_filters(render_pairs()):
         print(save_filter(args.out / f"{filter_.name}{SUFFIX}", filter_))
 

@@ -66,7 +66,9 @@ def render_sheet(name: str, clips: Path, people: Sequence[str]) -> tuple[np.ndar
         Renderer(filter_.layers).render(0, frame := RgbBuffer(pixels), [tracked])
         changes.append(colour_changes(pixels, frame.pixels, tracked.head))
         quad = 1.25 * tracked.head.quad - 0.25 * tracked.head.quad.mean(0)
-        tile = cv2.warpAffine(frame.pixels, source_to_crop(quad, 2 * TILE_PX), (2 * TILE_PX,) * 2, flags=cv2.INTER_CUBIC)
+        tile = cv2.warpAffine(
+            frame.pixels, source_to_crop(quad, 2 * TILE_PX), (2 * TILE_PX,) * 2, flags=cv2.INTER_CUBIC
+        )
         tiles.append(cv2.resize(tile, (TILE_PX, TILE_PX), interpolation=cv2.INTER_AREA))
     tiles += -len(tiles) % COLUMNS * [0 * tiles[0]]
     return np.vstack([np.hstack(tiles[at : at + COLUMNS]) for at in range(0, len(tiles), COLUMNS)]), np.array(changes)

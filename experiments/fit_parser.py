@@ -21,6 +21,7 @@ from experiments.parser_frames import LabelledFrames, label_frames
 from experiments.parser_labels import Portraits, label_portraits
 from experiments.parser_samples import Sample, Sources, augment_lighting, frame_sample, frame_view, portrait_sample
 from tempcons.faces.masks import wide_crop
+from tempcons.faces.tracking.mesh_tracking import CROP_HALF_SIDE
 from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.networks.head_parser_lite import SIZE
 from tempcons.runtime.allocator import keep_freed_memory
@@ -98,9 +99,11 @@ def train(parser: HeadParser, sources: Sources, steps: int, checkpoint: Path) ->
 @torch.no_grad()
 def held_out_iou(parser: HeadParser, frames: LabelledFrames) -> dict[str, float]:
     """Return the intersection over union of each class that the frames show, in their head crops and wide crops."""
-    views = [cv2.getRotationMatrix2D((SIZE / 2, 0.3 * SIZE), 0, zoom) for zoom in (1, SIZE / wide_crop.SIZE)]
+    views = [
+        cv2.getRotationMatrix2D((SIZE / 2, 0.3 * SIZE), 0, zoom) for zoom in (1, CROP_HALF_SIDE / wide_crop.HALF_SIDE)
+    ]
     images, masks, weights = to_batch(
-        [frame_view(frames, index, view) for index in range(len(frames.images)) for view in views]
+        [frame_view(frames, index, view, outside=0) for index in range(len(frames.images)) for view in views]
     )
     predicted, true = torch.cat([parser(batch) for batch in images.split(BATCH)]) > 0, masks > 0.5
     intersection, union = (((weights > 0.1) & mask).sum((0, 2, 3)) for mask in (predicted & true, predicted | true))

@@ -53,7 +53,9 @@ class People:
         self.yaw_direction = torch.tensordot(yaws - yaws.mean(), codes, dims=1) / (POSE_SAMPLES * yaws.var())
         self.yaw_direction[POSE_ROWS:] = 0
 
-    def views(self, seed: int, truncation: float, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]) -> list[View]:
+    def views(
+        self, seed: int, truncation: float, yaw: float, start: dict[str, float], edits: Sequence[dict[str, float]]
+    ) -> list[View]:
         """Render a person unedited, and with each edit.
 
         Args:

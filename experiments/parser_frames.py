@@ -25,8 +25,8 @@ from tempcons.compositing.image_ops import disc, resized
 from tempcons.faces.masks.hands import finger_width, hand_mask
 from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
 from tempcons.faces.raster import fill_polygon, silhouette
-from tempcons.faces.tracking.search import search_thoroughly
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.search import search_thoroughly
 from tempcons.networks.lite import LiteNetwork
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
@@ -95,7 +95,7 @@ def _label(
     between_eyes = points[[168], :2]
 
     def in_boxes(kind: str) -> np.ndarray:
-        filled = (cv2.rectangle(nothing.copy(), *box.astype(int).tolist(), 1, -1) for box in boxes[kind])
+        filled = (cv2.rectangle(nothing.copy(), low, high, 1, -1) for low, high in boxes[kind].astype(int))
         return np.max([nothing, *(teacher.refine(box, between_eyes, count=0) for box in filled)], axis=0)
 
     hands, objects, headwear = map(in_boxes, ("hands", "objects", "headwear"))

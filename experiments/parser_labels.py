@@ -18,11 +18,11 @@ from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features
 from tempcons.faces.masks.hands import HandTracker
-from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.faces.masks.open_parser import PERSON_SIZE, PERSON_WEIGHTS
 from tempcons.faces.masks.parsing import load_parser, parse
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.family import load_own_encoder
 from tempcons.networks.head_parser_lite import SIZE
 from tempcons.networks.lite import LiteNetwork

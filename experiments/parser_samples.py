@@ -31,9 +31,9 @@ from experiments.parser_shapes import (
 )
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
-from tempcons.faces.tracking.mesh_tracking import head_quad, map_mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.faces.tracking.mesh_tracking import head_quad, map_mesh
 from tempcons.networks.head_parser import CLASSES
 from tempcons.networks.head_parser_lite import SIZE
 
@@ -149,14 +149,16 @@ def add_occluders(sample: Sample, sources: Sources, random: Generator) -> None:
     points, skin, unit = sample.points, sample.skin, load_template().pose_of(sample.points).scale
     for _ in range(random.choice([0, 0, 0, 1, 1, 1, 1, 2])):
         position = points[random.choice(mesh.OUTLINE[5:-5] if random.random() < 0.6 else mesh.POINTS), :2]
-        kind = random.choice(8 * ["hand"] + 4 * ["object"] + ["blob", "blob", "slab", "stick", "mask", "hat", "scarf"])
+        kind = random.choice(8 * ["hand"] + 7 * ["object"] + ["blob", "blob", "slab", "stick", "mask", "hat", "scarf"])
         if kind in sources.cutouts:
+            if kind == "object" and random.random() < 0.6:  # a microphone stands before neck and hair
+                position = points[mesh.CHIN, :2] + unit * random.uniform([-1.4, -0.5], [1.4, 0.4])
             cutout = sources.cutouts[kind][random.integers(len(sources.cutouts[kind]))]
             image, mask = place_cutout(
                 random, cutout, position, unit * random.uniform(0.9, 2.5 if kind == "hand" else 1.8)
             )
             mean = cutout[cutout[..., 3] > 0.5, :3].mean(0) + 1e-3
-            colour = skin if kind == "hand" else mean if random.random() < 0.6 else random.uniform(0.03, 0.15)
+            colour = skin if kind == "hand" else mean if random.random() < 0.45 else random.uniform(0.03, 0.15)
             colour = colour * np.exp(random.normal(0, 0.15) + random.normal(0, 0.03, 3))
             image = (image / mean) ** random.uniform(0.5, 1.1) * colour
             sample.cover(random, image, mask, *((OCCLUDER, SKIN) if kind == "hand" else (OCCLUDER,)))
@@ -171,18 +173,21 @@ def add_occluders(sample: Sample, sources: Sources, random: Generator) -> None:
         sample.weights[..., [OCCLUDER, BACKGROUND]] *= 1 - far[..., None]
 
 
-def frame_view(frames: LabelledFrames, index: int, view: np.ndarray) -> Sample:
-    """Crop a labelled frame; ``view`` (2, 3) maps its head crop to the sample."""
+def frame_view(frames: LabelledFrames, index: int, view: np.ndarray, outside: float = 0.3) -> Sample:
+    """Crop a labelled frame; ``view`` (2, 3) maps its head crop to the sample; ``outside`` weighs what it lacks."""
     matrix = view @ np.vstack([source_to_crop(head_quad(frames.meshes[index]), SIZE), [0, 0, 1]])
     smooth = blur(frames.images[index], 0.35 / float(np.linalg.norm(matrix[1, :2])))
     image, masks = (
         cv2.warpAffine(array, matrix, X.shape, borderMode=cv2.BORDER_REPLICATE) / np.float32(255)
         for array in (smooth, frames.masks[index])
     )
-    weights = np.dstack(len(CLASSES) * [cv2.warpAffine(np.ones(smooth.shape[:2], np.float32), matrix, X.shape)])
+    weights = np.dstack(
+        len(CLASSES) * [cv2.warpAffine(np.ones(smooth.shape[:2], np.float32), matrix, X.shape).clip(outside)]
+    )
     points = _viewed(matrix, frames.meshes[index])
     # What has no label is clothing, or else hair or skin that the teacher missed; it also misses thin fringes.
-    unlabelled = (1 - masks.sum(2)).clip(0) * np.where(points[mesh.CHIN, 1] + 8 > Y, 1, 0.7)
+    near_hair = cv2.dilate(blur(masks[..., HAIR], 1), NEAR_FACE)
+    unlabelled = (1 - masks.sum(2)).clip(0) * np.maximum(points[mesh.NOSE_TIP, 1] > Y, 0.8 * near_hair)
     weights[..., [HAIR, SKIN, HEADWEAR]] *= 1 - unlabelled[..., None]
     weights[..., [FACE, HAIR]] *= 1 - 0.8 * (masks[..., FACE] * (points[mesh.NOSE_BRIDGE, 1] > Y))[..., None]
     weights[..., GLASSES] = 0
@@ -227,7 +232,7 @@ def portrait_sample(sources: Sources, index: int, random: Generator) -> Sample:
         strands = random_warp(source, random, 25, (0.9, 2.2), 40) / np.float32(255)
         sample.cover(random, strands[..., :3] * random.choice([0.2, 0.5, 1, 1]), strands[..., 3] ** 2, HAIR)
     weights[..., GLASSES] = not portraits.has_glasses[index]
-    is_wide = random.random() < 0.35
+    is_wide = random.random() < 0.45
     zoom = random.uniform(*WIDE_ZOOMS) if is_wide else 1.0
     matrix = random_view(random, zoom)
     border = cv2.BORDER_REPLICATE if is_wide else cv2.BORDER_REFLECT
@@ -244,11 +249,15 @@ def portrait_sample(sources: Sources, index: int, random: Generator) -> Sample:
         sample.cover(random, scene_image(random, portraits, sample.skin), outside, BACKGROUND)
         in_front = (masks[..., HAIR] + masks[..., FACE]).clip(0, 1)
         torso = torso_mask(random, matrix @ [*points[mesh.CHIN, :2], 1], zoom)
-        sample.cover(random, cloth_image(random, 0.08), torso * (1 - in_front))
+        sample.cover(random, cloth_image(random, 0.15) * random.choice([0.3, 1]), torso * (1 - in_front))
         weights[..., GLASSES] = 0  # too thin at this scale
-    if random.random() < 0.2:
+    if random.random() < 0.3:
         add_locks(sample, random)
     add_occluders(sample, sources, random)
+    if is_wide:  # a wide crop repeats the frame's last row, and such streaks are no sign of hair
+        edge = int(min(sample.points[mesh.CHIN, 1] + random.uniform(8, 45), SIZE - 1))
+        for array in (image, masks, weights):
+            array[edge:] = array[edge]
     return sample
 
 

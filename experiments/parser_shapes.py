@@ -67,9 +67,10 @@ def place_cutout(
 
 def loose_locks(random: Generator, hair: np.ndarray, centre: np.ndarray, unit: float) -> np.ndarray:
     """Return a mask of locks that leave the hair away from the face's centre (2,), and then hang down."""
-    roots, mask, width = np.argwhere(hair > 0.5)[:, ::-1], np.zeros_like(X), random.uniform(0.05, 0.15) * unit
-    for root in random.choice(roots, random.integers(3, 14)):
-        outwards = (root - centre) / (np.linalg.norm(root - centre) + 1)
+    roots, mask, width = np.argwhere(hair > 0.5)[:, ::-1], np.zeros_like(X), random.uniform(0.07, 0.18) * unit
+    behind_jaw = centre + unit * random.uniform([0.5, 0.3], [1.0, 0.9], (3, 2)) * [[1, 1], [-1, 1], [1, 1]]
+    for root in (*random.choice(roots, random.integers(3, 12)), *behind_jaw):
+        outwards = (root - centre) / (np.linalg.norm(root - centre) + 1) * random.random()
         steps = np.linspace(0.6 * outwards, [0, 1], 4)[[0, 1, 2, 3, 3, 3, 3]] + random.normal(0, 0.25, (7, 2))
         mask = np.maximum(mask, stroke(root + random.uniform(0.1, 0.4) * unit * (steps.cumsum(0) - steps[0]), width))
     return mask

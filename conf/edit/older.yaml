@@ -3,6 +3,6 @@ name: older
 description: an older face
 layer: surface
 surface: {displacement: 0.0, contrast: 1.3, keep_tone: true}
-retouch: [{kind: hair, colour: grey, strength: 0.5}]
+retouch: [{kind: ageing, strength: 0.45}]
 mobile: {kind: direction, weights: older, strength: 1.45, part: head}
 ffhq: {kind: direction, weights: interfacegan-age, strength: 3.0}

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable
 
 from tempcons.compositing.baking.effect_surface import effect_surface
 from tempcons.compositing.layer import Layer
+from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.eye_colour import EyeColour
 from tempcons.compositing.layers.eyelids import ClosedEyes
 from tempcons.compositing.layers.hair_colour import HairColour
@@ -21,6 +22,7 @@ LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
     "skin_tone": lambda effect: Tan(absorption=effect.absorption),
     "hair": lambda effect: HairColour(parse_colour(effect.colour, "hair")),
     "grey_hair": lambda effect: HairColour(parse_colour(effect.colour, "hair"), only_grey=True),
+    "ageing": lambda effect: Ageing(parse_colour(effect.colour, "hair")),
     "lipstick": lambda effect: Lipstick(parse_colour(effect.colour, "lipstick")),
     "eyes": lambda effect: EyeColour(parse_colour(effect.colour, "eyes")),
     "smooth": lambda _: SmoothSkin(),

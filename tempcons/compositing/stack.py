@@ -5,8 +5,10 @@ from collections.abc import Iterable
 from tempcons.compositing.layer import Arrays, Layer
 from tempcons.compositing.layers import (
     accessory,
+    ageing,
     eye_colour,
     eyelids,
+    facial_hair,
     hair_colour,
     lipstick,
     paint,
@@ -20,6 +22,9 @@ from tempcons.compositing.layers.portrait.layer import Portrait
 # By their names in filter files.
 KINDS: dict[str, type[Layer]] = {
     "surface": surface.Surface,
+    "relief": surface.Relief,
+    "facial_hair": facial_hair.FacialHair,
+    "ageing": ageing.Ageing,
     "paint": paint.Paint,
     "portrait": Portrait,
     "glasses": accessory.Glasses,

@@ -49,13 +49,13 @@ class Viewport:
         return replace(self, step=int(np.ceil(scale / COARSE_PX)))
 
     def local(self, points: np.ndarray) -> np.ndarray:
-        """Convert points (N, 3) from frame pixels to grid coordinates."""
+        """Convert points (N, 2 or 3) from frame pixels to grid coordinates."""
         centre = (self.step - 1) / 2
-        return (points - [self.left + centre, self.top + centre, 0]) / self.step
+        return (points - [self.left + centre, self.top + centre, 0][: points.shape[-1]]) / self.step
 
     def from_crop(self, image: np.ndarray, quad: np.ndarray) -> np.ndarray:
         """Resample an image (S, S, ...) of the crop at a quad (4, 2) onto the grid, giving (h, w, ...)."""
-        matrix = crop_to_source(self.local(np.pad(quad, [(0, 0), (0, 1)]))[:, :2], len(image))
+        matrix = crop_to_source(self.local(quad), len(image))
         return cv2.warpAffine(image, matrix, self.grid[::-1], borderMode=cv2.BORDER_REPLICATE)
 
     def from_view(self, image: np.ndarray, other: Viewport) -> np.ndarray:

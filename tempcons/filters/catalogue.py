@@ -13,11 +13,13 @@ from pathlib import Path
 import yaml
 
 from tempcons.compositing.effects import is_openly_licensed, mesh_layer_for
+from tempcons.compositing.layers.facial_hair import FacialHair
 from tempcons.compositing.stack import in_stack_order
 from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
+from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import DYES, effect_table
 from tempcons.settings.help import CONF
 from tempcons.settings.retouch import retouches_named
@@ -29,12 +31,12 @@ log = logging.getLogger(__name__)
 FOLDER = Path(__file__).parents[1] / "assets" / "filters"
 # All except the last three are files in FOLDER.
 READY_MADE = {
-    "beard": "a full, dark beard",
+    "beard": "a full beard like the person's hair, or in any colour: beard:grey",
     "goatee": "a beard around the mouth and on the chin",
     "moustache": "on the upper lip alone",
     "stubble": "a beard of a few days",
-    "older": "wrinkles and folds",
-    "smile": "raised corners of the mouth, and cheeks",
+    "older": "wrinkles and folds on face and neck; greying hair and brows",
+    "smile": "raised corners of the mouth and cheeks, and narrowed eyes",
     "glasses": "plain black rims",
     "round_glasses": "thin bronze rims",
     "square_glasses": "thick brown rims",
@@ -102,8 +104,11 @@ def filter_for_requests(requests: Sequence[Request]) -> Filter:
 def _load_ready_made(name: str, colour: str | None) -> Filter:
     title = name if colour is None else f"{name}:{colour}"
     if colour is not None and name not in DYES:
-        hint = "only lipstick, hair and eyes take a colour; a strength is set as in strength=0.5"
-        raise ConfigError("filter", f"{name} takes nothing after a colon, but has {colour!r}", hint)
+        layer = (plain := _load_ready_made(name, None)).layers[0]
+        if isinstance(layer, FacialHair) and not re.fullmatch(r"[\d.]{1,5}", colour):
+            return replace(plain, name=title, layers=(replace(layer, colour=parse_colour(colour, "hair")),))
+        hint = "only lipstick, hair, facial hair and eyes take a colour; a strength is set as in strength=0.5"
+        raise ConfigError("filter", f"{name} can't take {colour!r} after a colon", hint)
     if not (retouches := retouches_named(title)):
         return load_filter(FOLDER / f"{name}{SUFFIX}")
     is_open = is_openly_licensed(retouches)

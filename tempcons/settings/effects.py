@@ -22,7 +22,7 @@ Dye = Literal["hair", "lipstick", "eyes"]
 DYES: tuple[Dye, ...] = "hair", "lipstick", "eyes"
 Point = tuple[float, float]
 Rgb = tuple[float, float, float]
-EffectLayer = Literal["surface", "skin_tone", Dye, "grey_hair", "smooth", "wrinkles", "closed_eyes", "scalp"]
+EffectLayer = Literal["surface", "skin_tone", Dye, "grey_hair", "ageing", "smooth", "wrinkles", "closed_eyes", "scalp"]
 
 
 @dataclass(frozen=True)
@@ -169,7 +169,8 @@ def _merged_table(own_file: str | None) -> EffectTable:
 
 def _read(path: Path) -> EffectTable:
     try:
-        table = build_dataclass(EffectTable, yaml.safe_load(path.read_bytes()) or {}, "")
+        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast
+        table = build_dataclass(EffectTable, yaml.load(path.read_bytes(), loader) or {}, "")
     except (OSError, yaml.YAMLError) as error:
         finding = f"can't read {path} ({' '.join(str(error).split())})"
         raise ConfigError("effects", finding, f"correct it, or unset {OWN_FILE_VARIABLE}") from error

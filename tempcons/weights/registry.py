@@ -55,7 +55,7 @@ def weights_folder() -> Path:
 @cache
 def entries() -> dict[str, Entry]:
     """Return all entries of the manifest by name."""
-    listed = yaml.safe_load(MANIFEST.read_text(encoding="utf-8"))
+    listed = yaml.load(MANIFEST.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # ten times as fast
     return {name: Entry(name, **values) for name, values in listed.items() if not name.startswith(".")}
 
 

@@ -11,6 +11,7 @@ from tempcons.compositing.image_ops import guided_filter
 from tempcons.compositing.layers.hair_colour import HairColour
 from tempcons.compositing.layers.strands import straightness
 from tempcons.compositing.layers.tan import Tan
+from tempcons.compositing.renderer import Renderer
 from tempcons.faces.masks.hair import HairCrop
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.raster import silhouette
@@ -61,6 +62,26 @@ def test_without_certain_hair_nothing_changes_and_a_warning_says_so(tracked, mon
     with caplog.at_level(logging.WARNING):
         assert not change(BLUE.fitted_to(head, RgbBuffer(frame)), frame, head).any()
     assert "no hair is visible" in caplog.text
+
+
+def test_hair_that_comes_into_view_later_is_dyed(tracked):
+    frame, head = tracked[0]
+    tops = np.linspace(head.pose.to_image(np.array([0, -0.5, 0]))[1], 0, 14).astype(int)
+    tilting = [RgbBuffer(frame[top : top + 240]) for top in tops]
+    renderer = Renderer([BLUE])
+    for index, (buffer, heads) in enumerate(Tracker(PersonChoice(), trained_parser, 25)(tilting)):
+        renderer.render(index, buffer, heads)
+    expected = change(BLUE.fitted_to(head, RgbBuffer(frame)), frame, head)[:240]
+    assert np.abs(tilting[-1].pixels - (frame[:240] + expected)).sum() < 0.35 * np.abs(expected).sum()
+
+
+def test_the_scalp_between_braids_is_not_dyed(tracked):
+    frame, head = tracked[0]
+    x, y, _ = head.pose.to_image(np.array([0, -1.6, 0.5])).round().astype(int)
+    parted, partings = frame.copy(), np.s_[y - 8 : y + 8, [x - 12, x - 11, x, x + 1, x + 12, x + 13]]
+    parted[partings] = 0.9 * head.light
+    difference = change(BLUE.fitted_to(head, RgbBuffer(parted)), parted, head)
+    assert np.abs(difference[partings]).mean() < 3 and difference[y, [x - 6, x + 6], 2].min() > 40
 
 
 def test_a_head_at_the_edge_of_the_frame_is_dyed_without_an_error(tracked):

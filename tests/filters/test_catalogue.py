@@ -59,7 +59,7 @@ def test_each_filter_changes_only_the_head(name, demo):
         layer.fitted_to(head, frame).render(head, frame)
     changed = np.argwhere(np.abs(frame.pixels - pixels.astype(int)).max(2) > 3)[:, ::-1]
     assert len(changed) > 0.03 * head.pose.scale**2
-    reach = 2.8 if name == "hair" else 2.2  # eye distances to the crown, and to the edge of the face
+    reach = 2.8 if name in ("hair", "older") else 2.2  # eye distances to the crown, and to the edge of the face
     assert np.linalg.norm(changed - head.points[:, :2].mean(0), axis=1).max() < reach * head.pose.scale
 
 
@@ -81,7 +81,7 @@ def test_facial_hair_stays_in_its_region(name, hairy, bare):
 
 @pytest.mark.parametrize("name", ["beard", "older", "smile"])
 def test_no_texture_has_brows_or_another_tone(name):
-    [surface] = find_filter(name).layers
+    surface = find_filter(name).layers[-1]
     change, points = surface.darken + surface.brighten, chart_points()
     brow, upper_face = (fill_polygon(points[one], (CHART, CHART)) == 1 for one in ([63, 105, 52, 53], [10, 117, 346]))
     assert np.abs(change[brow]).max() < 0.02 and np.abs(np.median(change[upper_face], axis=0)).max() < 0.02
@@ -102,6 +102,7 @@ def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
         ("eyeglasses", "glasses"),
         ("Round-Glasses", "round_glasses"),
         ("mustache", "moustache"),
+        ("a grey goatee", "goatee:grey"),
         ("shades", "sunglasses"),
     ],
 )
@@ -126,6 +127,8 @@ def test_colours(text):
         ("lipstick:#a0103", "not a colour"),
         ("lipstick:#a0103080", "not a colour"),
         ("lipstick:rgb(300,0,0)", "not a colour"),
+        ("beard:gry", "not a colour"),
+        ("older:grey", "only lipstick, hair, facial hair and eyes"),
         ("beard:0.5", "strength=0.5"),
         ("glasses_off", "can't be a filter.*edit=glasses_off"),
         ("nada_sketch", "can't be a filter.*edit=nada_sketch"),

@@ -24,7 +24,7 @@ shades:
     purple: "#6c349c"
   lipstick:
     red: "#b02038"
-    nude: "#ba7870"
+    nude: "#bc625e"
     rose: "#c85a70"
     berry: "#8c2444"
     wine: "#701c2c"
@@ -41,6 +41,7 @@ effects:
   scalp: {layer: scalp}
   hair: {layer: hair}
   cover_grey: {layer: grey_hair, colour: brunette}
+  ageing: {layer: ageing, colour: grey}
   wrinkles: {layer: wrinkles}
   smooth: {layer: smooth, phrases: [smooth skin, smoother skin]}
   tan:
@@ -85,6 +86,31 @@ effects:
       - {centre: [0.12, 0.95], radius: [0.16, 0.07], shift: [0.0, -0.025]}
       - {centre: [0.12, 1.27], radius: [0.16, 0.08], shift: [0.0, 0.018]}
     eye_opening: 0.12
+  sagging:  # a part of the filter older: jowls, brows and the corners of the mouth sink, and the lips thin
+    action_units:
+      - {centre: [0.7, 1.35], radius: [0.22, 0.28], shift: [0.04, 0.055]}
+      - {centre: [0.75, -0.22], radius: [0.22, 0.15], shift: [0.0, 0.035]}
+      - {centre: [0.2, 0.62], radius: [0.13, 0.15], shift: [0.015, 0.015]}
+      - {centre: [0.12, 0.95], radius: [0.16, 0.07], shift: [0.0, 0.018]}
+      - {centre: [0.12, 1.27], radius: [0.16, 0.08], shift: [0.0, -0.018]}
+    furrows:
+      - {path: [[0.3, 0.5], [0.48, 0.76], [0.58, 1.1]], width: 0.035, depth: 0.17}
+      - {path: [[0.46, 1.1], [0.53, 1.3], [0.53, 1.55]], width: 0.035, depth: 0.13}
+      - {path: [[0.25, 0.13], [0.48, 0.29], [0.76, 0.22]], width: 0.028, depth: 0.12}
+      - {path: [[0.0, -0.6], [0.35, -0.62], [0.7, -0.54]], width: 0.016, depth: 0.1}
+      - {path: [[0.0, -0.73], [0.35, -0.75], [0.66, -0.68]], width: 0.016, depth: 0.09}
+    eye_opening: -0.1
+  cheek_raiser:  # AU 6, a part of the filter smile: cheeks and lower lids rise, with a pouch and crow's feet
+    action_units:
+      - {centre: [0.6, 0.42], radius: [0.24, 0.2], shift: [0.015, -0.05]}
+      - {centre: [0.5, 0.05], radius: [0.11, 0.1], shift: [0.0, -0.015]}
+      - {centre: [0.8, -0.1], radius: [0.12, 0.15], shift: [0.0, 0.015]}
+    furrows:
+      - {path: [[0.28, 0.12], [0.52, 0.2], [0.8, 0.12]], width: 0.024, depth: 0.13}
+      - {path: [[0.74, 0.0], [0.85, 0.0], [0.96, 0.03]], width: 0.013, depth: 0.16}
+      - {path: [[0.74, 0.05], [0.84, 0.09], [0.93, 0.17]], width: 0.013, depth: 0.14}
+      - {path: [[0.3, 0.55], [0.48, 0.8], [0.55, 1.15]], width: 0.04, depth: 0.08}
+    eye_opening: -0.3
   chubby:
     phrases: [chubby, chubbier, fat, fatter, plump, chubby cheeks]
     action_units:

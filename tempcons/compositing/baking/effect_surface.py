@@ -6,8 +6,8 @@ import numpy as np
 from PIL import Image
 
 from tempcons.compositing.layers.displacement import Displacement
-from tempcons.compositing.layers.lipstick import SKIN_HUE
 from tempcons.compositing.layers.surface import CHART, Surface, chart_coordinates
+from tempcons.compositing.light import SKIN_HUE
 from tempcons.errors import ConfigError
 from tempcons.faces.template import load_template
 from tempcons.settings.effects import Effect, Furrow, Pigment

@@ -10,7 +10,7 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
-from tempcons.compositing.layers.lipstick import LUMA, estimate_light
+from tempcons.compositing.light import LUMA, estimate_light
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

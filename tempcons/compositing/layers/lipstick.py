@@ -12,26 +12,22 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, gray, ramp
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
 from tempcons.compositing.layers.surface import DARK
+from tempcons.compositing.light import LUMA, SKIN_HUE, estimate_light
+from tempcons.compositing.matting import behind_occluders
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import visible_skin
 from tempcons.faces.raster import fill_polygon
-from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.faces.tracking.mesh_tracking import TURNED
 from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)
 
 COVERAGE = 0.8  # opacity of one coat
-SKIN_HUE = np.array([1.27, 0.92, 0.81])  # colour of dark or light skin in white light, divided by its mean
-COLOUR_CAST = 0.8  # exponent; how much of a face's deviation from that hue is attributed to the light
-SKIN_ALBEDO = 0.4, 0.8  # range of a face's intensity relative to white in the same light
-LIP_ILLUMINATION = 0.8  # light on the lips relative to that on the brightest object around the head
-LUMA = np.array([0.299, 0.587, 0.114])
 SKIN_MARGIN = 0.16  # width of the surrounding skin that the lips are compared with
 EDGE_SIGMA = 0.03  # sets how far colours can move the edge of the lips
 DENOISE_SIGMA = 0.01  # blur that removes noise from the colours
@@ -89,18 +85,7 @@ class Lipstick(Layer):
         painted += specular[..., None] * (white / white.mean())
         opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * camera_blur(lips, 0, head.velocity)
         change = opacity[..., None] * (painted - source)
-        frame.write(view.slices, before, cv2.add(source, change, dtype=cv2.CV_8U))
-
-
-def estimate_light(head: Head, frame: FrameBuffer) -> tuple[np.ndarray, bool]:
-    """Return the colour (3,) of white relative to ``head.light``, and whether the picture has any colour."""
-    crop, brightness = HeadImage.around(frame, head.points).crop(head.quad), head.light.mean()
-    # Only the surroundings distinguish dark skin in bright light from light skin in dim light.
-    exposure = LIP_ILLUMINATION / np.clip(brightness / (np.percentile(crop.mean(2), 99) + 1), *SKIN_ALBEDO)
-    if is_monochrome(crop):
-        return np.full(3, exposure), False
-    hue = head.light / brightness
-    return exposure * (hue / SKIN_HUE) ** COLOUR_CAST / hue, True
+        frame.write(view.slices, before, behind_occluders(head, view, before, cv2.add(source, change, dtype=cv2.CV_8U)))
 
 
 def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:

@@ -22,9 +22,9 @@ from tempcons.video.buffer import FrameBuffer
 
 GRID_PX = 48  # maximum samples per eye distance of the grid that smooth quantities are computed on
 BLEMISH_SIGMA, PORE_SIGMA = 0.06, 0.008  # blurs that bound the removed band
-BLEMISH_REMOVED, PORES_KEPT = 0.75, 0.55  # fractions at strength 1: blemishes removed; pore detail kept
+BLEMISH_REMOVED, PORES_KEPT = 0.9, 0.5  # fractions at strength 1: blemishes removed; pore detail kept
 # Local relative contrast over which structure is preserved, and the sigma of its window.
-CONTRAST_RAMP, CONTRAST_SIGMA = (0.06, 0.17), 0.035
+CONTRAST_RAMP, CONTRAST_SIGMA = (0.08, 0.19), 0.035
 STRAND_RAMP = 1.3, 2.4  # in the beard area: pore-scale contrast, relative to bare skin, over which it counts as hair
 MIN_NOISE = 0.009  # lower bound on the pore-scale contrast of bare skin
 HUE_RAMP, DARKNESS_RAMP = (0.12, 0.28), (0.45, 0.9)  # log differences from the skin colour that indicate hair

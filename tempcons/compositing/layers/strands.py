@@ -8,7 +8,7 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, masked_blur, pixel_grid, ramp
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, masked_blur, pixel_grid, ramp
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import Head
@@ -21,7 +21,7 @@ CURL_RAMP = 0.52, 0.68  # ratio of the gradients along and across the strands, f
 MASS_WIDTH, MASS_RAMP = 0.35, (0.05, 0.2)  # eye distances; fraction of the hair that lies inside so wide a mass
 COMB_LENGTH = 0.7  # eye distances over which hair is averaged along its direction
 BLOCK_CONTRAST, BLOCK_SIGMA = 5.0, 0.18  # intensity up to which structure can be the codec's; its window
-ADDED_STRANDS, STRAND_WIDTH = 1.4, 0.026  # gain and width of the strands that stand in for those lost in the noise
+ADDED_STRANDS, STRAND_WIDTH = 1.4, 0.033  # gain and width of the strands that stand in for those lost in the noise
 NOISE_PX = 256  # side of the noise, which repeats
 
 
@@ -33,12 +33,15 @@ def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> n
         unit: px per eye distance.
     """
     tensor = np.zeros((*hair.shape, 2), np.float32)
-    for image, weight in ((blur(intensity, 1.2), hair**2), (OUTLINE_CONTRAST * blur(hair, OUTLINE_SIGMA * unit), 1.0)):
+    for image, weight in (
+        (blur(intensity, 0.025 * unit), hair**2),
+        (OUTLINE_CONTRAST * coarse_blur(hair, OUTLINE_SIGMA * unit), 1.0),
+    ):
         x, y = (cv2.Sobel(image, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
         weight = weight / (np.sqrt(x * x + y * y) + 0.1)  # otherwise one strong edge would set the direction
         tensor += cv2.merge([weight * (x * x - y * y), weight * 2 * x * y])
-    cos, sin = cv2.split(blur(tensor, ORIENTATION_SIGMA * unit))
-    across = np.arctan2(sin, cos + np.float32(0.02)) / 2  # without any evidence, hair hangs down
+    cos, sin = cv2.split(coarse_blur(tensor, ORIENTATION_SIGMA * unit))
+    across = cv2.phase(cos + np.float32(0.02), sin) / 2  # without any evidence, hair hangs down
     return cv2.merge([-np.sin(across), np.cos(across)])
 
 
@@ -59,38 +62,45 @@ def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes:
     grid = pixel_grid(image.shape)
     for step in (length / 2 ** np.arange(1, passes + 1)).tolist():
         ahead, behind = (
-            cv2.remap(image, grid + side * step * directions, None, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REFLECT)  # type: ignore[call-overload]
+            cv2.remap(
+                image,
+                cv2.scaleAdd(directions, side * step, grid),
+                None,
+                cv2.INTER_LINEAR,
+                borderMode=cv2.BORDER_REFLECT,
+            )  # type: ignore[call-overload]
             for side in (1, -1)
         )
-        image = (image + ahead + behind) / 3
+        image = cv2.addWeighted(image, 1 / 3, ahead + behind, 1 / 3, 0)
     return image
 
 
 def comb(
-    intensity: np.ndarray, alpha: np.ndarray, head: Head, view: Viewport, amount: float
+    intensity: np.ndarray, hair: np.ndarray, head: Head, view: Viewport, amount: float
 ) -> tuple[np.ndarray, np.ndarray | float]:
     """Turn the codec's blocks in straight hair into strands; a light dye on dark hair would amplify them to blotches.
 
     Args:
-        intensity, alpha: (H, W) of the viewport.
+        intensity, hair: (H, W) of the viewport, and (h, w) on its grid.
         amount: the hair's :func:`straightness`.
 
     Returns:
-        The intensity, averaged along the hair where its contrast is low, and the log brightness (H, W) of synthetic
+        The intensity, averaged along the hair where its contrast is low, and the log brightness (h, w) of synthetic
         strands for those places, which move with the head.
     """
     if not amount:
         return intensity, 0.0
-    small, hair, unit = view.downsample(intensity), view.downsample(alpha), head.pose.scale / view.step
-    quad = view.local(np.pad(head.quad, [(0, 0), (0, 1)]))[:, :2]
+    small, unit = view.downsample(intensity), head.pose.scale / view.step
+    quad = view.local(head.quad)
     to_noise, flags = (
         source_to_crop(quad, round(2 * CROP_HALF_SIDE / STRAND_WIDTH)),
         cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP,
     )
     noise = cv2.warpAffine(_white_noise(), to_noise, view.grid[::-1], flags=flags, borderMode=cv2.BORDER_WRAP)
-    weight, directions = hair**4 + np.float32(1e-3), strand_directions(small, hair, unit)
-    total, weights, noise = cv2.split(
-        blur_along(cv2.merge([small * weight, weight, noise]), directions, COMB_LENGTH * unit, passes=5)
+    weight, directions = np.square(hair * hair) + np.float32(1e-3), strand_directions(small, hair, unit)
+    # OpenCV warps four channels twice as fast as three.
+    total, weights, noise, _ = cv2.split(
+        blur_along(cv2.merge([small * weight, weight, noise, noise]), directions, COMB_LENGTH * unit, passes=5)
     )
     residual = intensity - view.upsample(total / weights)
     energy = masked_blur(view.downsample(residual**2), weight**2, BLOCK_SIGMA * unit)
@@ -99,7 +109,7 @@ def comb(
     # On the crown the outline runs across the strands, and combing along it would erase the parting.
     combed = amount * ramp(np.abs(directions[..., 1]), (0.2, 0.8))
     added = combed * ADDED_STRANDS * (1 - 0.7 * is_signal) * camera_blur(noise, 0, head.velocity / view.step)
-    return intensity - view.upsample(combed * (1 - kept)) * residual, view.upsample(added)
+    return intensity - view.upsample(combed * (1 - kept)) * residual, added
 
 
 @cache

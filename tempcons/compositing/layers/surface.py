@@ -10,6 +10,7 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property
+from typing import Self
 
 import cv2
 import numpy as np
@@ -17,6 +18,7 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
 from tempcons.compositing.layer import Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.matting import behind_occluders
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -112,7 +114,7 @@ class Surface(Layer):
         return textures | displacement | {"peak": np.array([peak])}
 
     @classmethod
-    def from_arrays(cls, arrays: Arrays) -> Surface:
+    def from_arrays(cls, arrays: Arrays) -> Self:
         if not 1 <= (count := len(arrays["weights"])) <= MAX_KEYFRAMES:
             raise ValueError(f"{count} keyframes")
         displacement = Displacement(
@@ -149,7 +151,8 @@ class Surface(Layer):
         if strength == 1:
             return self
         darken = (1 + self.darken).clip(1e-6) ** np.float32(strength) - 1  # as if it were applied that many times
-        return Surface(darken, np.float32(strength) * self.brighten, self.displacement.scaled(strength))
+        brighten, displacement = np.float32(strength) * self.brighten, self.displacement.scaled(strength)
+        return replace(self, darken=darken, brighten=brighten, displacement=displacement)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
         """Adapt the surface to a face that it wasn't baked on: it loses its colour if the video is monochrome."""
@@ -166,6 +169,10 @@ class Surface(Layer):
         triangles = load_template().triangles
         touched = rasterise(chart_points(), triangles, (CHART, CHART)).index[cv2.dilate(changes, disc(9)) > 0]
         return np.unique(triangles[np.unique(touched[touched >= 0])])
+
+    def illumination(self, head: Head, blurred: np.ndarray) -> np.ndarray:
+        """Return what ``brighten`` multiplies, given the blurred frame; both are (h, w, 4) uint8."""
+        return cv2.convertScaleAbs(blurred, beta=DARK)
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Paint the edit onto a head in its frame, with opacity ``amount`` in [0, 1]."""
@@ -204,10 +211,27 @@ class Surface(Layer):
             for texture in self.textures(texels * step)
         )
         light = coarse_blur(source if step == 1 else cv2.resize(source, size), LIGHT_BLUR / texels / step)
-        added = _multiply_uint8(cv2.convertScaleAbs(light, beta=DARK), brighten, self.peak)
+        added = _multiply_uint8(self.illumination(head, light), brighten, self.peak)
         darken, added = (replace(view, step=step).upsample(one) for one in (darken, added))
         after = cv2.add(_multiply_uint8(source, ~darken), added)
-        frame.write(view.slices, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB))
+        frame.write(view.slices, before, behind_occluders(head, view, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB)))
+
+
+@dataclass(frozen=True)
+class Relief(Surface):
+    """Wrinkles and folds that were baked for no particular face."""
+
+    def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
+        """Scale the textures to the person's skin and light; see :func:`relief_gain`."""
+        return replace(super().fitted_to(head, frame).scaled(relief_gain(head)), displacement=self.displacement)
+
+
+def relief_gain(head: Head) -> float:
+    """Return the factor on relative contrast that is as visible on this face as on a mid-grey one.
+
+    The least visible difference grows with the square root of the intensity (the law of de Vries and Rose).
+    """
+    return float(np.sqrt(128 / (head.light.mean() + 2 * DARK)))
 
 
 def _multiply_uint8(image: np.ndarray, factors: np.ndarray, unit: float = 1.0) -> np.ndarray:

@@ -8,9 +8,10 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, guided_filter, is_monochrome, ramp
+from tempcons.compositing.image_ops import blur, is_monochrome, ramp
 from tempcons.compositing.layer import STRENGTH, Bounds, Layer, Order
 from tempcons.compositing.layers.surface import DARK
+from tempcons.compositing.matting import MATTE_RADIUS, matte
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -19,7 +20,6 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.settings.effects import Rgb, effect_table
 from tempcons.video.buffer import FrameBuffer
 
-MATTE_RADIUS, MATTE_EPS = 0.08, 60.0  # of the guided filter; the second in squared intensity
 REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face
 BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
 
@@ -49,8 +49,7 @@ class Tan(Layer):
         source = before.astype(np.float32)
         to_edge = ramp(0.5 - np.abs(np.linspace(-0.5, 0.5, len(crop.pixels), dtype=np.float32)), (0, BORDER))
         skin = view.from_crop(ramp(crop.masks.face + crop.masks.skin, (0.15, 0.6)), crop.quad)
-        slopes, offset = guided_filter(view.downsample(source), skin, MATTE_RADIUS * unit, MATTE_EPS)
-        alpha = ramp(cv2.transform(source * view.upsample(slopes), np.ones((1, 3))) + view.upsample(offset), (0.1, 0.8))
+        alpha = matte(source, skin, view, scale)
         if self.has_colour:  # the parser's skin is coarse, and a tan would show on a light wall next to it
             redness = np.log((source[..., 0] + DARK) / (source[..., 1] + DARK))
             is_red = ramp(

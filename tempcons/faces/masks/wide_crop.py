@@ -17,8 +17,7 @@ from tempcons.faces.masks.parsing import MASK_PX, WideMasks
 from tempcons.faces.tracking.mesh_tracking import CROP_HALF_SIDE
 from tempcons.video.buffer import FrameBuffer
 
-SIZE = 240  # px
-HALF_SIDE = CROP_HALF_SIDE * SIZE / MASK_PX  # eye distances
+HALF_SIDE = 3.75  # eye distances
 DROP = 0.7  # eye distances by which the wide crop lies lower than the head crop, as hair hangs down
 
 
@@ -27,36 +26,39 @@ class WideCrop:
     """An upright crop around one head in one frame."""
 
     quad: np.ndarray  # (4, 2) px of the frame
-    pixels: np.ndarray  # (SIZE, SIZE, 3) uint8
-    in_frame: np.ndarray  # (SIZE, SIZE) float32: 0 where the crop lies outside the frame
+    pixels: np.ndarray  # (MASK_PX, MASK_PX, 3) uint8
+    in_frame: np.ndarray  # (MASK_PX, MASK_PX) float32: 0 where the crop lies outside the frame
     masks: WideMasks
 
     @classmethod
     def from_frame(cls, head: Head, frame: FrameBuffer) -> WideCrop:
         """Crop and parse the surroundings of a head."""
-        scale = head.pose.scale
-        quad = corners(head.quad.mean(0) + np.array([0, DROP * scale]), np.array([HALF_SIDE * scale, 0]))
-        pixels, in_frame = _read_crop(frame, quad)
-        masks = parsing.parse(
-            parsing.load_parser(len(WideMasks._fields)),
-            cv2.resize(pixels, (MASK_PX, MASK_PX), interpolation=cv2.INTER_AREA),
-        )
-        return cls(quad, pixels, in_frame, WideMasks(*(cv2.resize(mask, (SIZE, SIZE)) for mask in cv2.split(masks))))
+        quad = wide_quad(head)
+        pixels, in_frame = read_crop(frame, quad)
+        masks = parsing.parse(parsing.load_parser(len(WideMasks._fields)), pixels)
+        return cls(quad, pixels, in_frame, WideMasks(*cv2.split(masks)))
 
 
-def area(mask: np.ndarray) -> float:
-    """Return the area of a mask at the scale of a wide crop or a head crop's masks, in square eye distances."""
-    return float(mask.sum() * (2 * HALF_SIDE / SIZE) ** 2)
+def wide_quad(head: Head) -> np.ndarray:
+    """Return the corners (4, 2) of the wide crop around a head."""
+    return corners(
+        head.quad.mean(0) + np.array([0, DROP * head.pose.scale]), np.array([HALF_SIDE * head.pose.scale, 0])
+    )
 
 
-def _read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Return the pixels (SIZE, SIZE, 3) at an upright quad, and a mask (SIZE, SIZE) of those inside the frame."""
+def area(mask: np.ndarray, half_side: float = CROP_HALF_SIDE) -> float:
+    """Return the area of a bool mask in square eye distances; by default it is on the head crop."""
+    return float(np.count_nonzero(mask) * (2 * half_side / MASK_PX) ** 2)
+
+
+def read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Return the pixels (MASK_PX, MASK_PX, 3) at a quad, and a mask of those inside the frame."""
     size = np.array(frame.size[::-1])
-    step = int(np.clip(np.rint(side_px(quad) / SIZE), 1, size.min()))
+    step = int(np.clip(0.8 * side_px(quad) / MASK_PX, 1, size.min()))
     low = quad.min(0).clip(0, size - step).astype(int)
     high = np.ceil(quad.max(0)).clip(low + step, size).astype(int)
     image = frame.read((slice(low[1], high[1]), slice(low[0], high[0])), step)
-    matrix = source_to_crop((quad - low + 0.5) / step - 0.5, SIZE)
-    pixels = cv2.warpAffine(image, matrix, (SIZE, SIZE), borderMode=cv2.BORDER_REPLICATE)
-    in_frame = cv2.warpAffine(np.ones(image.shape[:2], np.float32), matrix, (SIZE, SIZE))
-    return pixels, cv2.dilate(in_frame, np.ones((7, 7), np.uint8))
+    matrix = source_to_crop((quad - low + 0.5) / step - 0.5, MASK_PX)
+    pixels = cv2.warpAffine(image, matrix, (MASK_PX, MASK_PX), borderMode=cv2.BORDER_REPLICATE)
+    in_frame = cv2.warpAffine(np.ones(image.shape[:2], np.float32), matrix, (MASK_PX, MASK_PX))
+    return pixels, cv2.dilate(in_frame, np.ones((5, 5), np.uint8))

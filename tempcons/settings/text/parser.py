@@ -154,6 +154,9 @@ def _look_up(phrase: str) -> Synonyms | None:
     for dye, pattern in known.DYE_PHRASES:
         if (match := re.fullmatch(pattern, phrase)) and find_colour(match["colour"], dye) is not None:
             return Synonyms(phrase, "", filter=f"{dye}:{match['colour']}" if match["colour"] else dye)
+    colour, _, noun = phrase.rpartition(" ")
+    if find_colour(colour, "hair") is not None and (hair := _look_up(noun)) and hair.opposite == "beard_off":
+        return Synonyms(phrase, "", hair.opposite, f"{hair.filter}:{colour}")
     return None
 
 
