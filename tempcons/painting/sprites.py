@@ -130,7 +130,7 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
     The longer the cut, the farther the thing is taken to go on. Downwards it doesn't end, as a body doesn't.
     """
     margin = round(scale)
-    padded = cv2.copyMakeBorder(film, *[margin] * 4, cv2.BORDER_REPLICATE)
+    padded: np.ndarray = cv2.copyMakeBorder(film, margin, margin, margin, margin, cv2.BORDER_REPLICATE)
     inside = np.zeros(padded.shape[:2], bool)
     inside[margin:, margin:-margin] = True
     reach = 0.3 * blur(distance_to(padded[..., 3] < 0.5), 2 * GAP * scale)

@@ -59,7 +59,7 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
         else:
             flow, visible = correspond(current, structure(source) * near)
         stiffness *= 30 if sprite.covered[1:].all() and not sprite.on_body else 1  # what spans the eyes doesn't smile
-        support = sample(scene.masks, follow(field, flow))[..., 1] * np.float32(1 / 255)
+        support: np.ndarray = sample(scene.masks, follow(field, flow))[..., 1] * np.float32(1 / 255)
         evidence = support * ramp(blur(np.abs(current), 1.5), (0, 0.2))
         trust = ramp(blur(visible * evidence, 9) / (blur(evidence, 9) + 1e-4), TRUST_RAMP)
         field = follow(field, (1 - sprite.turn(seen.head.pose)) * spread(flow, evidence * visible * trust, stiffness))
@@ -136,7 +136,7 @@ def rematched(film: np.ndarray, image: np.ndarray, source: np.ndarray) -> tuple[
     weighting = np.array([[1, 1, 1], [8, -8, 0], [4, 4, -8]], np.float32) * 1.5
     new, old = (cv2.transform(cv2.log(one + 12), weighting) for one in (image, source))
     (height, width), reach = image.shape[:2], VOTE_RADII[-1]
-    old, padded = (cv2.copyMakeBorder(one, *[reach] * 4, cv2.BORDER_REPLICATE) for one in (old, film))
+    old, padded = (cv2.copyMakeBorder(one, reach, reach, reach, reach, cv2.BORDER_REPLICATE) for one in (old, film))
 
     def vote(x: int, y: int) -> tuple[np.ndarray, np.ndarray]:
         window = slice(reach + y, reach + y + height), slice(reach + x, reach + x + width)

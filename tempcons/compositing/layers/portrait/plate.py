@@ -34,7 +34,7 @@ class Plate:
 
     def locate(self, frame: FrameBuffer) -> np.ndarray:
         """Return the map (2, 3) from a frame's pixels to the plate's. A featureless background counts as still."""
-        matrix = np.eye(2, 3)
+        matrix: np.ndarray = np.eye(2, 3)
         if self.corners is not None and len(self.corners) >= MIN_CORNERS:
             grey = cv2.cvtColor(
                 frame.read(full_window(frame), 1 + (min(frame.size) > 2 * TRACKING_PX)), cv2.COLOR_RGB2GRAY

@@ -113,7 +113,7 @@ def _warp(sprite: Sprite, placement: Placement, seen: Observation) -> np.ndarray
     if placement.voted is not None and placement.repaired.any():
         voted, weight = map(view.upsample, (placement.voted, placement.repaired))
         film = cv2.blendLinear(voted, film, weight, 1 - weight)
-    light = cv2.cvtColor(placement.light, cv2.COLOR_RGB2RGBA)
+    light: np.ndarray = cv2.cvtColor(placement.light, cv2.COLOR_RGB2RGBA)
     if slip := sprite.slip(seen.head.pose):  # the eyes are then no longer where the film has them
         band, size = np.abs(load_template().shape[:, 1] - 0.15) < 0.45, (len(sprite.film), sprite.film.shape[1])
         theirs = sample(silhouette(sprite.points[band, :2] - sprite.corner, size), padded[1:-1, 1:-1])

@@ -67,7 +67,7 @@ class Sprite:
 
     def turn(self, pose: Pose) -> float:
         """Return 0 for a pose like the keyframe's, up to 1 for one in which the head looks too different for flow."""
-        return float(ramp(np.linalg.norm(pose.view - self.pose.view), TURN_RAMP)) * (not self.on_body)
+        return float(ramp(np.linalg.norm(pose.view - self.pose.view, axis=0), TURN_RAMP)) * (not self.on_body)
 
     def slip(self, pose: Pose) -> float:
         """Return how far, in [0, 1], the sprite stops turning with the upper face.
@@ -109,7 +109,7 @@ class Sprite:
             ends.append(np.concatenate([points[chosen, :2], cv2.transform(_outline()[None], upright(pose))[0], torso]))
         facing = np.minimum(-normals @ head.pose.view, -normals @ self.pose.view)
         slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 10 ** (1 - self.encloses))
-        slack[: len(chosen)] = (0.03 + 0.5 * max(self.slip(head.pose), self.covered[1:].all())) / (
+        slack[: len(chosen)] = (0.03 + 0.5 * max(self.slip(head.pose), float(self.covered[1:].all()))) / (
             ramp(facing, (-0.1, 0.5)) + 1e-3
         )
         # In a turn, the face comes to lie on the skull's outline, and takes its place.
@@ -117,7 +117,7 @@ class Sprite:
         slack[len(chosen) :] /= ramp(gaps, (0, 0.6)) + 0.02
         rigid = upright(self.pose) @ np.vstack([cv2.invertAffineTransform(upright(head.pose)), [0, 0, 1]])
         step = 4  # the spline is evaluated on a coarser grid, with a margin of one cell
-        nodes = (pixel_grid([side // step + 3 for side in view.grid]) - 0.5) * step * view.step - 0.5
+        nodes = (pixel_grid(tuple(side // step + 3 for side in view.grid)) - 0.5) * step * view.step - 0.5
         nodes += np.array([view.left, view.top], np.float32)
         residual = ends[1] - cv2.transform(ends[0][None], rigid)[0]
         is_upper = 1 - ramp(load_template().shape[chosen, 1:2], (0.4, 1.0))
