@@ -17,7 +17,7 @@ HALO_WIDTH = 1.9  # width of the mask that may be hand, in finger widths
 MOTION_THRESHOLD = 0.08  # change of a log colour that counts as motion
 SEARCH_MOTION, REPARSE_MOTION = 0.025, 0.004  # moving fractions around the outline that trigger a search; new masks
 SEARCH_FRAMES = 15  # maximum frames between searches for hands
-SECOND_HAND_FRAMES = 4  # minimum frames between them while a hand is tracked
+SECOND_HAND_FRAMES = 6  # minimum frames between them while a hand is tracked
 MAX_REUSE_FRAMES = 3  # frames that reuse the masks while nothing crosses the outline
 
 
@@ -58,9 +58,9 @@ class MaskTracker:
         is_moved = np.maximum(self.now.colours - high, low - self.now.colours)[self._band].max(1) > MOTION_THRESHOLD
         return bool(is_moved.sum() >= motion * len(is_moved))
 
-    def hand_masks(self, detection: MeshDetection, quad: np.ndarray, may_search: bool = True) -> np.ndarray:
+    def hand_masks(self, detection: MeshDetection, quad: np.ndarray) -> np.ndarray:
         """Track the hands; return uint8 masks (2, MASK_PX, MASK_PX) of their skeletons, and of a halo around them."""
-        may_search &= not self._hands.hands or self.now.frame - self._last_search.frame >= SECOND_HAND_FRAMES
+        may_search = not self._hands.hands or self.now.frame - self._last_search.frame >= SECOND_HAND_FRAMES
         if search := may_search and self.is_stale(self._last_search, SEARCH_FRAMES):
             self._last_search = self.now
         points, masks = detection.measurement.points, np.zeros((2, MASK_PX, MASK_PX), np.uint8)

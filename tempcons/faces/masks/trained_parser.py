@@ -6,7 +6,7 @@ import numpy as np
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.masks import parsing
 from tempcons.faces.masks.covering import find_covering
-from tempcons.faces.masks.mask_tracker import MaskTracker
+from tempcons.faces.masks.mask_tracker import MAX_REUSE_FRAMES, MaskTracker
 from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.tracking.head_tracking import MeshDetection
 from tempcons.faces.tracking.mesh_tracking import map_mesh
@@ -20,13 +20,18 @@ class TrainedParser(MaskTracker):
     def __init__(self) -> None:
         super().__init__()
         self._network = parsing.load_parser()
+        self._prior, self._prior_expiry = np.zeros(0), 0
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         masks = parsing.parse(self._network, crop)
         face, _, occluder, _ = cv2.split(masks)
-        may_be_hand = bool((face * occluder).max() > 1 / HAND_ODDS)  # both are uncertain where they touch
-        if (hands := self.hand_masks(detection, quad, may_be_hand)).any():
-            odds = HAND_ODDS ** cv2.blur(hands.sum(0, np.float32), (3, 3))
+        if self.now.frame > self._prior_expiry:  # the hand networks take longer than this one
+            if (face * occluder).max() > 1 / HAND_ODDS:  # both are uncertain where they touch
+                self._prior, self._prior_expiry = self.hand_masks(detection, quad), self.now.frame + MAX_REUSE_FRAMES
+            else:
+                self._prior, self._hands.hands = np.zeros(0), []
+        if self._prior.any():
+            odds = HAND_ODDS ** cv2.blur(self._prior.sum(0, np.float32), (3, 3))
             masks /= (1 + (odds - 1) * occluder)[..., None]
             masks[..., 2] *= odds
         points = map_mesh(source_to_crop(quad, MASK_PX), detection.measurement.points)
