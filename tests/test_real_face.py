@@ -64,6 +64,13 @@ def test_an_edit_shows_in_all_frames_and_keeps_the_lips(person, context, edit):
     assert summary["lip_sync"] > 0.9 and summary["lip_motion"] > 0.7
 
 
+def test_older_keeps_the_hue_of_the_skin(person, context):
+    before, after = person.clip.frames.take(0), edited_frames(person, context, "older").take(0)
+    cheek = silhouette(person.geometry.points[0][[117, 101, 205, 187, 123]], before.shape[:2]) > 0.5
+    red, _, blue = np.log(after[cheek] / before[cheek]).T
+    assert red.std() > 0.02 and np.abs(red - blue).mean() < 0.04
+
+
 def test_the_metrics_detect_a_drop_out(person, context):
     frames = edited_frames(person, context, "beard").take(slice(None))
     steady = scores(person, frames)

@@ -30,7 +30,7 @@ def plan(*settings, **options):
     [
         ("eyeglasses,smile", [("smile", "surface"), ("eyeglasses", "accessory")]),
         ("smile,angry,beard_off", [("beard_off", "replacement"), ("smile+angry", "surface"), ("angry", "retouch")]),
-        ("eyeglasses,older", [("older", "retouch"), ("older", "surface"), ("eyeglasses", "accessory")]),
+        ("eyeglasses,older", [*2 * [("older", "retouch")], ("older", "surface"), ("eyeglasses", "accessory")]),
         ("blond hair,red lipstick", [("blond hair", "retouch"), ("red lipstick", "retouch")]),
         ("a bald man", [("a bald man", "replacement"), ("a bald man", "retouch")]),
         ("eyeglasses,sunglasses", [("sunglasses", "accessory")]),

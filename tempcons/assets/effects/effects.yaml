@@ -86,7 +86,7 @@ effects:
       - {centre: [0.12, 0.95], radius: [0.16, 0.07], shift: [0.0, -0.025]}
       - {centre: [0.12, 1.27], radius: [0.16, 0.08], shift: [0.0, 0.018]}
     eye_opening: 0.12
-  sagging:  # a part of the filter older: jowls, brows and the corners of the mouth sink, and the lips thin
+  sagging:  # a part of older: jowls, brows and the corners of the mouth sink, and the lips thin
     action_units:
       - {centre: [0.7, 1.35], radius: [0.22, 0.28], shift: [0.04, 0.055]}
       - {centre: [0.75, -0.22], radius: [0.22, 0.15], shift: [0.0, 0.035]}

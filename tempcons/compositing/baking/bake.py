@@ -10,6 +10,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.compositing.baking.effect_surface import SCATTERING
 from tempcons.compositing.baking.keyframes import Keyframes, frame_quality
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
@@ -72,6 +73,10 @@ def bake_surface(keyframes: Keyframes, config: SurfaceConfig) -> Surface:
     structure = gray(change - blur(change, STRUCTURE_SIGMA))
     amplified = config.contrast * structure
     change += (np.minimum(amplified, MAX_HIGHLIGHT * np.tanh(amplified.clip(0) / MAX_HIGHLIGHT)) - structure)[..., None]
+    if config.relief_only:
+        face = ramp(blur(fill_polygon(chart_points()[mesh.OUTLINE], (CHART, CHART)), DETAIL_SIGMA), (0.5, 1))
+        relief = gray(blur(change, 1) - blur(change, 2 * STRUCTURE_SIGMA))  # finer or deeper lines look like cracks
+        change = (face * MAX_HIGHLIGHT * np.tanh(relief / MAX_HIGHLIGHT))[..., None] * SCATTERING
     if config.keep_tone:
         change -= np.median(change[_chart_regions().upper_face], axis=0)
     if is_monochrome(geometry.aligned.frames.take(0)):
