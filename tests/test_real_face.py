@@ -66,8 +66,8 @@ def test_an_edit_shows_in_all_frames_and_keeps_the_lips(person, context, edit):
 
 def test_older_keeps_the_hue_of_the_skin(person, context):
     before, after = person.clip.frames.take(0), edited_frames(person, context, "older").take(0)
-    cheek = silhouette(person.geometry.points[0][[117, 101, 205, 187, 123]], before.shape[:2]) > 0.5
-    red, _, blue = np.log(after[cheek] / before[cheek]).T
+    cheeks = silhouette(person.geometry.points[0][[117, 346, 411, 187]], before.shape[:2]) > 0.5
+    red, _, blue = np.log(after[cheeks] / before[cheeks]).T
     assert red.std() > 0.02 and np.abs(red - blue).mean() < 0.04
 
 
