@@ -141,7 +141,6 @@ def edit_person(
     background: Clip,
     context: Context,
     quick: bool = False,
-    memory: dict[str, list[bytes]] | None = None,
 ) -> EditedPerson:
     """Bake a person's layers and composite them onto ``background``. Frames are composited lazily.
 
@@ -149,7 +148,6 @@ def edit_person(
         render: renders the keyframes of a layer.
         background: the person's clip or a part of it, which may already show the edits of other people.
         quick: see :func:`~tempcons.compositing.baking.build.make_layer`.
-        memory: if given, layers are stored here instead of in the cache.
 
     Raises:
         TempconsError: the edit can't be applied to this face.
@@ -164,7 +162,7 @@ def edit_person(
             continue
         rendered = render(planned)
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
-        layers.append(make_layer(source, stitch, context, quick, memory))
+        layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
         keyframes += [] if planned.spec.precedes_new_glasses else [rendered]
     main = keyframes[0] if keyframes else None

@@ -42,6 +42,10 @@ class Clip:
     key: str
     has_alpha: bool = False  # whether the source has transparent pixels; the frames are composited on grey
 
+    def at(self, frame_ids: Positions) -> Clip:
+        """Return the frames with these ids."""
+        return self.select(np.searchsorted(self.frame_ids, frame_ids))
+
     def select(self, positions: Positions) -> Clip:
         """Return the frames at these positions."""
         ids, times = self.frame_ids[positions], self.timestamps_s[positions]
@@ -214,6 +218,12 @@ class Edited(Rendering):
     scenes: tuple[range, ...]  # positions of each scene's frames
     frame_filter: FrameFilter | None = None  # of a style that has one
     openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
+
+    @classmethod
+    def of(cls, edited: Rendering, unedited: Rendering, aligned: Aligned, **fields: Any) -> Edited:
+        """Join the renderings of aligned frames; by default, the middle frame of each scene is its anchor."""
+        fields = {"windows": anchor_windows(aligned.scenes, None, None), "scenes": tuple(aligned.scenes)} | fields
+        return cls(**vars(edited), unedited=unedited, aligned=aligned.frames, frame_ids=aligned.frame_ids, **fields)
 
     @property
     def key(self) -> str:

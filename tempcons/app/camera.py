@@ -16,7 +16,14 @@ from aiohttp import WSCloseCode, web
 from tempcons.app.finished import Results
 from tempcons.app.library import Choice, parse_person
 from tempcons.app.messages import describe_error
-from tempcons.app.preview import PreviewRenderer, Weighted, allows_commercial_use, decode_jpeg, encode_jpeg, portrait
+from tempcons.app.preview import (
+    PreviewRenderer,
+    Weighted,
+    allows_commercial_use,
+    decode_jpeg,
+    encode_jpeg,
+    render_tile,
+)
 from tempcons.app.transfers import download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
@@ -54,10 +61,8 @@ class LiveEditor:
         if (is_open := allows_commercial_use(filters)) not in self._tracked:
             tracker = Tracker(PersonChoice("all"), choose_parser(is_open), FPS, lag=0)
             self._tracked, self._renderer = {is_open: tracker(iter(self._arrived.popleft, None))}, PreviewRenderer()
-        heads, frame = (
-            sorted(next(self._tracked[is_open])[1], key=lambda tracked: tracked.head.pose.scale),
-            RgbBuffer(source.pixels),
-        )
+        heads = sorted(next(self._tracked[is_open])[1], key=lambda tracked: tracked.head.pose.scale)
+        frame = RgbBuffer(source.pixels)
         for head, track in heads:  # the nearest last
             self.notes = self._renderer.render(filters, head, frame, track, lambda head=head: (head, source))  # type: ignore[misc]
         if heads and len(self.candidates) < POSTER_FRAMES:
@@ -151,14 +156,8 @@ class CameraRoutes:
         if self._editor is None or not self._editor.candidates:
             raise web.HTTPNotFound(text="The camera hasn't seen a face yet.")
         _, head, source = min(self._editor.candidates, key=lambda candidate: candidate[0])
-        choices = parse_person(request.query["person"])[1]
-
-        def paint() -> bytes:
-            frame = RgbBuffer(source.pixels)
-            PreviewRenderer().render(self._filters(choices), head, frame, 0, lambda: (head, source))
-            return encode_jpeg(portrait(frame.pixels, head))
-
-        return jpeg_response(await self._workspace.paint(paint))
+        filters = self._filters(parse_person(request.query["person"])[1])
+        return jpeg_response(await self._workspace.paint(partial(render_tile, filters, head, RgbBuffer(source.pixels))))
 
     async def filter(self, request: web.Request) -> web.Response:
         """Return the edits of ``person`` as a filter file."""

@@ -1,4 +1,4 @@
-"""The generator's edits for the preview: the stages of a run, for one keyframe and in memory."""
+"""The generator's edits for the preview: the stages of a run, for one keyframe."""
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -27,12 +27,12 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person
 from tempcons.planning.plan import PlannedLayer, plan_layers
 from tempcons.preflight import fetch_files, pick_device
-from tempcons.results import Edited, Rendering, anchor_windows
+from tempcons.results import Edited, Rendering
 from tempcons.video.clip import read_clip
 from tempcons.weights import registry
 
 NOISE_STEP = 0.25  # strengths are rounded up to this for the generator's noise, so that a slider can reuse it
-CACHED = 8  # layers, and intermediate results of each kind; more than a stack has layers
+CACHED = 8  # intermediate results of each kind; more than a stack has layers
 
 
 def parse_stack(stack: Sequence[str]) -> EditConfig:
@@ -49,7 +49,6 @@ class FrameEditor:
     stitch: StitchConfig
     licences: Mapping[str, str] = field(default_factory=dict)  # of the networks, by name
     _results: dict[str, dict[str, Any]] = field(default_factory=dict)  # intermediate ones, by kind and key
-    _layers: dict[str, list[bytes]] = field(default_factory=dict)
 
     def has_attribute_for(self, edit: str) -> bool:
         """Return whether the person wears what an edit such as "beard_off" removes, in any scene."""
@@ -88,15 +87,13 @@ class FrameEditor:
 
         def render(layer: PlannedLayer) -> Rendered:
             index = current if layer.spec.kind == "replacement" else best
-            key = make_key("edit", {"edit": repr(layer.edit.parts), "frame": int(person.aligned.frame_ids[index])})
+            key = make_key("edit", {"edit": repr(layer.edit.parts), "latents": person.latents.key, "frame": index})
             return Rendered(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit, key)), {})
 
         clip = self.person.clip.select(np.flatnonzero(self.person.clip.frame_ids == frame_id))
         clip = clip if background is None else replace(clip, frames=Frames(background[None]))
         stitch = replace(self.stitch, tuning=None)
-        edited = edit_person(person, edit, stitch, render, clip, self.context, quick=True, memory=self._layers)
-        _drop_oldest(self._layers)
-        return edited
+        return edit_person(person, edit, stitch, render, clip, self.context, quick=True)
 
     def _direct_edit(self, person: Person, index: int, edit: EditConfig, key: str) -> Edited:
         """Render one aligned frame without and with an edit."""
@@ -112,36 +109,21 @@ class FrameEditor:
         edits = [load_edit(part, family) for part in edit.parts]
         for part_edit in edits:
             codes, generator = part_edit.apply(codes, generator)
-        return Edited(
-            codes=codes,
-            generator=generator,
-            frames=_render(generator, codes, family.device),
-            folder=Path(key),
-            domain=edit.domain,
-            frame_filter=edits[0].frame_filter,
-            frame_ids=aligned.frame_ids,
-            unedited=unedited,
-            aligned=aligned.frames,
-            windows=anchor_windows(aligned.scenes, None, None),
-            scenes=tuple(aligned.scenes),
-        )
+        edited = replace(unedited, codes=codes, generator=generator, frames=_render(generator, codes, family.device))
+        return Edited.of(edited, unedited, aligned, domain=edit.domain, frame_filter=edits[0].frame_filter)
 
     def _cached(self, kind: str, key: object, compute: Callable[[], Any]) -> Any:
         """Return a result of some kind, and compute it unless it is among the most recently used."""
         results, text = self._results.setdefault(kind, {}), repr(key)
         result = results[text] = results.pop(text) if text in results else compute()
-        _drop_oldest(results)
+        if len(results) > CACHED:
+            del results[next(iter(results))]
         return result
 
     def _clip_change(self, part: EditConfig, codes: Tensor, family: Family) -> Tensor:
         """Return what an edit changes in the whole clip, computed once."""
         kind = f"change {part.strength < 0} {part.cache_key(family.name) | {'strength': 0}}"
         return self._cached(kind, None, lambda: change_at_strength_1(part, codes, family))
-
-
-def _drop_oldest(cache: dict[str, Any]) -> None:
-    for key in list(cache)[:-CACHED]:
-        del cache[key]
 
 
 def _render(generator: FaceGenerator, codes: Tensor, device: torch.device) -> Frames:

@@ -1,7 +1,7 @@
 """Render a frame of an open file with the edits that a request names."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
 
 import numpy as np
@@ -9,10 +9,8 @@ import numpy as np
 from tempcons.app import generator_process
 from tempcons.app.chosen_face import ChosenFace
 from tempcons.app.library import Choice
-from tempcons.app.preview import PreviewRenderer, Weighted, allows_commercial_use, encode_jpeg, portrait
+from tempcons.app.preview import Weighted, allows_commercial_use, encode_jpeg, render_tile
 from tempcons.app.session import Session
-from tempcons.app.tracking import Tracked
-from tempcons.faces.head import Head
 from tempcons.results import Span
 from tempcons.video.buffer import RgbBuffer
 
@@ -41,35 +39,35 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
     amount = float(span.weights(session.clip.timestamps_s[[frame_id]])[0])
 
     # Everybody is tracked even without filters: that decodes the frames ahead, and an edit then shows without delay.
-    is_open = {person: allows_commercial_use(versions.filters) for person, versions in resolved}
-    heads = {
-        person: await person.heads.at(frame_id, is_open.get(person, False)) for person in [*session.people.values()]
-    }
-    filters = [(person.place, heads[person], versions.filters) for person, versions in resolved]
+    filters = {person: list[Weighted]() for person in session.people.values()} | {p: r.filters for p, r in resolved}
+    heads = {person: await person.heads.at(frame_id, allows_commercial_use(own)) for person, own in filters.items()}
+    notes = {person.place: dict(person.notes) for person, _ in edits}
 
-    def paint() -> tuple[bytes, Notes]:
-        pixels, notes = _render_filters(session, session.renderer, frame_id, image, filters, amount)
-        return encode_jpeg(pixels), notes
+    def paint() -> bytes:
+        frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
+        for person, own in filters.items():
+            if own and (tracked := heads[person]):
+                track, start = (person.place, tracked.start), partial(tracked.first_seen, session.frames)
+                notes[person.place] |= session.renderer.render(own, tracked.head(frame_id), frame, track, start, amount)
+        return encode_jpeg(frame.pixels)
 
     pending = [choice.name for _, versions in resolved for choice in versions.pending]
-    jpeg, notes = await session.workspace.paint(paint)
-    return PreviewImage(
-        jpeg, pending, missing, {person.place: person.notes | notes.get(person.place, {}) for person, _ in edits}
-    )
+    return PreviewImage(await session.workspace.paint(paint), pending, missing, notes)
 
 
 async def render_portrait(session: Session, frame_id: int, person: ChosenFace, choices: list[Choice]) -> PreviewImage:
     """Render the small picture of a tile, and wait until its edit is baked."""
     resolved = await person.resolve_all(choices, refine=False)
     image, missing = await _draw_replacements(session, frame_id, [(person, resolved.replacements)], Span())
-
     tracked = await person.heads.at(frame_id, reads_ahead=False)
 
     def paint() -> bytes:
-        pixels, _ = _render_filters(
-            session, PreviewRenderer(), frame_id, image, [(person.place, tracked, resolved.filters)], 1.0
+        frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
+        return (
+            encode_jpeg(frame.pixels)
+            if tracked is None
+            else render_tile(resolved.filters, tracked.head(frame_id), frame)
         )
-        return encode_jpeg(pixels if tracked is None else portrait(pixels, tracked.head()))
 
     return PreviewImage(await session.workspace.paint(paint), [], missing, {})
 
@@ -82,33 +80,3 @@ async def _draw_replacements(
     missing = [choice.name for editor, choices in editors if editor is None for choice in choices]
     people = [(editor.arguments, list(map(str, choices))) for editor, choices in editors if editor is not None]
     return await session.workspace.generate(generator_process.draw, frame_id, people, span) if people else None, missing
-
-
-def _render_filters(
-    session: Session,
-    renderer: PreviewRenderer,
-    frame_id: int,
-    image: np.ndarray | None,
-    filters: Sequence[tuple[str, Tracked | None, list[Weighted]]],
-    amount: float,
-) -> tuple[np.ndarray, Notes]:
-    """Paint each person's filters, given with the person's place and head, on ``image`` or else on the source."""
-
-    def first_seen(tracked: Tracked) -> tuple[Head, RgbBuffer]:
-        return replace(tracked.packed_first.head(0), frame_id=tracked.start), RgbBuffer(
-            session.frames.take(tracked.start)
-        )
-
-    frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
-    notes = {}
-    for place, tracked, own in filters:
-        if tracked is not None and own:
-            notes[place] = renderer.render(
-                own,
-                replace(tracked.head(), frame_id=frame_id),
-                frame,
-                (place, tracked.start),
-                partial(first_seen, tracked),
-                amount,
-            )
-    return frame.pixels, notes

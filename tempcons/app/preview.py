@@ -15,7 +15,7 @@ from tempcons.errors import ConfigError
 from tempcons.faces.head import Head, TrackedHead
 from tempcons.filters.file import MAX_LAYERS
 from tempcons.filters.filter import Filter, stack
-from tempcons.video.buffer import FrameBuffer
+from tempcons.video.buffer import FrameBuffer, RgbBuffer
 
 JPEG_QUALITY = 90
 CACHED = 16  # renderers; a scaled surface takes 6 MB
@@ -97,15 +97,17 @@ def _obstacles(filter_: Filter, head: Head) -> list[str]:
     return notes
 
 
-def portrait(image: np.ndarray, head: Head) -> np.ndarray:
-    """Crop a small square with the face and the hair from an image (H, W, 3)."""
+def render_tile(filters: Sequence[Weighted], head: Head, frame: RgbBuffer) -> bytes:
+    """Render filters into a frame, and return a JPEG of a small square with the face and the hair."""
+    layers = [layer for filter_, strength, _ in filters for layer in filter_.scaled(strength).layers]
+    Renderer(layers).render(head.frame_id, frame, [TrackedHead(head, 0)])
     low, high = head.points[:, :2].min(0), head.points[:, :2].max(0)
     height = float((high - low).max())
-    side = max(1, min(round(PORTRAIT_SIDE * height), *image.shape[:2]))
+    side = max(1, min(round(PORTRAIT_SIDE * height), *frame.size))
     corner = (low + high - side) / 2 - [0, PORTRAIT_RISE * height]
-    left, top = corner.clip(0, np.array(image.shape[1::-1]) - side).astype(int)
+    left, top = corner.clip(0, np.array(frame.size[::-1]) - side).astype(int)
     method = cv2.INTER_AREA if side > PORTRAIT_PX else cv2.INTER_CUBIC
-    return cv2.resize(image[top : top + side, left : left + side], (PORTRAIT_PX,) * 2, interpolation=method)
+    return encode_jpeg(cv2.resize(frame.pixels[top:, left:][:side, :side], (PORTRAIT_PX,) * 2, interpolation=method))
 
 
 def encode_jpeg(image: np.ndarray) -> bytes:

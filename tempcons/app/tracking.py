@@ -6,6 +6,7 @@ frame ids, because the preview covers the whole file.
 
 import os
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
@@ -75,8 +76,11 @@ class Tracked(NamedTuple):
     start: int  # the first frame of its track
     packed_first: HeadSequence  # the head there
 
-    def head(self) -> Head:
-        return self.packed.head(0)
+    def head(self, frame_id: int = 0) -> Head:
+        return replace(self.packed.head(0), frame_id=frame_id)
+
+    def first_seen(self, frames: PreviewFrames) -> tuple[Head, RgbBuffer]:
+        return self.packed_first.head(0), RgbBuffer(frames.take(self.start))
 
 
 class Subject(NamedTuple):

@@ -15,8 +15,7 @@ from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.deflicker.pair import resized
 from tempcons.errors import InputError
-from tempcons.faces.align import track_face
-from tempcons.faces.crop import crop_face
+from tempcons.faces.align import crops_of, track_face
 from tempcons.family import load_family
 from tempcons.frames import Frames, StreamedFrames
 from tempcons.metrics import identity
@@ -26,7 +25,7 @@ from tempcons.preflight import prepare_run
 from tempcons.report.full_frames import PER_FRAME, compare_full_frames
 from tempcons.report.page import Video, templates
 from tempcons.report.report import FULL_COLUMNS, build_chart, provenance
-from tempcons.results import Aligned, Clip
+from tempcons.results import Clip
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 
 log = logging.getLogger(__name__)
@@ -77,8 +76,10 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
     )
     metrics = dict(zip(matched.videos, copies.values(), strict=True))
     if network is not None:
-        aligned = geometry.aligned
-        crops = {name: _aligned_crops(clip, aligned) for name, clip in matched.videos.items()}
+        aligned, size = geometry.aligned, context.family.size
+        crops = {
+            name: crops_of(clip.at(aligned.frame_ids), aligned.quads, size) for name, clip in matched.videos.items()
+        }
         scores = identity.identity_scores(crops, crops[SOURCE], aligned.scenes, network, device)
         metrics = {name: row | scores[name] for name, row in metrics.items()}
     columns = [*FULL_COLUMNS, *(identity.IDENTITY if has_identity else ())]
@@ -148,13 +149,6 @@ def _resize_to_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> 
 
     frames = Frames(StreamedFrames((len(clip.frames), *source.frames.size), decode))
     return replace(source, frames=frames, key=f"{clip.key}-{resolution}")
-
-
-def _aligned_crops(clip: Clip, aligned: Aligned) -> Frames:
-    """Crop a clip's faces with the source's alignment."""
-    frames = clip.frames.select(np.searchsorted(clip.frame_ids, aligned.frame_ids)).stream()
-    size = aligned.frames.size[0]
-    return Frames(np.stack([crop_face(*args, size) for args in zip(frames, aligned.quads, strict=True)]))
 
 
 def write_report(

@@ -38,6 +38,11 @@ def pixel_grid(size: tuple[int, ...]) -> np.ndarray:
     return grid
 
 
+def sample(image: np.ndarray, field: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
+    """Sample an image with up to four channels at float32 positions (H, W, 2); its border is replicated."""
+    return cv2.remap(image, field, None, method, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
+
+
 def gray(image: np.ndarray) -> np.ndarray:
     """Average the channels of (H, W, 3), giving (H, W). This is many times faster than ``mean``."""
     return image @ np.full(3, 1 / 3, np.float32)

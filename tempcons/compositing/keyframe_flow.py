@@ -11,7 +11,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, pixel_grid
+from tempcons.compositing.image_ops import blur, gray, pixel_grid, sample
 
 # The forward-backward check of the paper's Eq. 9, in px squared; see ``warp.visible_xu``.
 ROUND_TRIP_RELATIVE, ROUND_TRIP_ABSOLUTE = 0.01, 0.5
@@ -23,11 +23,6 @@ class Correspondence(NamedTuple):
 
     flow: np.ndarray  # (H, W, 2) px, from the frame to the keyframe
     visible: np.ndarray  # (H, W) in [0, 1]: the keyframe shows this pixel too
-
-
-def sample(image: np.ndarray, field: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
-    """Sample an image with up to four channels at a field's positions; its border is replicated."""
-    return cv2.remap(image, field, None, method, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
 
 
 def follow(field: np.ndarray, flow: np.ndarray) -> np.ndarray:

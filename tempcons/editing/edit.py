@@ -1,6 +1,7 @@
 """The direct edit, frame by frame: an in-domain edit changes the codes, an out-of-domain edit the generator."""
 
 import copy
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -79,22 +80,8 @@ def edit(
     }
     folder = context.cache.get("edit", depends, make)
     base, codes, generator = apply_edits(folder)
-    unedited = Rendering(
-        codes=latents.codes,
-        generator=base,
-        frames=Frames.open(folder / f"{UNEDITED}.npy"),
-        folder=folder,
-    )
-    return Edited(
-        codes=codes,
-        frame_ids=latents.frame_ids,
-        generator=generator,
-        frames=Frames.open(folder / "frames.npy"),
-        unedited=unedited,
-        aligned=aligned.frames,
-        windows=windows,
-        scenes=tuple(aligned.scenes),
-        folder=folder,
-        domain=config.domain,
-        frame_filter=edits[0].frame_filter,
+    edited = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
+    unedited = replace(edited, codes=latents.codes, generator=base, frames=Frames.open(folder / f"{UNEDITED}.npy"))
+    return Edited.of(
+        edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )

@@ -80,15 +80,20 @@ def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
     return replace(aligned, frames=Frames.open(cache.get("align", {"aligned": aligned.key}, make) / "frames.npy"))
 
 
-def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], size: int) -> Aligned:
-    def crop(index: int) -> np.ndarray:
-        return crop_face(clip.frames.take(index), tracked["quads"][index], size, fade=True)
+def crops_of(clip: Clip, quads: np.ndarray, size: int) -> Frames:
+    """Return a clip's crops at quads (T, 4, 2). They are cut out as they are read."""
 
+    def crop(index: int) -> np.ndarray:
+        return crop_face(clip.frames.take(index), quads[index], size, fade=True)
+
+    return Frames(StreamedFrames((len(quads), size, size), itertools.count, crop))
+
+
+def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], size: int) -> Aligned:
     # The key depends on the result alone, so later stages are reused however the person was selected.
     depends = {"clip": clip.key, "size": size, "cuts": cuts, "code": hash_code(crop_face.__module__)}
     key = make_key("aligned", depends | {name: hash_array(array) for name, array in tracked.items()})
-    frames = Frames(StreamedFrames((len(clip.frames), size, size), itertools.count, crop))
-    return Aligned(frames=frames, cuts=tuple(cuts), key=key, **tracked)
+    return Aligned(frames=crops_of(clip, tracked["quads"], size), cuts=tuple(cuts), key=key, **tracked)
 
 
 def _edited_positions(

@@ -10,20 +10,16 @@ import numpy as np
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.renderer import Renderer
 from tempcons.errors import NoFaceError, id_ranges
-from tempcons.faces.masks.choice import choose_parser, tracking_weights
+from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import ApplySettings
-from tempcons.results import Clip
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import Frame
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 
 log = logging.getLogger(__name__)
-
-# all weights that a filter for commercial use loads
-OPEN_WEIGHTS = tracking_weights(commercial_use=True)
 
 
 def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: ApplySettings) -> dict[str, Path]:
@@ -52,8 +48,12 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
             has_face[index] = bool(heads)
             has_glasses[index] = any(head.masks.shows_glasses for head, _ in heads)
             is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
-            if index == len(has_face) - 1:  # before the last frame is written, so that an error leaves no file
-                _check_has_face(has_face, clip, settings)
+            if index == len(has_face) - 1 and not has_face.any():  # before the last frame, so that no file is left
+                if settings.person.is_named:
+                    finding = f"{clip.source} shows no face for {settings.person}"
+                    raise NoFaceError("apply", finding, "choose another, or align.face=all")
+                remedy = "it must be a fortieth of the frame's longer side or more"
+                raise NoFaceError("apply", f"no face in {clip.source}", remedy)
             renderer.render(int(clip.frame_ids[index]), frame, heads, amounts[index])
             yield frame
 
@@ -71,14 +71,3 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     if has_glasses.sum() > has_face.sum() / 2 and any(isinstance(layer, Glasses) for layer in layers):
         log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
     return files
-
-
-def _check_has_face(has_face: np.ndarray, clip: Clip, settings: ApplySettings) -> None:
-    if has_face.any():
-        return
-    if settings.person.is_named:
-        selection = (
-            f"align.face_box={settings.person.box}" if settings.person.box else f"align.face={settings.person.face}"
-        )
-        raise NoFaceError("apply", f"{clip.source} shows no face for {selection}", "choose another, or align.face=all")
-    raise NoFaceError("apply", f"no face in {clip.source}", "it must be a fortieth of the frame's longer side or more")

@@ -29,11 +29,9 @@ def _parse_box(text: str) -> list[float]:
     return [left, top, right, bottom]
 
 
-FLAG, TIME, FRAME = (
-    (_parse_flag, "true or false"),
-    (str, "a time such as 2s or 1:05"),
-    (_parse_frame, "a frame id or a time"),
-)
+FLAG = (_parse_flag, "true or false")
+TIME = (str, "a time such as 2s or 1:05")
+FRAME = (_parse_frame, "a frame id or a time")
 # For each setting: its parser, and a description of the expected value.
 SETTINGS: dict[str, tuple[Callable[[str], Any], str]] = {
     "edit.strength": (float, f"a number above 0, up to {MAX_STRENGTH:g}"),

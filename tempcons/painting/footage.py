@@ -9,9 +9,9 @@ import numpy as np
 
 from tempcons.errors import InputError
 from tempcons.faces.head import Head
+from tempcons.faces.masks.choice import tracking_weights
 from tempcons.faces.masks.open_parser import OpenParser
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.filters.apply import OPEN_WEIGHTS
 from tempcons.filters.batch import STEM_BYTES, truncate_name
 from tempcons.filters.settings import ApplySettings
 from tempcons.results import Clip, parse_seconds
@@ -33,7 +33,7 @@ class Footage:
     def open(cls, source: Path, settings: ApplySettings) -> Self:
         """Open a clip; raise TempconsError if the source can't be read, or a network can't be fetched."""
         clip = open_clip(replace(settings.clip, path=str(source)))
-        fetch_packaged(OPEN_WEIGHTS)
+        fetch_packaged(tracking_weights(commercial_use=True))
         return cls(clip, settings)
 
     @property
@@ -46,13 +46,13 @@ class Footage:
         """Stream the frames in the pixel format that filters are applied in, so that the meshes are bit-identical."""
         return prefetch(editable_planes(self.clip, self.settings.render) or map(RgbBuffer, self.clip.frames.stream()))
 
-    def follower(self) -> Tracker:
+    def tracker(self) -> Tracker:
         """Return a new tracker. Any scene may be painted on, so it doesn't keep to the person of the first."""
         return Tracker(self.settings.person, OpenParser, self.clip.fps, each_scene=True)
 
     def heads(self) -> Iterator[list[Head]]:
         """Yield the heads of the selected people in each frame."""
-        for _, heads in self.follower()(self.frames()):
+        for _, heads in self.tracker()(self.frames()):
             yield [tracked.head for tracked in heads]
 
     def position_of(self, id_or_time: int | str) -> int:

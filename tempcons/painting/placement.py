@@ -28,10 +28,8 @@ def find_placement(picture: np.ndarray, frames: Iterable[np.ndarray]) -> np.ndar
         }
         if len(matches) <= most_inliers:
             continue
-        ends, threshold = (
-            (points[list(matches.values())], frame_points[list(matches)]),
-            INLIER_PX * max(frame.shape) / WORKING_PX,
-        )
+        ends = (points[list(matches.values())], frame_points[list(matches)])
+        threshold = INLIER_PX * max(frame.shape) / WORKING_PX
         matrix, inliers = cv2.estimateAffinePartial2D(*ends, ransacReprojThreshold=threshold)
         if matrix is not None and inliers.sum() > most_inliers and abs(matrix[1, 0]) < MAX_ROTATION * matrix[0, 0]:
             best, most_inliers = np.vstack([matrix, [0, 0, 1]]), int(inliers.sum())

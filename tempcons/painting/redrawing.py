@@ -3,8 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, pixel_grid, ramp
-from tempcons.compositing.keyframe_flow import correspond, follow, sample, spread, structure
+from tempcons.compositing.image_ops import blur, channel_max, pixel_grid, ramp, sample
+from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.raster import rasterise

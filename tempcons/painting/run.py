@@ -16,9 +16,10 @@ from tempcons.compositing.renderer import Renderer
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.head import Head, TrackedHead
+from tempcons.faces.masks.choice import tracking_weights
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.filters.apply import OPEN_WEIGHTS, apply_filter
+from tempcons.filters.apply import apply_filter
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
 from tempcons.frames import evenly_spaced
@@ -134,8 +135,8 @@ def bake_pictures(
     profile = source_profile(footage.clip.source)
     pictures, matches = _match_pictures(footage, [Picture.read(path, profile) for path in paths], settings)
     positions, last = [match.position for match in matches], max(match.position for match in matches)
-    follower = footage.follower()
-    followed = enumerate(track(islice(follower(footage.frames()), last + 1), "following the face", last + 1))
+    tracker = footage.tracker()
+    followed = enumerate(track(islice(tracker(footage.frames()), last + 1), "following the face", last + 1))
     tracked = {position: frame_heads for position, (_, frame_heads) in followed if position in positions}
     heads = {position: [head for head, _ in frame_heads] for position, frame_heads in tracked.items()}
     frame_ids, left_out, clip_only = tuple(footage.clip.frame_ids[positions].tolist()), [], []
@@ -151,7 +152,7 @@ def bake_pictures(
             keyframe.release()
     if clip_only:
         log.info("paint: the filter lacks what belongs to this clip alone: %s", _listed(clip_only))
-    licences = {name: entry(name).licence for name in OPEN_WEIGHTS} | TEMPLATE_LICENCE
+    licences = {name: entry(name).licence for name in tracking_weights(commercial_use=True)} | TEMPLATE_LICENCE
     # Encode and decode the paint, so that the saved file reproduces it exactly.
     on_face = decode_layer(*encode_layer(bake_paint([baked.keyframe for baked in keyframes])))
     worn = tuple(sprite for baked in keyframes for sprite in baked.worn)
@@ -160,18 +161,16 @@ def bake_pictures(
         Filter(NAME, (layer, on_face) if layer.sprites else (on_face,), licences, commercial_use=True)
         for layer in (Portrait(worn, worn), portrait)
     )
-    person = _painted_person(follower, [number for frame_heads in tracked.values() for _, number in frame_heads])
+    person = _painted_person(tracker, [number for frame_heads in tracked.values() for _, number in frame_heads])
     return Baked(filter_, frame_ids, tuple(left_out), person, for_clip, tuple(clip_only), portrait.coverage, keyframes)
 
 
-def _painted_person(follower: Tracker, tracks: list[int]) -> PersonChoice:
+def _painted_person(tracker: Tracker, tracks: list[int]) -> PersonChoice:
     """Return a choice of the people in the painted tracks, unless the user has made another choice."""
-    if follower.choice.face != "auto" or follower.choice.is_named:
-        return follower.choice
-    painted, known = (
-        {follower.people[number] for number in tracks},
-        zip(follower.people, follower.appearances, strict=True),
-    )
+    if tracker.choice.face != "auto" or tracker.choice.is_named:
+        return tracker.choice
+    painted = {tracker.people[number] for number in tracks}
+    known = zip(tracker.people, tracker.appearances, strict=True)
     return PersonChoice(appearances=tuple(appearance for person, appearance in known if person in painted))
 
 

@@ -73,10 +73,8 @@ class Separation:
     @cached_property
     def novelty(self) -> np.ndarray:
         """How far (H, W) either image has a colour that the other lacks nearby: a moved edge has none."""
-        images, nearby = (
-            (blur(self.picture, 0.8), blur(self.frame, 0.8)),
-            np.ones((int(1.5 * GAP * self.scale) | 1,) * 2),
-        )
+        images = (blur(self.picture, 0.8), blur(self.frame, 0.8))
+        nearby = np.ones((int(1.5 * GAP * self.scale) | 1,) * 2)
         excess = (cv2.max(a - cv2.dilate(b, nearby), cv2.erode(b, nearby) - a) for a, b in (images, images[::-1]))
         return channel_max(cv2.max(*excess))
 

@@ -87,10 +87,8 @@ def _opacity(parts: Separation) -> np.ndarray:
     correlation = covariance / np.sqrt((new_variance + 0.5) * (old_variance + 0.5))
     shows = ramp(blur(correlation, sigma), (0.6, 0.85)) * (covariance / (old_variance + 1e-3)).clip(0, 1)
     # A wide edit hides all that is under it, also where it has the same colour by chance. A thin one has no margin.
-    cores, wide = (
-        parts.grown(parts.grown(parts.grown(parts.changed, GAP / 4), -2 * GAP), 2 * GAP),
-        np.zeros_like(parts.face),
-    )
+    cores = parts.grown(parts.grown(parts.grown(parts.changed, GAP / 4), -2 * GAP), 2 * GAP)
+    wide = np.zeros_like(parts.face)
     for region in parts.regions:
         wide |= region & parts.changed & parts.grown(cores, 5 * GAP * (cores[region].mean() > 0.5))
     wide = parts.grown(parts.grown(wide, 2 * GAP), -1.7 * GAP)
@@ -104,22 +102,18 @@ def _opacity(parts: Separation) -> np.ndarray:
 def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Sprite:
     parts, box = keyframe.separation, Viewport.around(np.argwhere(weight > 0)[:, ::-1], weight.shape, 3)
     alpha, behind = (image[box.slices] for image in parts.matte)
-    picture, frame, opacity, alpha = (
-        parts.picture[box.slices],
-        parts.frame[box.slices],
-        opacity[box.slices][..., None],
-        alpha[..., None],
-    )
+    picture = parts.picture[box.slices]
+    frame = parts.frame[box.slices]
+    opacity = opacity[box.slices][..., None]
+    alpha = alpha[..., None]
     person = alpha * picture + (1 - alpha) * (picture - behind) * ramp(alpha, (0, 0.15))
     film = np.dstack([opacity * person + (1 - opacity) * alpha * (picture - frame), opacity * alpha])
     lips = parts.own_lips[box.slices]
     film = film * (1 - lips[..., :1]) + lips[..., 1:] * [0, 0, 0, 1]
     film = (film * weight[box.slices][..., None]).astype(np.float32)
     film, corner = _rounded_off(film, parts.scale)
-    light, softness = (
-        keyframe.head.light,
-        estimate_softness(keyframe.frame, keyframe.head.points[SHARP_POINTS]) / keyframe.head.pose.scale,
-    )
+    light = keyframe.head.light
+    softness = estimate_softness(keyframe.frame, keyframe.head.points[SHARP_POINTS]) / keyframe.head.pose.scale
     corner += [box.left, box.top]
     return Sprite(film, corner, parts.points, parts.covered, light, estimate_white(keyframe.frame), softness)
 

@@ -83,10 +83,8 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         log.warning("edit: the stack adds several pairs of glasses; only the last one is used")
         layers = [layer for layer in layers if all(layer is not other for other in superseded)]
     wears_glasses = any(geometry.wears(scene[0], "glasses") for scene in geometry.aligned.scenes)
-    adds, removes = (
-        any(layer.spec.kind == "accessory" for layer in layers),
-        any(layer.spec.removes_glasses for layer in layers),
-    )
+    adds = any(layer.spec.kind == "accessory" for layer in layers)
+    removes = any(layer.spec.removes_glasses for layer in layers)
     if wears_glasses and adds and not removes:
         layers.append(
             PlannedLayer(

@@ -16,7 +16,7 @@ from tempcons.report.page import write_preview
 from tempcons.report.report import StepResults
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
-from tempcons.runtime.threads import read_ahead
+from tempcons.runtime.streams import prefetch
 
 MAX_COMPARED_FRAMES = 48
 PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
@@ -66,7 +66,7 @@ def compare_full_frames(
         absolute, scorer = {}, FaceScorer(geometry)
         for name, frames in videos.items():
             metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
-            measured = track(metrics.watch(read_ahead(frames)), f"measuring full frames, {name}", len(crops))
+            measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
             absolute[name] = metrics.compute()

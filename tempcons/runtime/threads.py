@@ -37,16 +37,6 @@ def limit_threads(requested: int | None = None) -> None:
 limit_threads()  # for every command that computes; a run may request another number later
 
 
-def read_ahead(items: Iterable[Item]) -> Iterator[Item]:
-    """Yield the items, while another thread computes the next one. No item may be None."""
-    source = iter(items)
-    with ThreadPoolExecutor(1, initializer=_use_threads, initargs=(torch.get_num_threads(),)) as executor:
-        pending = executor.submit(next, source, None)
-        while (item := pending.result()) is not None:
-            pending = executor.submit(next, source, None)
-            yield item
-
-
 def in_threads(
     function: Callable[[Item], Result], items: Iterable[Item], device: torch.device | str = "cpu"
 ) -> Iterator[Result]:

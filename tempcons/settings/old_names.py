@@ -160,7 +160,10 @@ RENAMED = {
         "run_phases": "stages.keyframes.run_phases",
     },
     "results": {"key_of_some": "subset_key", "seconds_of": "parse_seconds"},
-    "runtime.threads": {"ahead": "read_ahead", "opencv_in_one_thread": "runtime.streams.opencv_in_one_thread"},
+    "runtime.threads": {
+        **dict.fromkeys(("ahead", "read_ahead"), "runtime.streams.prefetch"),
+        "opencv_in_one_thread": "runtime.streams.opencv_in_one_thread",
+    },
     "settings.retouch": {"retouches_for_prompt": "settings.text.parser.retouches_for_prompt"},
     "sweep.page": {"front": "pareto_front"},
     "sweep.results": {"count": "count_states", "describe": "describe_job", "planned": "planned_jobs"},

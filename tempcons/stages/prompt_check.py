@@ -91,8 +91,8 @@ def _hair_obstacle(part: EditConfig, person: Person) -> str | None:
     scope = scope_of(part.target)
     if part.layer != "auto" or scope.only_part != "hair":
         return None
-    head = person.geometry.head(0)
-    if person.geometry.wears(0, "hat") or HairCrop.from_frame(head, RgbBuffer(_source_frame(person))).is_covered:
+    head, frame = person.geometry.head(0), person.clip.at(person.aligned.frame_ids).frames.take(0)
+    if person.geometry.wears(0, "hat") or HairCrop.from_frame(head, RgbBuffer(frame)).is_covered:
         return "this person wears a hat or a headscarf"
     if part.strength > 0 and scope.removes_hair and hair_below_eyes(head) > MAX_HAIR_BELOW_EYES:
         return "this person's hair hides the ears or the neck"
@@ -111,9 +111,9 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     def render(layer: PlannedLayer) -> Rendered:
         return render_keyframes(person, layer.edit, np.arange(1), direct, context)
 
-    background = person.clip.select(np.searchsorted(person.clip.frame_ids, person.aligned.frame_ids))
+    background = person.clip.at(person.aligned.frame_ids)
     always = replace(part, span=Span())
-    edited = edit_person(person, always, config.stitch, render, background, context, quick=True, memory={})
+    edited = edit_person(person, always, config.stitch, render, background, context, quick=True)
     quad = person.geometry.head(0).quad
     size = (siglip_image.SIZE,) * 2
     crops = [cv2.resize(crop_with_hair(clip.frames.take(0), quad), size) for clip in (background, edited.clip)]
@@ -126,7 +126,3 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
 def crop_with_hair(frame: np.ndarray, quad: np.ndarray) -> np.ndarray:
     """Crop a frame (H, W, 3) uint8 a little beyond a head quad (4, 2), giving (CROP_PX, CROP_PX, 3)."""
     return head_crop(frame, quad.mean(0) + CROP_SCALE * (quad - quad.mean(0)))
-
-
-def _source_frame(person: Person) -> np.ndarray:
-    return person.clip.frames.take(int(np.searchsorted(person.clip.frame_ids, person.aligned.frame_ids[0])))

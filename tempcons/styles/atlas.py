@@ -17,7 +17,7 @@ from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.styles.head_warp import HeadWarp, with_rings
-from tempcons.styles.portrait import GRID, Portrait
+from tempcons.styles.portrait import GRID, AlignedPortrait
 
 EYE_DISTANCE_PX, ORIGIN = 118.0, np.array([(CROP_PX - 1) / 2, 240.0, 0.0])  # of the frontal view
 DETAIL_SIGMA = 7.0  # px; a mean blurs finer detail, so that comes from the most typical example
@@ -59,7 +59,7 @@ def skin_tone(values: np.ndarray, points: np.ndarray) -> np.ndarray:
     return np.median(values[cheeks >= cheeks.max()][::7], axis=0)
 
 
-def mean_atlas(portraits: Iterable[Portrait]) -> Atlas:
+def mean_atlas(portraits: Iterable[AlignedPortrait]) -> Atlas:
     """Average portraits and their mirror images. They are read twice."""
     shape = np.mean([portrait.shape for portrait in portraits], axis=0)
     shape = (shape + shape[load_template().mirror] * [-1, 1, 1]) / 2
@@ -74,7 +74,7 @@ def mean_atlas(portraits: Iterable[Portrait]) -> Atlas:
     return Atlas(shape, total / (weight[..., None] + 1e-6), weight / (2 * len(tones)), np.array(tones))
 
 
-def sharp_atlas(examples: Iterable[Portrait]) -> Atlas:
+def sharp_atlas(examples: Iterable[AlignedPortrait]) -> Atlas:
     """Return the mean of the examples, with the detail and the outline of the most typical one."""
     mean = mean_atlas(examples)
     typical, warp, texture, _ = max(
@@ -94,7 +94,7 @@ def sharp_atlas(examples: Iterable[Portrait]) -> Atlas:
     return Atlas(mean.shape, fill_holes(texture, cv2.erode(skin, disc(3)) * (1 - teeth)), skin, mean.tones)
 
 
-def segment_skin(portrait: Portrait) -> np.ndarray:
+def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     """Return a mask (CROP_PX, CROP_PX) of the face and the skin that is connected to it.
 
     The parser knows only human proportions, so it merely starts a segmentation by colour.
@@ -121,8 +121,8 @@ def _frontal(shape: np.ndarray) -> np.ndarray:
 
 
 def _frontal_views(
-    portraits: Iterable[Portrait], shape: np.ndarray
-) -> Iterator[tuple[Portrait, HeadWarp, np.ndarray, np.ndarray]]:
+    portraits: Iterable[AlignedPortrait], shape: np.ndarray
+) -> Iterator[tuple[AlignedPortrait, HeadWarp, np.ndarray, np.ndarray]]:
     """Yield each portrait, its warp to the frontal view, its texture there, and its skin tone."""
     for portrait in portraits:
         warp, values = HeadWarp(with_rings(portrait.points), _frontal(shape)), to_log(portrait.image)
@@ -130,7 +130,7 @@ def _frontal_views(
         yield portrait, warp, warp(values - tone), tone
 
 
-def _typicality(portrait: Portrait, texture: np.ndarray, mean: Atlas) -> float:
+def _typicality(portrait: AlignedPortrait, texture: np.ndarray, mean: Atlas) -> float:
     """Return how close an example's features are to the mean's, with a bonus for a sharp and frontal one."""
     face = mean.skin >= min(0.7, mean.skin.max())
     own, shared = luma(texture), luma(mean.texture)

@@ -18,7 +18,7 @@ from tempcons.faces.tracking.detection import detect_small
 from tempcons.faces.tracking.head_tracking import find_mesh
 from tempcons.faces.tracking.mesh_tracking import LOST, map_mesh
 from tempcons.runtime.progress import track
-from tempcons.styles.portrait import ALIGNED_LANDMARKS, Portrait, PortraitFolder
+from tempcons.styles.portrait import ALIGNED_LANDMARKS, AlignedPortrait, PortraitFolder
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.image_file import read_image
 from tempcons.video.images import image_paths
@@ -74,13 +74,13 @@ def align_examples(path: Path, cache: Cache) -> PortraitFolder:
     return PortraitFolder(folder)
 
 
-def align_example(picture: np.ndarray) -> Portrait | None:
+def align_example(picture: np.ndarray) -> AlignedPortrait | None:
     """Return the largest face of a picture (H, W, 3) uint8; None if it has none."""
     points = next(_find_meshes(picture), None)
     if points is None:
         return None
     quad = corners(*centre_and_axis(np.stack([points[indices, :2].mean(0) for indices in FIVE_POINTS])))
-    return Portrait.of(crop_face(picture, quad, CROP_PX), map_mesh(source_to_crop(quad, CROP_PX), points))
+    return AlignedPortrait.of(crop_face(picture, quad, CROP_PX), map_mesh(source_to_crop(quad, CROP_PX), points))
 
 
 def _find_meshes(picture: np.ndarray) -> Iterator[np.ndarray]:

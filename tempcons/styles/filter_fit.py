@@ -8,7 +8,7 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.styles.frame_filter import BLACK_LEVEL, CROP_PX, apply_filter, luma
 from tempcons.settings.frame_filter import PENCIL, FrameFilter
-from tempcons.styles.portrait import Portrait
+from tempcons.styles.portrait import AlignedPortrait
 
 SIZE = 256  # px; many examples are no sharper
 CANDIDATES = *(FrameFilter(smoothing) for smoothing in (0.0, 0.06, 0.12, 0.2)), FrameFilter(smoothing=0.2, lines=0.8)
@@ -17,7 +17,7 @@ MAX_SATURATION = 1.15  # more would change a person's skin tone
 PAPER_SATURATION, PAPER_BRIGHTNESS = 0.3, 0.65  # examples that are less colourful and brighter are drawings on paper
 
 
-def fit_frame_filter(examples: Iterable[Portrait], photos: Sequence[Portrait]) -> FrameFilter:
+def fit_frame_filter(examples: Iterable[AlignedPortrait], photos: Sequence[AlignedPortrait]) -> FrameFilter:
     """Return the filter whose results on photos have statistics closest to those of the examples."""
     saturation = float(np.median([_saturation(p) for p in examples]) / np.median([_saturation(p) for p in photos]))
     if saturation < PAPER_SATURATION and np.median([np.median(luma(p.image)) for p in examples]) > PAPER_BRIGHTNESS:
@@ -32,7 +32,7 @@ def fit_frame_filter(examples: Iterable[Portrait], photos: Sequence[Portrait]) -
     return replace(min(CANDIDATES, key=distance), saturation=round(min(saturation, MAX_SATURATION), 2))
 
 
-def _saturation(portrait: Portrait) -> float:
+def _saturation(portrait: AlignedPortrait) -> float:
     face = resized(portrait.image, SIZE)[FACE]
     return float(np.median((np.ptp(face, axis=2) + 1e-3) / (face.max(2) + BLACK_LEVEL)))
 

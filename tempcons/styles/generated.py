@@ -21,7 +21,7 @@ from tempcons.frames import to_frames
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.runtime.progress import track
-from tempcons.styles.portrait import Portrait, PortraitFolder
+from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.weights.assets import load_asset
 from tempcons.weights.stored import save_codes, saved_codes
 
@@ -106,7 +106,7 @@ def generate_people(count: int, context: Context) -> GeneratedPeople:
             for name, (fraction, low, high) in VARIATIONS.items():
                 code += (random.random() < fraction) * random.uniform(low, high) * directions.tensors[name]
             codes.append(code + blinks(number) * random.uniform(*BLINK_STRENGTHS) * directions.tensors["closed_eyes"])
-            Portrait.of(generator.render(codes[-1].to(family.device))).save(folder, number)
+            AlignedPortrait.of(generator.render(codes[-1].to(family.device))).save(folder, number)
         save_codes(folder / "codes.safetensors", torch.cat(codes))
 
     depends = {"count": count, "seed": context.seed, "directions": directions.record["sha256"]}

@@ -22,7 +22,7 @@ from tempcons.styles.examples import align_examples
 from tempcons.styles.file import Style, save_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import GeneratedPeople, blinks, generate_people
-from tempcons.styles.portrait import Portrait, PortraitFolder
+from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import transfer_style
 from tempcons.training.fit import fit
@@ -97,7 +97,7 @@ def make_targets(
     return PortraitFolder(folder), FrameFilter(**cache.info(folder))
 
 
-def _with_image(portrait: Portrait, image: np.ndarray) -> Portrait:
+def _with_image(portrait: AlignedPortrait, image: np.ndarray) -> AlignedPortrait:
     return replace(portrait, pixels=np.rint(255 * image).astype(np.uint8))
 
 

@@ -22,7 +22,7 @@ ALIGNED_LANDMARKS = np.array([[0.377, 0.469], [0.623, 0.469], [0.5, 0.613], [0.3
 
 
 @dataclass(frozen=True)
-class Portrait:
+class AlignedPortrait:
     """A face that is aligned like FFHQ."""
 
     pixels: np.ndarray  # (CROP_PX, CROP_PX, 3) uint8
@@ -31,7 +31,7 @@ class Portrait:
     added: np.ndarray | None = None  # (MASK_PX, MASK_PX) of a target: where the style changes more than the face
 
     @classmethod
-    def of(cls, pixels: np.ndarray, points: np.ndarray | None = None) -> Portrait:
+    def of(cls, pixels: np.ndarray, points: np.ndarray | None = None) -> AlignedPortrait:
         """Parse an aligned face, and fit its mesh unless it is given."""
         if points is None:
             points = find_mesh(RgbBuffer(pixels), ALIGNED_LANDMARKS * CROP_PX).measurement.points
@@ -68,9 +68,9 @@ class PortraitFolder:
     def __len__(self) -> int:
         return len(self.paths)
 
-    def __getitem__(self, index: int) -> Portrait:
+    def __getitem__(self, index: int) -> AlignedPortrait:
         with np.load(self.paths[index]) as arrays:
-            return Portrait(**arrays)
+            return AlignedPortrait(**arrays)
 
-    def __iter__(self) -> Iterator[Portrait]:
+    def __iter__(self) -> Iterator[AlignedPortrait]:
         return (self[index] for index in range(len(self)))

@@ -18,7 +18,7 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.styles.generated import NoisyGenerator, has_two_outputs
-from tempcons.styles.portrait import Portrait, PortraitFolder
+from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.muon import Muon, is_kernel
 
@@ -91,7 +91,7 @@ class StyleTraining(PartialCheckpointModule):
         return loss
 
     def render_pair(
-        self, code: Tensor, portrait: Portrait, centre: np.ndarray, extent: tuple[float, float], size: int
+        self, code: Tensor, portrait: AlignedPortrait, centre: np.ndarray, extent: tuple[float, float], size: int
     ) -> tuple[Tensor, Tensor, Tensor]:
         """Return a window (1, 3, h, w) of the image at ``size`` px, the same of its target, and its pixels' weights."""
         network = self.generator.network
@@ -131,7 +131,7 @@ def _window(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple
     return slice(top, top + int(sides[0])), slice(left, left + int(sides[1]))
 
 
-def _pixel_weights(portrait: Portrait, size: int) -> Tensor:
+def _pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
     """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
     added = 0 if portrait.added is None else torch.from_numpy(resized(portrait.added, size)[..., 0])
     weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size

@@ -17,7 +17,7 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.styles.atlas import ORIGIN, Atlas, from_log, skin_tone, to_log
 from tempcons.styles.head_warp import HeadWarp, with_rings
-from tempcons.styles.portrait import GRID, Portrait
+from tempcons.styles.portrait import GRID, AlignedPortrait
 
 EYES = mesh.LEFT_EYE, mesh.RIGHT_EYE
 NATURAL_DEVIATIONS = 2.5  # a skin colour within so many standard deviations of the photos' is no part of a style
@@ -28,7 +28,7 @@ PROTRUSION_PX = 45  # in the atlas
 OWN_CONTRAST = 0.25  # of logarithms; the person's weaker detail gives way to the style's
 
 
-def transfer_style(person: Portrait, style: Atlas, photo: Atlas, is_blinking: bool) -> np.ndarray:
+def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blinking: bool) -> np.ndarray:
     """Return a person in a style, (CROP_PX, CROP_PX, 3) float32 in [0, 1].
 
     Args:
@@ -74,7 +74,7 @@ def transfer_style(person: Portrait, style: Atlas, photo: Atlas, is_blinking: bo
     return from_log(_blend(own, styled, (inner + outer * examples_skin).clip(0, 1)))
 
 
-def restyle_mesh(person: Portrait, style: Atlas, photo: Atlas) -> np.ndarray:
+def restyle_mesh(person: AlignedPortrait, style: Atlas, photo: Atlas) -> np.ndarray:
     """Return a person's mesh (468, 3) with the style's proportions. The mouth stays, and with it the speech."""
     offsets = style.shape - photo.shape
     shape = load_template().shape

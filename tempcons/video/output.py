@@ -84,17 +84,12 @@ def write_edited(
 
 
 def editable_planes(clip: Clip, config: RenderConfig) -> Iterator[YuvBuffer] | None:
-    """The frames that :func:`write_edited` gives to an edit; None where it gives RGB."""
-    return None if config.lossless or config.label else planar_frames(clip, config.keep_depth)
-
-
-def planar_frames(clip: Clip, keep_depth: bool = True) -> Iterator[YuvBuffer] | None:
-    """The frames of a clip in its video's own pixel format; None unless they can be written in that."""
-    if clip.reader == "images":
+    """The frames in the video's own pixel format; None unless they can be written in that."""
+    if config.lossless or config.label or clip.reader == "images":
         return None
     video = probe(clip.source, int(clip.frame_ids[-1]))
     decoded = decode_frames(video, clip.frame_ids.tolist())
-    if not is_planar(video, first := next(decoded)) or (video.depth > 8 and not keep_depth):
+    if not is_planar(video, first := next(decoded)) or (video.depth > 8 and not config.keep_depth):
         return None
     return (YuvBuffer(frame, video.colour, video.orientation) for frame in chain([first], decoded))
 

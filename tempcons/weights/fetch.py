@@ -38,10 +38,8 @@ log = logging.getLogger(__name__)
 
 OFFLINE_VARIABLE = "TEMPCONS_OFFLINE"  # 1 forbids downloads
 DRIVE = "https://drive.usercontent.google.com/download?export=download&confirm=t&id="
-HUB, HUB_VARIABLE = (
-    "https://huggingface.co",
-    "HF_ENDPOINT",
-)  # the variable names a mirror of the hub
+HUB = "https://huggingface.co"
+HUB_VARIABLE = "HF_ENDPOINT"
 TIMEOUT_S = 30
 PARTIAL_CONTENT, RANGE_NOT_SATISFIABLE = 206, 416
 

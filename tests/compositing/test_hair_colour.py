@@ -27,8 +27,8 @@ BLUE = HairColour(parse_colour("blue", "hair"))
 @pytest.fixture(scope="module")
 def tracked():
     frames = read_pyav(probe(registry.require(["demo-clip"])["demo-clip"]), range(4))
-    follower = Tracker(PersonChoice(), trained_parser, 25)
-    return [(frame.pixels, heads[0].head) for frame, heads in follower(map(RgbBuffer, frames))]
+    tracker = Tracker(PersonChoice(), trained_parser, 25)
+    return [(frame.pixels, heads[0].head) for frame, heads in tracker(map(RgbBuffer, frames))]
 
 
 def change(layer, frame, head, amount=1.0):

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from pathlib import Path
+from tempfile import mkdtemp
 
 import numpy as np
 import pytest
@@ -55,7 +56,7 @@ FULL_SPAN = Span()
 
 def replaced(clip, aligned, edited, config, span=FULL_SPAN, cache=None, **spec) -> Clip:
     source = LayerSource(clip, geometry_of(aligned), edited, edited, LayerSpec("replacement", edited.domain, **spec))
-    layer = make_layer(source, config, small_context(cache or Path()), memory=None if cache else {})
+    layer = make_layer(source, config, small_context(cache or Path(mkdtemp(dir=".")).absolute()))
     return Composite(clip, source.geometry, [layer], span).onto(clip)
 
 
@@ -181,3 +182,8 @@ def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, co
 def test_invalid_settings_are_refused(wrong) -> None:
     with pytest.raises(ConfigError, match="stitch"):
         replace(DETAIL, **wrong)
+
+
+@pytest.fixture(autouse=True)
+def in_temporary_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)

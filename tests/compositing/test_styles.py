@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from pathlib import Path
+from tempfile import mkdtemp
 
 import cv2
 import numpy as np
@@ -96,7 +97,7 @@ def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
     edited = replace(tiny_edited("out"), frames=after, frame_ids=aligned.frame_ids, frame_filter=FILTER)
     edited = replace(edited, unedited=replace(edited.unedited, frames=crops))
     source = LayerSource(clip, geometry_of(aligned, points), edited, edited, spec)
-    layer = make_layer(source, replace(parsed().stitch, **stitch), small_context(Path()), memory={})
+    layer = make_layer(source, replace(parsed().stitch, **stitch), small_context(Path(mkdtemp(dir=".")).absolute()))
     return Composite(clip, source.geometry, [layer], span).onto(clip).frames
 
 
@@ -114,3 +115,8 @@ def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
     np.testing.assert_array_equal(styled_clip(spec, Span(), recolour=False).take(1), GREY)
     np.testing.assert_array_equal(styled_clip(replace(spec, strength=0.0), Span()).take(1), GREY)
     np.testing.assert_array_equal(styled_clip(spec, Span(0.06, None, 0)).take(0), GREY)
+
+
+@pytest.fixture(autouse=True)
+def in_temporary_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)

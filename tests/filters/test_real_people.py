@@ -114,14 +114,15 @@ def test_a_smile_narrows_the_eyes():
     assert 0.5 * open_whites < narrowed < 0.85 * open_whites
 
 
-def test_a_smile_keeps_speech():
-    before, after, _ = zip(*rendered("smile", "people/speaker", range(0, 60, 3)), strict=True)
+@pytest.mark.parametrize(("clip", "least"), [("people/speaker", 0.95), ("keyframes/blonde_source", 0.9)])
+def test_a_smile_keeps_speech(clip, least):
+    before, after, _ = zip(*rendered("smile", clip, range(0, 60, 3)), strict=True)
 
     def opening(frame):
         [(_, [(head, _)])] = Tracker(PersonChoice(), choose_parser(False), 25)([RgbBuffer(frame.astype(np.uint8))])
         return mesh.opening(head.points, mesh.INNER_LIPS)
 
-    assert np.corrcoef([list(map(opening, frames)) for frames in (before, after)])[0, 1] > 0.95
+    assert np.corrcoef([list(map(opening, frames)) for frames in (before, after)])[0, 1] > least
 
 
 @pytest.mark.slow

@@ -12,8 +12,8 @@ from videos import demo_clip, encode, read_all
 
 import tempcons
 from experiments.demo_hat import draw_hat
-from tempcons.compositing.image_ops import blur, grown, pixel_grid
-from tempcons.compositing.keyframe_flow import blend_films, sample
+from tempcons.compositing.image_ops import blur, grown, pixel_grid, sample
+from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person

@@ -29,7 +29,7 @@ def plan(*settings, **options):
     ("stack", "layers"),
     [
         ("eyeglasses,smile", [("smile", "surface"), ("eyeglasses", "accessory")]),
-        ("smile,angry,beard_off", [("beard_off", "replacement"), ("smile+angry", "surface"), ("angry", "retouch")]),
+        ("smile,angry,beard_off", [("beard_off", "replacement"), ("angry", "retouch"), ("smile+angry", "surface")]),
         ("eyeglasses,older", [*2 * [("older", "retouch")], ("older", "surface"), ("eyeglasses", "accessory")]),
         ("blond hair,red lipstick", [("blond hair", "retouch"), ("red lipstick", "retouch")]),
         ("a bald man", [("a bald man", "replacement"), ("a bald man", "retouch")]),

@@ -5,8 +5,8 @@ import cv2
 import pytest
 import torch
 
-from tempcons.runtime.streams import opencv_in_one_thread
-from tempcons.runtime.threads import AT_ONCE, in_threads, read_ahead, sum_in_threads
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.threads import AT_ONCE, in_threads, sum_in_threads
 
 
 @pytest.fixture(params=[1, 2], autouse=True)
@@ -27,7 +27,7 @@ def test_results_come_in_order_and_few_items_are_read_ahead(threads):
 
 def test_threads_are_shared_among_the_items_and_an_error_reaches_the_caller(threads):
     assert set(in_threads(lambda _: torch.get_num_threads(), range(6))) == {1}
-    assert list(read_ahead(torch.get_num_threads() for _ in range(2))) == [threads] * 2
+    assert list(prefetch(torch.get_num_threads() for _ in range(2))) == [threads] * 2
     assert set(in_threads(lambda _: get_ident(), range(6), "cuda")) == {get_ident()}
     with pytest.raises(ZeroDivisionError):
         list(in_threads(lambda number: 1 / number, [2, 1, 0, 3]))

@@ -24,7 +24,7 @@ from tempcons.styles.atlas import mean_atlas, sharp_atlas, skin_tone
 from tempcons.styles.examples import align_example, align_examples
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
-from tempcons.styles.portrait import GRID, Portrait, PortraitFolder
+from tempcons.styles.portrait import GRID, AlignedPortrait, PortraitFolder
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import restyle_mesh, transfer_style
 from tempcons.training.fit import fit
@@ -42,10 +42,10 @@ def base():
 @pytest.fixture(scope="module")
 def photos(base):
     generator = NoisyGenerator(base[0])
-    return [Portrait.of(generator.render(code[None])) for code in base[1]]
+    return [AlignedPortrait.of(generator.render(code[None])) for code in base[1]]
 
 
-def clown(photo: Portrait) -> Portrait:
+def clown(photo: AlignedPortrait) -> AlignedPortrait:
     """Return a face with blue spots on its cheeks, and green eyes."""
     pixels = photo.pixels.copy()
     for x, y, _ in photo.points[CHEEKS].astype(int):
@@ -54,7 +54,7 @@ def clown(photo: Portrait) -> Portrait:
     return replace(photo, pixels=pixels)
 
 
-def drawing(photo: Portrait) -> Portrait:
+def drawing(photo: AlignedPortrait) -> AlignedPortrait:
     return replace(photo, pixels=(255 * apply_filter(photo.image, PENCIL)).astype(np.uint8))
 
 
@@ -119,7 +119,7 @@ def test_stylegan2_learns_its_targets(photos, tmp_path):
 @pytest.mark.parametrize("name", ["nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"])
 def test_a_bundled_style_keeps_the_skin_tone_and_closes_its_eyes(base, photos, name):
     generator, code = NoisyGenerator(add_difference(base[0], load_asset(name), 1.0)), base[1][:1]
-    awake = Portrait.of(generator.render(code))
+    awake = AlignedPortrait.of(generator.render(code))
     shut = generator.render(code + 1.2 * load_asset("directions").tensors["closed_eyes"])
     tones = [skin_tone(face.image, face.points).mean() for face in (awake, photos[0])]
     assert tones[0] == pytest.approx(tones[1], rel=0.15)

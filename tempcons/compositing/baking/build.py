@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import asdict, dataclass
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
@@ -10,7 +11,6 @@ from zipfile import ZipFile
 import numpy as np
 from safetensors.numpy import load, save
 
-from tempcons.cache import make_key
 from tempcons.compositing.baking.bake import bake_surface
 from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, render_close_up
@@ -33,8 +33,7 @@ from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.results import Clip, Edited, Rendering
 from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread
-from tempcons.runtime.threads import read_ahead
+from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
 
 MAX_BAKED_KEYFRAMES = 6  # maximum number of a scene's keyframes that go into a surface or an accessory
@@ -55,18 +54,11 @@ class LayerSource:
     spec: LayerSpec
 
 
-def make_layer(
-    source: LayerSource,
-    config: StitchConfig,
-    context: Context,
-    quick: bool = False,
-    memory: dict[str, list[bytes]] | None = None,
-) -> ClipLayer:
+def make_layer(source: LayerSource, config: StitchConfig, context: Context, quick: bool = False) -> ClipLayer:
     """Build a surface, accessory or replacement layer, or read it from the cache.
 
     Args:
         quick: render large faces only at the inversion's resolution.
-        memory: a dictionary that stores the layer by its key; None stores it in the cache on disk.
 
     Raises:
         ConfigError: stitch tuning was requested for a style.
@@ -80,9 +72,7 @@ def make_layer(
     style = None
     if edited.frame_filter is not None:
         is_preview = len(keyframes) < len(geometry)  # which shouldn't wait for the flow of the whole clip
-        clip = (
-            source.clip.select(np.searchsorted(source.clip.frame_ids, edited.frame_ids)) if is_preview else source.clip
-        )
+        clip = source.clip.at(edited.frame_ids) if is_preview else source.clip
         style = StyleLayer(clip, keyframes, edited.frame_filter, spec, config)
 
     def make_entries() -> Iterator[bytes]:
@@ -95,29 +85,20 @@ def make_layer(
             render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, STYLE_DETAIL_SIGMA)
             return iter(track(style.encode_heads(edited, after, render), "cutting out the edit", len(after)))
         if replacement.keeps_detail(spec, config) and not quick:
-            renderers, size = (
-                [render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)],
-                max(size, CLOSE_UP_SIZE),
-            )
+            renderers = [
+                render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)
+            ]
+            size = max(size, CLOSE_UP_SIZE)
         size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # at most the face's own size
         if spec.kind != "replacement":
             return (_bake_scene(source, keyframes, scene, renderers, size) for scene in keyframes.aligned.scenes)
         frames, is_every_frame = (edited.unedited.frames, after), len(keyframes) == len(geometry)
         patches = replacement.keyframe_patches(keyframes, frames, renderers, size, spec, config, is_every_frame)
-        return (patch.to_bytes() for patch in track(read_ahead(patches), "cutting out the edit", len(after)))
+        return (patch.to_bytes() for patch in track(prefetch(patches), "cutting out the edit", len(after)))
 
-    depends: dict[str, Any] = {
-        "stitch": asdict(config),
-        "spec": asdict(spec),
-        "precision": context.trainer.used_precision,
-        "quick": quick,
-    }
-    depends |= {"geometry": geometry.key, "before": edited.key, "after": after_key}
-    entries, key = (
-        _store_in_cache(make_entries, depends, context)
-        if memory is None
-        else _store_in_memory(make_entries, depends, memory)
-    )
+    depends: dict[str, Any] = {"stitch": asdict(config), "spec": asdict(spec), "quick": quick, "geometry": geometry.key}
+    depends |= {"before": edited.key, "after": after_key, "precision": context.trainer.used_precision}
+    entries, key = _store_in_cache(make_entries, depends, context)
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
         last_ids = edited.frame_ids[[scene[-1] for scene in keyframes.aligned.scenes]]
@@ -137,18 +118,13 @@ def make_layer(
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
         rest, origin = (range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start])))
         frames = (keyframes.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
-        for index, paste in enumerate(
-            replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config), origin
-        ):
-            if index >= first:
-                yield partial(_paste_faded, paste)
+        pastes = replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config)
+        return (partial(_paste_faded, paste) for paste in islice(pastes, first - origin, None))
 
-    if config.recolour and spec.domain == "out":
-        colours = replacement.style_colours(keyframes.aligned.frames, after)
-        return Replacement(
-            key, aligned, blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount)
-        )
-    return Replacement(key, aligned, blends)
+    if not config.recolour or spec.domain == "in":
+        return Replacement(key, aligned, blends)
+    colours = replacement.style_colours(keyframes.aligned.frames, after)
+    return Replacement(key, aligned, blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
 
 
 def _bake_scene(
@@ -156,34 +132,18 @@ def _bake_scene(
 ) -> bytes:
     """Bake and serialise the surface or the glasses of one scene."""
     ranked = [scene[index] for index in rank_frames(keyframes.select(scene), MAX_BAKED_KEYFRAMES)]
-    before, after = (partial(_render_reordered, render, ranked) for render in renderers)
+    before, after = (lambda index, side, render=render: render(ranked[index], side) for render in renderers)
     best = Keyframes(keyframes.select(ranked), before, after, size)
     if source.spec.kind == "surface":
-        return _to_bytes(bake_surface(best, source.spec.surface))
-    frame = source.clip.frames.take(int(np.searchsorted(source.clip.frame_ids, best.geometry.aligned.frame_ids[0])))
-    return _to_bytes(
-        fit_glasses(best, estimate_softness(RgbBuffer(frame), best.geometry.points[0]), source.spec.tinted)
-    )
-
-
-def _to_bytes(layer: Layer) -> bytes:
+        layer: Layer = bake_surface(best, source.spec.surface)
+    else:
+        frame = RgbBuffer(source.clip.at(best.geometry.aligned.frame_ids).frames.take(0))
+        layer = fit_glasses(best, estimate_softness(frame, best.geometry.points[0]), source.spec.tinted)
     return save({name: np.ascontiguousarray(array) for name, array in layer.to_arrays().items()})
-
-
-def _render_reordered(render: CropRenderer, order: list[int], index: int, size: int) -> np.ndarray:
-    return render(order[index], size)
 
 
 def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> np.ndarray:
     return paste(frame) if amount == 1 else morph(frame, paste(frame), amount)
-
-
-def _store_in_memory(
-    make: Callable[[], Iterable[bytes]], depends: dict[str, Any], memory: dict[str, list[bytes]]
-) -> tuple[EntryReader, str]:
-    key = make_key("stitch", depends)
-    entries = memory[key] = memory.pop(key) if key in memory else list(make())  # most recently used last
-    return lambda first: iter(entries[first:]), key
 
 
 def _store_in_cache(

@@ -88,11 +88,9 @@ class HairColour(Layer):
         scale = head.pose.scale
         view = _hair_window(crop, head, frame, margin=0.5)
         before, grid = frame.read(view.slices), view.coarse(scale)
-        small, prior, source = (
-            view.downsample(before),
-            view.from_crop(crop.probability, crop.quad),
-            before.astype(np.float32),
-        )
+        small = view.downsample(before)
+        prior = view.from_crop(crop.probability, crop.quad)
+        source = before.astype(np.float32)
         mask = hair_posterior(small, head.light, prior, odds := colour_odds(small, head.light, prior))
         alpha, intensity = matte(source, mask, view, scale), cv2.cvtColor(source, cv2.COLOR_RGB2GRAY)
         core = cv2.erode(alpha, np.ones((5, 5), np.uint8)) > CERTAIN

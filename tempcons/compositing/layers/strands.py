@@ -8,7 +8,7 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, masked_blur, pixel_grid, ramp
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, masked_blur, pixel_grid, ramp, sample
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import Head
@@ -61,16 +61,7 @@ def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes:
     """Blur an image (h, w, ...) float32 along ``directions`` (h, w, 2), about ``length`` px to both sides."""
     grid = pixel_grid(image.shape)
     for step in (length / 2 ** np.arange(1, passes + 1)).tolist():
-        ahead, behind = (
-            cv2.remap(
-                image,
-                cv2.scaleAdd(directions, side * step, grid),
-                None,
-                cv2.INTER_LINEAR,
-                borderMode=cv2.BORDER_REFLECT,
-            )  # type: ignore[call-overload]
-            for side in (1, -1)
-        )
+        ahead, behind = (sample(image, cv2.scaleAdd(directions, side * step, grid)) for side in (1, -1))
         image = cv2.addWeighted(image, 1 / 3, ahead + behind, 1 / 3, 0)
     return image
 
@@ -92,10 +83,8 @@ def comb(
         return intensity, 0.0
     small, unit = view.downsample(intensity), head.pose.scale / view.step
     quad = view.local(head.quad)
-    to_noise, flags = (
-        source_to_crop(quad, round(2 * CROP_HALF_SIDE / STRAND_WIDTH)),
-        cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP,
-    )
+    to_noise = source_to_crop(quad, round(2 * CROP_HALF_SIDE / STRAND_WIDTH))
+    flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
     noise = cv2.warpAffine(_white_noise(), to_noise, view.grid[::-1], flags=flags, borderMode=cv2.BORDER_WRAP)
     weight, directions = np.square(hair * hair) + np.float32(1e-3), strand_directions(small, hair, unit)
     # OpenCV warps four channels twice as fast as three.

@@ -35,7 +35,8 @@ from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.replacement.smoothing import GAPS, CropValues, crop_motion, smooth_along_motion
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, evenly_spaced
-from tempcons.runtime.threads import in_threads, read_ahead
+from tempcons.runtime.streams import prefetch
+from tempcons.runtime.threads import in_threads
 
 LIGHT_SIGMA = 12.0  # px; blur that isolates the difference in lighting
 NOISE_STD = 4.0  # standard deviation of the generator's noise, in intensity (0 to 255)
@@ -73,11 +74,9 @@ def detail_patches(
     def compute_terms(index: int) -> CropValues:
         """Stack k, the change, and the image that replaces the source where k is 0, as (size, size, 7)."""
         old, new = (render(index, size) for render in renderers)
-        source, coarse_old, coarse_new = (
-            load_crop(geometry.aligned.frames, index, GRID),
-            resized(old, GRID),
-            resized(new, GRID),
-        )
+        source = load_crop(geometry.aligned.frames, index, GRID)
+        coarse_old = resized(old, GRID)
+        coarse_new = resized(new, GRID)
         change, fallback = new - old, new + resized(blur(source - coarse_old, LIGHT_SIGMA), size)
         if removes_glasses:
             return CropValues(
@@ -93,7 +92,7 @@ def detail_patches(
 
     motion = crop_motion(geometry.aligned.frames)
     for scene in geometry.aligned.scenes:
-        for values, _ in read_ahead(smooth_along_motion(in_threads(compute_terms, scene), motion, gaps)):
+        for values, _ in prefetch(smooth_along_motion(in_threads(compute_terms, scene), motion, gaps)):
             keep, change, new = np.split(values, [1, 4], axis=2)
             yield Patch(keep[..., 0], keep * denoise_change(change) + (1 - keep) * new)
 

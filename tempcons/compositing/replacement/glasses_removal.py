@@ -66,10 +66,8 @@ def remove_glasses(
         ((lines > MIN_LINE_CONTRAST) * _frame_search_mask(points, face) * (1 - front) > 0.5).astype(np.uint8),
         disc(FRAME_DILATION),
     )
-    inpainted, arms = (
-        cv2.inpaint(front_removed, holes, 3, cv2.INPAINT_TELEA).astype(np.float32),
-        blur(holes.astype(np.float32), 0.8),
-    )
+    inpainted = cv2.inpaint(front_removed, holes, 3, cv2.INPAINT_TELEA).astype(np.float32)
+    arms = blur(holes.astype(np.float32), 0.8)
     removed = np.maximum(removed, arms[..., None])
     fallback = fallback + resized(arms[..., None] / (removed + 1e-3), size) * (resized(inpainted, size) - fallback)
     return resized(1 - removed, size).clip(0, 1), (change - high_pass(change)) * resized(face, size), fallback

@@ -3,6 +3,8 @@
 import cv2
 import numpy as np
 
+from tempcons.compositing.replacement.smoothing import DIS, warp_image
+
 MARGIN_PX = 16  # around the changed pixels; also the smallest image that DIS accepts
 
 
@@ -18,14 +20,8 @@ def morph(source: np.ndarray, edited: np.ndarray, amount: float) -> np.ndarray:
     ]
     images = [np.ascontiguousarray(frame[window]) for frame in (source, edited)]
     if min(images[0].shape[:2]) >= 2 * MARGIN_PX:
-        grays = [cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in images]
-        flow = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM).calc(*grays, None)  # type: ignore[call-overload]
-        rows, columns = np.indices(flow.shape[:2], np.float32)
-        grid = np.dstack([columns, rows])
-        images = [
-            cv2.remap(image, grid + step * flow, None, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
-            for image, step in zip(images, (-amount, 1 - amount), strict=True)
-        ]
+        flow = DIS.estimate(*(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in images))
+        images = [warp_image(images[0], -amount * flow), warp_image(images[1], (1 - amount) * flow)]
     result = source.copy()
     np.copyto(
         result[window], cv2.addWeighted(images[0], 1 - amount, images[1], amount, 0), where=changed[window][..., None]

@@ -22,7 +22,7 @@ from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, evenly_spaced
 from tempcons.results import Aligned
-from tempcons.runtime.threads import read_ahead
+from tempcons.runtime.streams import prefetch
 
 COLOUR_FRAMES = 16  # frames that are sampled to fit a style's colour map
 
@@ -77,9 +77,7 @@ def plan_pastes(
 ) -> Iterator[Paste]:
     """Yield a paste function per aligned frame, from :func:`keyframe_patches` and the edited keyframes ``after``."""
     if keeps_detail(spec, config):
-        for quad, patch in zip(
-            aligned.quads, read_ahead(propagate(read_ahead(patches), keyframes, aligned)), strict=False
-        ):
+        for quad, patch in zip(aligned.quads, prefetch(propagate(prefetch(patches), keyframes, aligned)), strict=False):
             yield partial(paste, quad=quad, patch=patch)
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered

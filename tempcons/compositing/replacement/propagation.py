@@ -10,8 +10,8 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import GRID, blur, load_crop, pixel_grid, resized
-from tempcons.compositing.keyframe_flow import blend_films, correspond, sample, structure
+from tempcons.compositing.image_ops import GRID, blur, load_crop, pixel_grid, resized, sample
+from tempcons.compositing.keyframe_flow import blend_films, correspond, structure
 from tempcons.compositing.replacement.paste import Patch
 from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames

@@ -210,10 +210,8 @@ def _colour_distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
 
     The range allows for a mesh that is a pixel off.
     """
-    above, below = (
-        np.maximum(colours - cv2.dilate(expected, SQUARE), 0),
-        np.maximum(cv2.erode(expected, SQUARE) - colours, 0),
-    )
+    above = np.maximum(colours - cv2.dilate(expected, SQUARE), 0)
+    below = np.maximum(cv2.erode(expected, SQUARE) - colours, 0)
     squares = (
         cv2.transform(side**2, 1 / np.array([[tolerance, HUE_TOLERANCE, HUE_TOLERANCE]]) ** 2)
         for side, tolerance in ((above, BRIGHT_TOLERANCE), (below, DARK_TOLERANCE))
@@ -255,10 +253,8 @@ def _keep_edge_bounded(
     if not candidates.any():
         return candidates
     count, labels = cv2.connectedComponents(candidates, connectivity=4)
-    inside, boundary = (
-        np.flatnonzero(candidates),
-        np.bitwise_and(cv2.erode(face, SQUARE), 1 - cv2.erode(candidates, SQUARE)),
-    )
+    inside = np.flatnonzero(candidates)
+    boundary = np.bitwise_and(cv2.erode(face, SQUARE), 1 - cv2.erode(candidates, SQUARE))
 
     def total(values: np.ndarray) -> np.ndarray:
         return np.bincount(labels.take(inside), values.take(inside), count)

@@ -52,10 +52,8 @@ def is_replaced(before: MeshDetection, after: MeshDetection) -> bool:
 
 def _log_chart(detection: MeshDetection) -> np.ndarray:
     points = map_mesh(detection.image.from_frame, detection.measurement.points)
-    image, (x, y) = (
-        cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX),
-        cv2.split(_chart_raster().interpolate(points[:, :2])),
-    )
+    image = cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX)
+    (x, y) = cv2.split(_chart_raster().interpolate(points[:, :2]))
     return np.log(cv2.remap(image, x, y, cv2.INTER_LINEAR) + LOG_OFFSET)
 
 

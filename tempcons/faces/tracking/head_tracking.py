@@ -194,10 +194,8 @@ class HeadTracker:
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)
-        new, step = (
-            _Observation(measurement, quad, light, detection.image.flow_crop(quad), log_colours(crop), masks, *sums),
-            None,
-        )
+        new = _Observation(measurement, quad, light, detection.image.flow_crop(quad), log_colours(crop), masks, *sums)
+        step = None
         if self._recent:
             old = self._recent[-1]
             shifted = old.quad + (measurement.points - old.measurement.points)[:, :2].mean(0)
@@ -224,16 +222,8 @@ class HeadTracker:
             velocity = (neighbours[-1] - neighbours[0]) * self.fps / max(len(neighbours) - 1, 1)
             observation, self._last_centre = self._buffered.popleft(), centres[index]
             masks = Masks(*(channel / observation.weight_sum for channel in cv2.split(observation.mask_sum)))
-            heads.append(
-                Head(
-                    meshes[index],
-                    velocity,
-                    observation.measurement.confidence,
-                    observation.quad,
-                    observation.light,
-                    masks,
-                )
-            )
+            confidence = observation.measurement.confidence
+            heads.append(Head(meshes[index], velocity, confidence, observation.quad, observation.light, masks))
         return heads
 
 

@@ -31,6 +31,9 @@ class PersonChoice:
         if self.face not in ("auto", "largest", "all") and not self.face.isdecimal():
             raise ConfigError("config", f"align.face={self.face}", "auto, largest, all, or a number from 0")
 
+    def __str__(self) -> str:
+        return f"align.face_box={self.box}" if self.box else f"align.face={self.face}"
+
     @property
     def is_named(self) -> bool:
         """Whether the user has pointed out one person, by a box or a number."""

@@ -58,10 +58,8 @@ def survey_clip(clip: Clip, config: AlignConfig, cache: Cache, commercial_use: b
         TempconsError: there is no such face, the choice is ambiguous, or a network is missing.
     """
     parser, weights = choose_parser(commercial_use), tracker_records(commercial_use)
-    choice, quarters = (
-        PersonChoice(str(config.face), config.face_box),
-        0 if config.turn == "auto" else config.turn // 90,
-    )
+    choice = PersonChoice(str(config.face), config.face_box)
+    quarters = 0 if config.turn == "auto" else config.turn // 90
     options: dict[str, Any] = {"lag": config.lookahead, "finds_cuts": config.scene_cuts, "quarters": quarters}
 
     def make(folder: Path) -> dict[str, Any]:
@@ -77,8 +75,7 @@ def survey_clip(clip: Clip, config: AlignConfig, cache: Cache, commercial_use: b
         with opencv_in_one_thread():
             arrays = pack_heads(heads())
         if not rows and any(tracker.shows_others):
-            named = f"align.face_box={choice.box}" if choice.box else f"align.face={choice.face}"
-            raise FaceChoiceError("align", f"no face for {named}", "choose another, or align.face=all")
+            raise FaceChoiceError("align", f"no face for {choice}", "choose another, or align.face=all")
         if not rows:
             raise NoFaceError("align", "no face in any frame", "check the clip; the face must be seen from the front")
         positions, tracks = np.array(rows).T.copy()

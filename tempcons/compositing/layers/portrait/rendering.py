@@ -6,8 +6,8 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, ramp
-from tempcons.compositing.keyframe_flow import blend_films, sample
+from tempcons.compositing.image_ops import blur, channel_max, ramp, sample
+from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.layers.portrait.placement import Observation, Placement, place
 from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.viewport import Viewport, camera_blur, estimate_grain

@@ -8,8 +8,7 @@ from functools import cache, cached_property
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, pixel_grid, ramp
-from tempcons.compositing.keyframe_flow import sample
+from tempcons.compositing.image_ops import blur, pixel_grid, ramp, sample
 from tempcons.compositing.layers.portrait.plate import Plate
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
