@@ -218,7 +218,7 @@ def test_the_evaluation_reuses_the_direct_edit(base):
 def test_an_effect_is_delivered_and_measured_without_an_inversion(base):
     folder = base.run("effect", "edit=stack", "edit.stack=[freckles and red lipstick]")
     stages = {step["step"] for step in read(folder, "manifest.json")["steps"]}
-    assert "retouch" in stages and not stages & {"codes", "invert", "edit"}
+    assert "align" in stages and not stages & {"codes", "invert", "edit"}
     assert count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1) and (folder / "filter.safetensors").exists()
     assert math.isfinite(read(folder, "metrics.json")["direct"]["e_warp"])
 
