@@ -91,7 +91,8 @@ def test_the_mesh_of_a_noisy_still_is_steady_and_a_lost_face_is_found_again(pers
     frames = np.repeat(person.clip.frames.take([0]), len(person.clip.frames), 0)
     frames = (frames + np.random.default_rng(0).normal(0, 5, frames.shape)).clip(0, 255).astype(np.uint8)
     frames[8:10] = 128
-    geometry = geometry_of(person, context, frames, "still")
+    still = replace(person.aligned, landmarks=person.aligned.landmarks[[0] * len(frames)])
+    geometry = estimate_geometry(replace(person.clip, frames=Frames(frames), key="still"), still, context.cache)
     assert np.linalg.norm(np.diff(geometry.points[:7, :, :2], axis=0), axis=2).mean() < 0.15
     assert geometry.confidence[8:10].max() < 0.1 and geometry.confidence[10:].min() > 0.8
 

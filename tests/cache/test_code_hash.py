@@ -67,7 +67,7 @@ def test_a_step_depends_on_what_it_imports(package, file, step, counts):
 @pytest.mark.parametrize("step", ["faces.align", "inversion.invert"])
 def test_no_line_of_compositing_invalidates_the_inversion(package, step):
     before = step_code.hash_code(f"tempcons.{step}")
-    for file in [*(package / "compositing").glob("*.py"), package / "faces" / "mesh_tracking.py"]:
+    for file in (package / "compositing").rglob("*.py"):
         change(file, "", "more = 1\n")
     assert step_code.hash_code(f"tempcons.{step}") == before
 

@@ -13,7 +13,7 @@ from tempcons.faces.head import Head
 
 GRID_EYES_PX = 36  # at most this many samples of the grid per eye distance; lengths below are in samples
 # Passes of the flow: the finest level of its pyramid, and the stiffness. Hair and cloth bend more than what is worn.
-HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 2.0), (0, 0.6))
+HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 2.0), (0, 6.0), (0, 0.6))
 TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
 LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
 HEAD_RADIUS = 2.2  # eye distances
