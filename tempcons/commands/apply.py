@@ -18,7 +18,7 @@ from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.weights.fetch import fetch_packaged
 
-DESCRIPTION = """Apply filters to videos, photos and folders of them, at about the speed of a transcode.
+DESCRIPTION = """Apply filters to videos, photos and folders of them, in about three times the time of a transcode.
 
 tempcons apply beard talk.mp4
 tempcons apply outputs/latest/filter.safetensors take2.mp4 photos/
