@@ -1,6 +1,9 @@
 """The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; see ``--help``."""
 
+import atexit
+import gc
 import io
+import os
 import sys
 
 from tempcons import commands
@@ -15,6 +18,9 @@ def main() -> None:
         sys.stdout.reconfigure(errors="backslashreplace")  # the terminal may not be able to encode a clip's name
     tolerate_closed_pipes()
     arguments = sys.argv[1:]
+    if arguments[:1] in (["apply"], ["paint"]):  # their matrices are small, and OpenBLAS's idle threads spin
+        os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    atexit.register(gc.freeze)  # spares the collections at shutdown
     with exit_on_error():
         if arguments in (["--help"], ["-h"]):
             print(help_text(), end="")

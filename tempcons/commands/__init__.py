@@ -1,5 +1,6 @@
 """Subcommands: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this package."""
 
+import gc
 import pkgutil
 from collections.abc import Sequence
 from importlib import import_module
@@ -16,4 +17,9 @@ def run(name: str, arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: invalid input or settings.
     """
-    import_module(f"{__name__}.{name}").main(arguments)
+    gc.disable()  # imports make many objects and no garbage
+    try:
+        command = import_module(f"{__name__}.{name}")
+    finally:
+        gc.enable()
+    command.main(arguments)

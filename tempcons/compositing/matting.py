@@ -1,5 +1,7 @@
 """Refine the parsers' coarse masks against the frame, at its own resolution."""
 
+from dataclasses import replace
+
 import cv2
 import numpy as np
 
@@ -30,5 +32,12 @@ def behind_occluders(head: Head, view: Viewport, before: np.ndarray, after: np.n
     occluders = in_front(head.masks, hair=False)
     if not occluders.any() or (occluders := grid.from_crop(occluders, head.quad)).max() < 0.5:
         return after
-    alpha = matte(before, occluders, grid, head.pose.scale)
-    return cv2.blendLinear(before, after, alpha, 1 - alpha)
+    # Only the box in which an occluder overlaps the edit needs a matte.
+    is_edited = cv2.resize(cv2.cvtColor(cv2.absdiff(before, after), cv2.COLOR_RGB2GRAY), grid.grid[::-1]) > 0
+    left, top, width, height = cv2.boundingRect((is_edited & (occluders > 0)).view(np.uint8))
+    box = grid.step * np.array([[left, top], [left + width, top + height]])
+    part = replace(Viewport.around(box, view.size, 2 * MATTE_RADIUS * head.pose.scale), step=grid.step)
+    occluders = part.from_view(occluders, replace(grid, left=0, top=0))
+    alpha, after = matte(before[part.slices], occluders, part, head.pose.scale), after.copy()
+    after[part.slices] = cv2.blendLinear(before[part.slices], after[part.slices], alpha, 1 - alpha)
+    return after

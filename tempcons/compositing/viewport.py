@@ -114,7 +114,9 @@ def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> 
     radius = int(np.ceil(length / 2))
     along = np.linspace(-0.5, 0.5, 4 * radius + 1)[:, None, None] * path[:, None]
     x, y = (1 - np.abs(along - np.arange(-radius, radius + 1))).clip(0).transpose(1, 0, 2)  # bilinear splats
-    return cv2.filter2D(image, -1, (y.T @ x / len(x)).astype(np.float32))
+    # Even with both conversions, OpenCV filters floats faster than bytes.
+    blurred = cv2.filter2D(image.astype(np.float32, copy=False), -1, (y.T @ x / len(x)).astype(np.float32))
+    return cv2.convertScaleAbs(blurred) if image.dtype == np.uint8 else blurred
 
 
 def estimate_softness(frame: FrameBuffer, points: np.ndarray) -> float:

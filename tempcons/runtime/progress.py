@@ -6,9 +6,6 @@ import time
 from collections.abc import Iterable, Iterator, Sized
 from typing import TypeVar
 
-import rich.progress
-from rich.console import Console
-
 from tempcons.runtime.events import LoopProgress, emit
 
 Item = TypeVar("Item")
@@ -25,6 +22,9 @@ def track(iterable: Iterable[Item], description: str, total: int | None = None) 
     if total:
         iterable = _with_events(iterable, total)
     if sys.stderr.isatty():
+        import rich.progress  # lazy: slow to import
+        from rich.console import Console
+
         return rich.progress.track(iterable, description, total, console=Console(stderr=True), transient=True)
     return _with_log(iterable, description, total)
 

@@ -5,7 +5,7 @@ from fractions import Fraction
 from pathlib import Path
 
 import numpy as np
-from PIL import Image
+from PIL import AvifImagePlugin, Image, PngImagePlugin, WebPImagePlugin
 
 from tempcons.video.colour import HD, HD_HEIGHT, SD
 from tempcons.video.display import UPRIGHT, VideoInfo
@@ -14,7 +14,8 @@ from tempcons.video.limits import check_frame_size
 from tempcons.video.profiles import to_rgb
 from tempcons.video.scan import is_constant_rate, mean_rate
 
-FORMATS = ("WEBP", "PNG", "AVIF")
+# Pillow would import all of its plug-ins to find a format that isn't imported yet.
+FORMATS = WebPImagePlugin.WebPImageFile.format, PngImagePlugin.PngImageFile.format, AvifImagePlugin.AvifImageFile.format
 DEFAULT_DURATION_MS = 100  # browsers show a frame without a duration for this long
 
 

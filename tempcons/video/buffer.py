@@ -103,17 +103,18 @@ class YuvBuffer:
 
     def write(self, window: Window, before: np.ndarray, after: np.ndarray) -> None:
         rows, columns = window
-        change = cv2.transform(cv2.subtract(after, before, dtype=cv2.CV_32F), self._to_yuv[:, :3])
-        self._add(self.planes[0][window], cv2.extractChannel(change, 0))
-        odd = (end % 2 for end in (rows.start, rows.stop, columns.start, columns.stop))
-        halved = _reduced(cv2.copyMakeBorder(change, *odd, cv2.BORDER_CONSTANT), 2)  # type: ignore[call-overload]
-        for channel in (1, 2):
-            part = self.planes[channel][rows.start // 2 :, columns.start // 2 :][: halved.shape[0], : halved.shape[1]]
-            self._add(part, cv2.extractChannel(halved, channel))
+        difference = np.subtract(after, before, dtype=np.int16)
+        # 16-bit integers are several times as fast as floats. Chroma has four fractional bits until it is averaged.
+        luma, *chroma = cv2.split(cv2.transform(difference, self._to_yuv[:, :3] * [[1], [16], [16]]))
+        self._add(self.planes[0][window], luma)
+        odd = [end % 2 for end in (rows.start, rows.stop, columns.start, columns.stop)]
+        for plane, change in zip(self.planes[1:], chroma, strict=True):
+            halved = _reduced(cv2.copyMakeBorder(change, *odd, cv2.BORDER_CONSTANT), 2)  # type: ignore[call-overload]
+            part = plane[rows.start // 2 :, columns.start // 2 :][: halved.shape[0], : halved.shape[1]]
+            self._add(part, (halved + 8) >> 4)
 
     def _add(self, part: np.ndarray, change: np.ndarray) -> None:
-        depth = cv2.CV_8U if self.dtype == np.uint8 else cv2.CV_16U
-        np.minimum(cv2.add(part, change, dtype=depth), self._white, out=part)
+        part[:] = (part.astype(np.int16) + change).clip(np.int16(0), np.int16(self._white))
 
 
 def _upsampled(plane: np.ndarray, window: Window, step: int, size: tuple[int, ...]) -> np.ndarray:

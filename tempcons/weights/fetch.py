@@ -20,8 +20,6 @@ from urllib.error import HTTPError
 from urllib.parse import urlsplit
 
 from filelock import FileLock
-from rich.console import Console
-from rich.progress import wrap_file
 
 from tempcons.errors import WeightsError
 from tempcons.weights.registry import (
@@ -206,6 +204,9 @@ def download(url: str, target: Path, first_bytes: int | None = None, skip_bytes:
     Raises:
         OSError: no connection, or one that broke off; what came is kept.
     """
+    from rich.console import Console  # lazy: slow to import, and most commands download nothing
+    from rich.progress import wrap_file
+
     start = target.stat().st_size if target.exists() else 0
     if first_bytes is not None and start >= first_bytes:
         return

@@ -59,6 +59,12 @@ def read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndar
     high = np.ceil(quad.max(0)).clip(low + step, size).astype(int)
     image = frame.read((slice(low[1], high[1]), slice(low[0], high[0])), step)
     matrix = source_to_crop((quad - low + 0.5) / step - 0.5, MASK_PX)
-    pixels = cv2.warpAffine(image, matrix, (MASK_PX, MASK_PX), borderMode=cv2.BORDER_REPLICATE)
+    # Clamping the coordinates repeats the border many times as fast as warpAffine does.
+    inverse, steps = cv2.invertAffineTransform(matrix).astype(np.float32), np.arange(MASK_PX, dtype=np.float32)
+    x, y = (
+        (right * steps + (down * steps + origin)[:, None]).clip(0, side - 1.001)
+        for (right, down, origin), side in zip(inverse, image.shape[1::-1], strict=True)
+    )
+    pixels = cv2.remap(image, x, y, cv2.INTER_LINEAR)
     in_frame = cv2.warpAffine(np.ones(image.shape[:2], np.float32), matrix, (MASK_PX, MASK_PX))
     return pixels, cv2.dilate(in_frame, np.ones((5, 5), np.uint8))
