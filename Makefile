@@ -2,6 +2,7 @@
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
+# make figures CLIPS=FOLDER   measure the tables of docs/results.md; SCALE=full takes more frames, seeds and clips
 # Without a GPU, TORCH=cpu installs PyTorch's much smaller CPU build.
 
 PYTHON ?= python3
@@ -9,6 +10,8 @@ VENV ?= .venv
 DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
 TORCH ?=
+CLIPS ?= clips
+SCALE ?= small
 UV ?= $(shell command -v uv)
 
 RUN := $(VENV)/bin
@@ -28,7 +31,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test lint venv-rebuild
+.PHONY: setup demo test lint figures venv-rebuild
 
 setup: $(INSTALLED)
 
@@ -61,6 +64,9 @@ demo: $(RUNNABLE)
 # One thread for each process: more would fight over the cores.
 test: $(INSTALLED)
 	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile $(PYTEST_ARGS)
+
+figures: $(RUNNABLE)
+	$(RUN)/python -m experiments.figures "$(CLIPS)" --scale $(SCALE)
 
 lint: $(INSTALLED)
 	$(RUN)/ruff check .

@@ -11,6 +11,7 @@ Each run starts from an empty cache. The commits alternate, so that other load o
 """
 
 import argparse
+import compileall
 import json
 import os
 import shutil
@@ -35,7 +36,7 @@ from tempcons.video.write import even_size, write_video
 
 ROOT = Path(__file__).parent.parent
 UNTIL_VIDEO, WHOLE, MEMORY, DISK = "until the video is written", "the whole run", "memory, MB", "cache, MB"
-PROCESSOR = "processor time"
+PROCESSOR, HELP = "processor time", "--help"
 
 
 def long_clip(source: Path, frames: int, height: int, path: Path) -> Path:
@@ -81,6 +82,7 @@ def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
     encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
     command = ["paint", clips[0], name] if Path(name).suffix == ".png" else ["apply", name, clips[0]]
     applied, transcoded = [], []
+    compile_package(ROOT)
     for _ in range(runs):
         with TemporaryDirectory() as folder:
             apply = [sys.executable, str(ROOT / "train.py"), *command, *others, f"output.root={folder}"]
@@ -95,12 +97,31 @@ def timed_run(code: Path, settings: Sequence[str], scratch: Path) -> pd.Series:
     with TemporaryDirectory(dir=scratch) as folder:
         output, start = [f"output.root={folder}", f"output.cache={folder}/cache"], time.time()
         totals = timed_process([sys.executable, str(code / "train.py"), *output, *settings], code)
+        totals[HELP] = timed_process([sys.executable, str(code / "train.py"), HELP], code)[WHOLE]
         results = Path(folder, "latest")
         totals[DISK] = sum(file.stat().st_size for file in Path(folder, "cache").rglob("*")) / 1e6
         video = next(results.glob("full.*"), None)
         written = {} if video is None else {UNTIL_VIDEO: video.stat().st_mtime - start}
         steps = pd.DataFrame(json.loads((results / "manifest.json").read_text(encoding="utf-8"))["steps"])
     return pd.concat([steps.groupby("step", sort=False)["seconds"].sum(), pd.Series(written | totals)])
+
+
+def timed_commits(other: str | None, settings: Sequence[str], runs: int, scratch: Path) -> pd.DataFrame:
+    """Time a run of the working tree, and of another commit if one is given; see :func:`medians`."""
+    checkouts = [ROOT]
+    if other:
+        checkouts.append(scratch / "code")
+        subprocess.run(["git", "clone", "--quiet", ROOT, checkouts[1]], check=True)
+        subprocess.run(["git", "checkout", "--quiet", other], cwd=checkouts[1], check=True)
+    for code in checkouts:
+        compile_package(code)
+    rounds = [[timed_run(code, settings, scratch) for code in checkouts] for _ in range(runs)]
+    return medians(*zip(*rounds, strict=True))
+
+
+def compile_package(code: Path) -> None:
+    """Write the bytecode, as an installation or a first run does, so that no timed run includes that."""
+    compileall.compile_dir(code / "tempcons", quiet=1)
 
 
 def medians(runs: Sequence[pd.Series], others: Sequence[pd.Series] = ()) -> pd.DataFrame:
@@ -122,28 +143,25 @@ def main(arguments: Sequence[str] | None = None) -> None:
     parser.add_argument("--frames", type=int, default=300, help="length of that clip; default 300")
     parser.add_argument("--height", type=int, default=720, help="height of that clip in px; default 720")
     parser.add_argument("--busy", action="store_true", help="keep one core busy with another process")
+    parser.add_argument("--csv", type=Path, metavar="FILE", help="also save the table")
     parser.add_argument("settings", nargs="*", help="as for train.py")
     options = parser.parse_args(arguments)
     for name in ("runs", "frames", "height"):
         check_number(f"--{name}", getattr(options, name), 1)
     with TemporaryDirectory() as scratch, one_core_busy() if options.busy else nullcontext():
-        checkouts, settings = {"now": ROOT}, options.settings
+        settings = options.settings
         if options.clip:
             with ProcessPoolExecutor(1) as other_process:  # a child's peak memory would include this one's
                 arguments_of_clip = options.clip, options.frames, options.height, Path(scratch, "clip.mp4")
                 clip = other_process.submit(long_clip, *arguments_of_clip).result()
             settings = [f"clip.path={clip}", *settings]
         if options.apply:
-            return print(timed_filter(options.apply, settings, options.runs).round(2).to_markdown())
-        if options.against:
-            checkouts["other"] = other = Path(scratch) / "code"
-            subprocess.run(["git", "clone", "--quiet", ROOT, other], check=True)
-            subprocess.run(["git", "checkout", "--quiet", options.against], cwd=other, check=True)
-        runs: dict[str, list[pd.Series]] = {name: [] for name in checkouts}
-        for _ in range(options.runs):
-            for name, code in checkouts.items():
-                runs[name].append(timed_run(code, settings, Path(scratch)))
-    print(medians(runs["now"], runs.get("other", ())).round(2).to_markdown())
+            table = timed_filter(options.apply, settings, options.runs)
+        else:
+            table = timed_commits(options.against, settings, options.runs, Path(scratch))
+    print(table.round(2).to_markdown())
+    if options.csv:
+        table.to_csv(options.csv)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Compare ``tempcons steady`` with other deflickering methods (the table in docs/steady.md).
+"""Compare ``tempcons steady`` with other deflickering methods (the table in docs/results.md).
 
 "colour" is the distance of the mean colours of 12 x 8 regions from the edit's, as an intensity (0 to 255).
 
@@ -14,6 +14,7 @@ from pathlib import Path
 import av
 import cv2
 import numpy as np
+import pandas as pd
 import torch
 
 from tempcons.api import compose
@@ -79,6 +80,7 @@ def main() -> None:
     parser.add_argument("--frames", type=int, default=60, help="number of frames, from the start")
     parser.add_argument("--size", type=int, help="downscale to this longer side, in pixels")
     parser.add_argument("--dvp", action="store_true", help="also run Deep Video Prior (15 s per frame at 320 px)")
+    parser.add_argument("--csv", type=Path, metavar="FILE", help="also save the table")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory() as scratch:
         cache = Cache(Path(scratch))
@@ -105,6 +107,8 @@ def main() -> None:
     edit_sharpness = rows["edited"]["sharpness"]
     rows = {name: {**row, "sharpness": safe_ratio(row["sharpness"], edit_sharpness)} for name, row in rows.items()}
     print_table(Path(args.edited).name, rows, COLUMNS, baseline="original")
+    if args.csv:
+        pd.DataFrame.from_dict(rows, orient="index").to_csv(args.csv)
 
 
 if __name__ == "__main__":

@@ -53,13 +53,18 @@ def read_pairs(path: Path) -> dict[str, list[str]]:
     return {str(name): list(map(str, pair)) for name, pair in pairs.items()}
 
 
-def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
-    """Return the settings of a pair's run; raise InputError if its clip is missing."""
-    name, *settings = pair
+def find_clip(clips: Path, name: str) -> Path:
+    """Return the file with this stem, at any depth in a folder; raise InputError if there is none."""
     path = next((path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file()), None)
     if path is None:
         raise InputError("quality", f"no clip {name} in {clips}", "list your own clips and edits with --pairs")
-    return [setting("clip.path", path.absolute()), f"clip.num_frames={frames}", *settings]
+    return path.absolute()
+
+
+def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:
+    """Return the settings of a pair's run; raise InputError if its clip is missing."""
+    name, *settings = pair
+    return [setting("clip.path", find_clip(clips, name)), f"clip.num_frames={frames}", *settings]
 
 
 def run_pair(code: Path, settings: Sequence[str], folder: Path, cache: Path) -> None:

@@ -1,0 +1,1 @@
+"""Measures the figures of the README and the docs at one commit."""

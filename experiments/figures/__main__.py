@@ -1,0 +1,45 @@
+"""Measure every figure of the README and docs/results.md at the checked-out commit, and write them there.
+
+    python -m experiments.figures CLIPS
+    python -m experiments.figures CLIPS --scale full
+
+docs/results.md lists the files that CLIPS must hold. The same command resumes after an interruption; a commit that
+changes the package or its settings starts afresh. Speed is measured first, so leave the machine idle until then.
+"""
+
+import argparse
+import shutil
+from pathlib import Path
+
+from experiments.figures.measure import measure, once, run_python
+from experiments.figures.pages import describe_machine, fill_pages, measured_commit
+from experiments.figures.plan import SCALES
+from experiments.figures.tables import make_tables
+from experiments.quality import ROOT
+from tempcons.settings.cli import report_errors
+
+PAGES = ROOT / "README.md", ROOT / "docs" / "results.md"
+
+
+def main() -> None:
+    """Measure what is missing, and update the pages."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("clips", type=Path, metavar="CLIPS")
+    parser.add_argument("--scale", choices=SCALES, default="small", help="default small")
+    parser.add_argument("--out", type=Path, default=Path("outputs/figures"), help="default outputs/figures")
+    parser.add_argument("--against", metavar="COMMIT", help="also time this commit's runs; see the logs in speed/")
+    options = parser.parse_args()
+    commit, scale = measured_commit(ROOT), SCALES[options.scale]
+    out = options.out.absolute() / f"{commit}-{options.scale}"
+    measure(options.clips, scale, out, options.against)
+    sweep = out / "sweep" / "sweeps" / "lambda_r_alpha"
+    once(run_python, ["-m", "tempcons", "sweep", "plot", str(sweep)], out / "plot")
+    origin = f"Measured at commit {commit} with `SCALE={options.scale}`, on {describe_machine()}."
+    fill_pages(PAGES, make_tables(out, scale) | {"origin": origin})
+    shutil.copy(sweep / "lambda_r_alpha.png", ROOT / "docs" / "lambda_r_alpha.png")
+    print("The tables are written. Check that the text next to them still holds.")
+
+
+if __name__ == "__main__":
+    with report_errors():
+        main()
