@@ -1,10 +1,18 @@
 """Run ``tempcons paint`` on clips with a published result for the same edited frame, and compare the two.
 
 python -m experiments.keyframes FOLDER OUT
-python -m experiments.keyframes FOLDER OUT hat:44:64    # one clip, with two more keyframes from its reference
+python -m experiments.keyframes FOLDER OUT all hat:44:64    # and hat again, with two more keyframes from its reference
 
-FOLDER has NAME_source.mp4, NAME_keyframe.png and NAME_reference.mp4. OUT gets the videos, and worst.jpg with the two
-worst frames of each: the source, ours, the reference. docs/paint.md defines the scores.
+FOLDER has NAME_source.mp4, NAME_keyframe.png and NAME_reference.mp4. OUT gets the videos, keyframes.csv, and worst.jpg
+with the two worst frames of each: the source, ours, the reference. The columns are:
+
+reached      1 minus our distance from the reference, relative to the source's, where the reference changes the source
+spill        our mean change of intensity elsewhere
+ceiling      what the reference itself reaches once its person is moved back to where the source has them
+registered   what we reach against that registered reference
+lip sync     correlation of the mouth's opening with the source's, by the face mesh; also for the reference
+lip pixels   correlation of the lips' change over time with the source's, by their pixels; also for the reference
+lip motion   standard deviation of the source's opening in px; near 1, the mesh's reaction to an edit outweighs it
 """
 
 import argparse
@@ -17,11 +25,14 @@ import pandas as pd
 from PIL import Image
 
 import tempcons
-from tempcons.compositing.image_ops import blur, gray
+from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, sample
 from tempcons.errors import InputError
 from tempcons.faces import mesh
+from tempcons.faces.head import Head
 from tempcons.filters.settings import ApplySettings
 from tempcons.painting.footage import Footage
+from tempcons.painting.matching import align
+from tempcons.painting.redrawing import undo_redrawing
 from tempcons.settings.cli import report_errors
 from tempcons.video.clip import ClipConfig, open_clip
 
@@ -50,13 +61,31 @@ def score_frames(*videos: list[np.ndarray]) -> pd.DataFrame:
     return pd.DataFrame(rows)
 
 
-def lip_sync(source: Path, *videos: list[np.ndarray]) -> np.ndarray:
-    """Correlate the mouth's opening in the first video with that in each of the others."""
-    network, openings = mesh.load_face_mesh(), []
-    for heads, frames in zip(Footage.open(source, ApplySettings()).heads(), zip(*videos, strict=False), strict=False):
-        for window in (mesh.face_window(head.points) for head in heads[:1]):
-            openings.append([mesh.opening(network(frame, window)[0], mesh.INNER_LIPS) for frame in frames])
-    return np.corrcoef(np.transpose(openings))[0, 1:]
+def registered(picture: np.ndarray, frame: np.ndarray, head: Head) -> np.ndarray:
+    """Warp a frame of the reference onto the source's, as ``tempcons paint`` does with a keyframe."""
+    matrix, size = align(picture, frame)[:2], frame.shape[1::-1]
+    moved = cv2.warpAffine(picture, matrix, size, flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
+    return undo_redrawing(moved.astype(np.float32), frame.astype(np.float32), head.points, head.pose.scale)
+
+
+def score_lips(heads: list[Head], *videos: list[np.ndarray]) -> dict[str, float]:
+    """Compare the lips of our result and of the reference with those of the source, which is the first video."""
+    network, openings, pixels = mesh.load_face_mesh(), [], []
+    lips = np.mean([head.pose.to_head(head.points[mesh.OUTER_LIPS]) for head in heads], axis=0)
+    probes = np.concatenate(np.linspace(lips[1:10], lips[:10:-1], 12))  # fixed to the head, from lip to lip
+    for head, *frames in zip(heads, *videos, strict=True):
+        window, positions = mesh.face_window(head.points), head.pose.to_image(probes)[None, :, :2].astype(np.float32)
+        openings.append([mesh.opening(network(frame, window)[0], mesh.INNER_LIPS) for frame in frames])
+        pixels.append([np.log(gray(sample(frame, positions))[0] + LOG_OFFSET) for frame in frames])
+    by_mesh, by_pixels = np.corrcoef(np.transpose(openings))[0], np.corrcoef(np.hstack(pixels - np.mean(pixels, 0)))[0]
+    face_height = np.mean([np.linalg.norm(head.points[mesh.FOREHEAD] - head.points[mesh.CHIN]) for head in heads])
+    return {
+        "lip sync": by_mesh[1],
+        "their lip sync": by_mesh[2],
+        "lip pixels": by_pixels[1],
+        "their lip pixels": by_pixels[2],
+        "lip motion": np.std(openings, 0)[0] * face_height,
+    }
 
 
 def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.ndarray]:
@@ -69,27 +98,32 @@ def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.
         Image.fromarray(reference[int(frame_id)]).save(pictures[-1])
     painted = tempcons.paint(source, pictures, f"output.root={out}")
     videos = read_frames(source), read_frames(painted.result), reference
-    scores, (ours, theirs) = score_frames(*videos), lip_sync(source, *videos)
+    heads = [head for [head] in islice(Footage.open(source, ApplySettings()).heads(), MAX_FRAMES)]
+    scores, in_place = score_frames(*videos), list(map(registered, reference, videos[0], heads))
+    scores["ceiling"] = score_frames(videos[0], in_place, reference)["reached"]
+    scores["registered"] = score_frames(*videos[:2], in_place)["reached"]
     worst = scores["reached"].groupby(scores.index >= len(scores) / 2).idxmin()  # of either half
     row = np.hstack([cv2.resize(video[index], (SHEET_PX, SHEET_PX)) for index in worst for video in videos])
-    summary = {"lip sync": ours, "of the reference": theirs, "poorly covered": painted.poorly_covered or ""}
-    return scores.mean().to_dict() | summary, row
+    spans = ", ".join(f"{first} to {last}" for first, last in painted.poorly_covered)
+    return scores.mean().to_dict() | score_lips(heads, *videos) | {"poorly covered": spans}, row
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=Path)
     parser.add_argument("out", type=Path)
-    parser.add_argument("cases", nargs="*", help="NAME or NAME:FRAME:...; default: all clips")
+    parser.add_argument("cases", nargs="*", help="NAME, NAME:FRAME:... or all, which is the default")
     options = parser.parse_args()
     names = sorted(path.name.removesuffix("_keyframe.png") for path in options.folder.glob("*_keyframe.png"))
     if not names:
         raise InputError("keyframes", f"{options.folder} has no NAME_keyframe.png", "see --help")
     options.out.mkdir(parents=True, exist_ok=True)
-    cases = options.cases or names
+    cases = [name for case in options.cases or ["all"] for name in (names if case == "all" else [case])]
     scores, rows = zip(*(run_case(options.folder, case, options.out) for case in cases), strict=True)
     Image.fromarray(np.vstack(rows)).save(options.out / "worst.jpg", quality=92)
-    print(pd.DataFrame(scores, cases).to_markdown(floatfmt=".2f"))
+    table = pd.DataFrame(scores, cases).rename_axis("clip")
+    table.to_csv(options.out / "keyframes.csv")
+    print(table.to_markdown(floatfmt=".2f"))
 
 
 if __name__ == "__main__":

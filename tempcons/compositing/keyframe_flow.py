@@ -46,8 +46,9 @@ def dense_flow(start: np.ndarray, end: np.ndarray, finest_level: int = 0) -> np.
     search = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
     search.setFinestScale(finest_level)
     search.setVariationalRefinementIterations(1)
-    padding = [(0, max(0, max(48, max(start.shape) // 2) - side)) for side in start.shape]  # its pyramid needs room
-    images = (cv2.convertScaleAbs(np.pad(image, padding), alpha=127, beta=128) for image in (start, end))
+    bottom, right = (max(0, max(48, max(start.shape) // 2) - side) for side in start.shape)  # its pyramid needs room
+    padded = (cv2.copyMakeBorder(image, 0, bottom, 0, right, cv2.BORDER_CONSTANT) for image in (start, end))
+    images = (cv2.convertScaleAbs(image, alpha=127, beta=128) for image in padded)
     return search.calc(*images, None)[: len(start), : start.shape[1]]  # type: ignore[call-overload]
 
 

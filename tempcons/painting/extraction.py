@@ -8,7 +8,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, gray, ramp
+from tempcons.compositing.image_ops import blur, channel_max, disc, gray, ramp
 
 SAMPLES = 20_000  # pixels that the colour map is fitted on
 IRLS_ITERATIONS = 8  # iterations of its robust fit
@@ -106,7 +106,7 @@ def _significant_change(change: np.ndarray, edges: np.ndarray, valid: np.ndarray
 
     The noise is estimated as a constant plus a term that grows with ``edges``.
     """
-    magnitude, (flat, steep) = np.abs(change).max(2), np.percentile(edges[valid], [60, 90])
+    magnitude, (flat, steep) = channel_max(np.abs(change)), np.percentile(edges[valid], [60, 90])
     noise = max(MIN_NOISE, np.median(magnitude[valid & (edges <= flat)])) + edges * np.median(
         (magnitude / (edges + 1))[valid & (edges >= steep)]
     )
@@ -120,12 +120,12 @@ def _estimate_transmission(painted: np.ndarray, frame: np.ndarray, scale: float)
     A mole that is painted over also gives 0 around it, so it stays covered when the mesh is a pixel off.
     """
     light = blur(gray(frame), DETAIL_BLUR * scale) + 10
-    prior = 1 - ramp(np.abs(painted - frame).max(2) / light, OPACITY_RAMP)
+    prior = 1 - ramp(channel_max(np.abs(painted - frame)) / light, OPACITY_RAMP)
     new, old = ((gray(image) - blur(gray(image), DETAIL_BLUR * scale)) / light for image in (painted, frame))
     covariance, variance = (blur(old * detail, DETAIL_WINDOW * scale) for detail in (new, old))
     # The regression is unreliable at the paint's own edges.
     prior_weight = PRIOR_CONTRAST**2 + (blur(new**2, DETAIL_WINDOW * scale) - variance).clip(0)
     is_painted = cv2.dilate(
-        (np.abs(painted - frame).max(2) > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1)
+        (channel_max(np.abs(painted - frame)) > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1)
     )
     return 1 - blur(is_painted, 1) * (1 - ((covariance + prior_weight * prior) / (variance + prior_weight)).clip(0, 1))

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import connected_to, grown
+from tempcons.compositing.image_ops import channel_max, connected_to, grown
 from tempcons.compositing.layers.paint import Paint
 from tempcons.compositing.layers.surface import project_chart
 from tempcons.compositing.viewport import Viewport
@@ -41,7 +41,7 @@ class Patch(NamedTuple):
     @property
     def change(self) -> np.ndarray:
         """The change of intensity (h, w) that the paint causes."""
-        return np.abs(self.film.over(self.frame) - self.frame).max(2)
+        return channel_max(np.abs(self.film.over(self.frame) - self.frame))
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,7 @@ class Keyframe:
         view, to_frame = _with_step(view, int(scale // EYES_PX)), self.to_frame
         if not self.picture.is_layer:  # an image model may have moved the head relative to the background
             picture, inside = self.picture.on_grid(to_frame, view)
-            picture = np.dstack([picture, 255 * inside]).astype(np.uint8)
+            picture = np.dstack([picture.astype(np.uint8), np.uint8(255) * inside])
             to_grid = grid_matrix(view)
             correction = np.linalg.inv(to_grid) @ align(picture, self.frame.read(view.slices, view.step)) @ to_grid
             to_frame = correction[:2] @ np.vstack([to_frame, [0, 0, 1]])

@@ -53,12 +53,23 @@ def find_frames(footage: Footage, pictures: Sequence[np.ndarray], known_position
     frames = footage.clip.frames
     matches = _search(footage, pictures, known_positions, [None] * len(pictures))
     for index, (picture, position) in enumerate(zip(pictures, known_positions, strict=True)):
-        if matches[index].mismatch > MAX_MISMATCH or not has_aspect(picture, frames.size):
-            samples = evenly_spaced(len(frames), PLACEMENT_FRAMES) if position is None else [position]
-            if (placement := find_placement(picture[..., :3], map(frames.take, samples))) is not None:
-                [placed] = _search(footage, [picture], [position], [placement])
-                matches[index] = min(matches[index], placed, key=lambda match: match.mismatch)
+        match, fills_frame = matches[index], has_aspect(picture, frames.size)
+        if fills_frame and (match.mismatch <= MAX_MISMATCH or _is_confirmed(match, picture, footage)):
+            continue
+        samples = evenly_spaced(len(frames), PLACEMENT_FRAMES) if position is None else [position]
+        if (placement := find_placement(picture[..., :3], map(frames.take, samples))) is not None:
+            [placed] = _search(footage, [picture], [position], [placement])
+            matches[index] = min(match, placed, key=lambda match: match.mismatch)
     return matches
+
+
+def _is_confirmed(match: Match, picture: np.ndarray, footage: Footage) -> bool:
+    """Return whether features put a partly matching picture at the same place: it has a large edit, and is no crop."""
+    frames = footage.clip.frames
+    if not match.is_found or (placement := find_placement(picture[..., :3], [frames.take(match.position)])) is None:
+        return False
+    corners = np.array([[0, 0, 1], [picture.shape[1], len(picture), 1]])
+    return bool(np.abs(corners @ (placement[:2] - match.to_frame).T).max() < ASPECT_TOLERANCE * max(frames.size))
 
 
 def has_aspect(picture: np.ndarray, size: tuple[int, int]) -> bool:
@@ -155,7 +166,8 @@ class _Template:
     def partial_mismatch(self, detail: np.ndarray, matrix: np.ndarray) -> float:
         """Return the mismatch that ``BEST_TILES`` tiles with some contrast reach."""
         flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        old, new = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags) - 128.0, self.detail - 128.0
+        warped = cv2.warpAffine(detail, matrix[:2], self.size[::-1], flags=flags)
+        old, new = warped - np.float32(128), self.detail - np.float32(128)
         error, contrast = (
             cv2.resize(values * self.valid, (TILES, TILES), interpolation=cv2.INTER_AREA) + 2
             for values in (np.abs(old - new), 0.75 * (np.abs(old) + np.abs(new)))

@@ -40,12 +40,7 @@ def bake_sprites(
         return [], [], []
     to_head = cv2.invertAffineTransform(upright(load_template().pose_of(parts.points)))
     height = cv2.transform(pixel_grid(parts.face.shape), to_head)[..., 1]
-    on_body = [
-        (height[region] > SHOULDERS).mean() > 0.1 or np.median(height[region]) > CHIN
-        if parts.face[region].mean() < 0.3
-        else False
-        for region in parts.regions
-    ]
+    on_body = [_is_on_body(parts, region, height[region]) for region in parts.regions]
     was_person, opacity = parts.old_person > 0.4, _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
     plate = cache(lambda: _clean_plate(parts, other_frames if parts.grown(uncovered, -EDGE).any() else ()))
@@ -58,13 +53,17 @@ def bake_sprites(
         lacking += keyframe.describe((weight > 0.5) & (height > CHIN), "on the body")[: int(is_body)]
         removed = _removal(parts, weight * opacity > 0.9, uncovered & (weight > 0))
         masks = np.dstack([was_person, support, removed, support & parts.grown(weight > 0.5, 2 * GAP)])
-        sprite = _cut_out(keyframe, opacity, weight)
+        sliding = np.zeros_like(weight)
+        if not is_body and weight[height > EARS].any():  # the head must not take pixels of neck and collar along
+            sliding = ramp(height, (EARS, CHIN)) * ramp(distance_to(support) / parts.scale, (0, GAP))
+            sliding *= _shows_through(parts)
+        sprite = _cut_out(keyframe, opacity * (1 - sliding), weight, ramp(sliding, (0.2, 0.7)))
         step = max(
             1, parts.scale / GRID_EYES_PX, np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale))) / GRID_PX
         )
         source = cv2.convertScaleAbs(blur(parts.frame, 0.27 * step))
         scene = Scene(source, (255 * masks).astype(np.uint8), plate() if removed.any() else None, step)
-        sprites.append(replace(sprite, on_body=bool(is_body), scene=scene))
+        sprites.append(replace(sprite, on_body=is_body, scene=scene))
     worn = np.zeros_like(opacity)
     for region, is_body in zip(parts.regions, on_body, strict=True):
         if not is_body or height[region].min() < 0:
@@ -74,6 +73,12 @@ def bake_sprites(
     skin = blur(parts.face.astype(np.float32), WINDOW * parts.scale)
     portable = [_cut_out(keyframe, 1 - skin * (1 - opacity), worn * np.maximum(skin, is_edited))] if worn.any() else []
     return sprites, portable, lacking
+
+
+def _is_on_body(parts: Separation, region: np.ndarray, heights: np.ndarray) -> bool:
+    """Return whether a region, whose pixels have these heights (N,), rests on the body rather than on the head."""
+    hangs_down = (heights > CHIN).sum() > min(len(heights) / 2, parts.scale**2) or (heights > SHOULDERS).mean() > 0.1
+    return bool(hangs_down and parts.face[region].mean() < 0.3)
 
 
 def _opacity(parts: Separation) -> np.ndarray:
@@ -99,7 +104,19 @@ def _opacity(parts: Separation) -> np.ndarray:
     return changed * (1 - shows * np.maximum(inside, blur(parts.face.astype(np.float32), sigma)))
 
 
-def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Sprite:
+def _shows_through(parts: Separation) -> np.ndarray:
+    """Return the frame's weight (H, W) along the edge of a wide edit, where the picture is a mix of the two."""
+    solid = parts.grown(parts.grown(parts.change > STRONG, GAP), -2 * GAP)
+    contrast = fill_holes(parts.picture, solid.astype(np.float32)) - parts.frame
+    change, distance = parts.picture - parts.frame, distance_to(solid) / parts.scale
+    prior = 1 - ramp(distance, (0, 2 * GAP))  # decides where the edit has the frame's colour
+    mixed = ((gray(change * contrast) + STRONG**2 * prior) / (gray(contrast**2) + STRONG**2)).clip(0, 1)
+    is_mix = 1 - ramp(channel_max(np.abs(change - mixed[..., None] * contrast)), (STRONG, 3 * STRONG))
+    return (1 - mixed) * is_mix * ramp(distance, (0, GAP / 2)) * (1 - ramp(distance, (4 * GAP, 6 * GAP)))
+
+
+def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: np.ndarray | None = None) -> Sprite:
+    """Make a sprite from maps (H, W) in [0, 1]. Where it is ``soft``, it keeps the edit's shadow but no detail."""
     parts, box = keyframe.separation, Viewport.around(np.argwhere(weight > 0)[:, ::-1], weight.shape, 3)
     alpha, behind = (image[box.slices] for image in parts.matte)
     picture = parts.picture[box.slices]
@@ -111,6 +128,9 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray) -> Spr
     lips = parts.own_lips[box.slices]
     film = film * (1 - lips[..., :1]) + lips[..., 1:] * [0, 0, 0, 1]
     film = (film * weight[box.slices][..., None]).astype(np.float32)
+    if soft is not None:
+        soft, sigma = cv2.merge([soft[box.slices]] * 4), WINDOW * parts.scale
+        film += soft * (blur(film * soft, sigma) / (blur(soft, sigma) + 1e-3) - film)
     film, corner = _rounded_off(film, parts.scale)
     light = keyframe.head.light
     softness = estimate_softness(keyframe.frame, keyframe.head.points[SHARP_POINTS]) / keyframe.head.pose.scale
@@ -157,10 +177,12 @@ def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate
     for other in other_frames:
         other = cv2.resize(other, known.shape[::-1], interpolation=cv2.INTER_AREA)
         person = segment_person(other, parts.points[mesh.NOSE_BRIDGE, :2], parts.scale)
-        other = np.dstack([other, ~parts.grown(person > 0.1, 2 * EDGE)]).astype(np.float32)
-        other = cv2.warpAffine(other, plate.locate(RgbBuffer(other[..., :3].astype(np.uint8))), known.shape[::-1])
-        shows = other[..., 3] > 0.99
-        border = shows & known & parts.grown(shows & ~known, 2 * GAP)
-        if border.any() and channel_max(np.abs(other[..., :3] - pixels))[border].mean() < MISMATCH_RAMP[0]:
-            pixels, known = np.where(known[..., None], pixels, other[..., :3]), known | shows
+        other, matrix = cv2.cvtColor(other, cv2.COLOR_RGB2RGBA), plate.locate(RgbBuffer(other))
+        other[..., 3] *= ~parts.grown(person > 0.1, 2 * EDGE)
+        other = cv2.warpAffine(other, matrix, known.shape[::-1])
+        shows = other[..., 3] == 255
+        revealed = shows & ~known
+        border = shows & known & parts.grown(revealed, 2 * GAP)
+        if border.any() and np.abs(other[border][:, :3] - pixels[border]).max(1).mean() < MISMATCH_RAMP[0]:
+            pixels[revealed], known = other[revealed][:, :3], known | shows
     return replace(plate, pixels=cv2.convertScaleAbs(fill_holes(pixels, known.astype(np.float32))))

@@ -99,6 +99,22 @@ def test_what_comes_in_front_stays_in_front(tmp_path, frame, head, dressed):
     assert badge[:, : BADGE[0]].sum() > 250 and not badge[:, BADGE[0] + 3 :].any()
 
 
+def test_long_hair_rests_on_the_body_and_leaves_no_old_hair_beside_a_microphone(tmp_path):
+    source, reference = (read_all(shared_clip(f"keyframes/blonde_{name}.mp4")) for name in ("source", "reference"))
+    painted, result = paint(tmp_path, source[:73:8], reference[0])
+    is_dark, was_dark = (video[380:480, 40:130].max(-1) < 60 for video in (result[-1], source[72]))
+    hair = was_dark & (reference[72, 380:480, 40:130].max(-1) > 100)
+    assert hair.sum() > 300 and is_dark[hair].mean() < 0.3
+    assert any("on the body" in location for location in painted.clip_only)
+
+
+def test_a_beard_takes_no_skin_of_the_neck_along_onto_the_collar(tmp_path):
+    source, reference = (read_all(shared_clip(f"keyframes/beard_{name}.mp4")) for name in ("source", "reference"))
+    _, result = paint(tmp_path, source[:49:8], reference[0])
+    below_beard = np.s_[390:420, 225:260, 0]
+    assert (result[-1][below_beard] - source[48][below_beard].astype(int)).max() < 40
+
+
 def test_dark_glasses_cover_the_eyes(tmp_path, frame, head):
     _, result = paint(tmp_path, [frame, frame], dot(dot(frame, head, 159, GREEN, 0.4), head, 386, GREEN, 0.4))
     x, y = head.points[mesh.LEFT_EYE, :2].mean(0).astype(int)

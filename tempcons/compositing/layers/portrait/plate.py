@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 
 import cv2
 import numpy as np
@@ -32,6 +33,10 @@ class Plate:
         mask = cv2.erode(cv2.resize(is_background.view(np.uint8), size), np.ones((15, 15), np.uint8))
         return cls(frame, grey, cv2.goodFeaturesToTrack(grey, 60, 0.02, 12, mask=mask))
 
+    @cached_property
+    def _rgba(self) -> np.ndarray:
+        return cv2.cvtColor(self.pixels, cv2.COLOR_RGB2RGBA)  # OpenCV warps four channels faster than three
+
     def locate(self, frame: FrameBuffer) -> np.ndarray:
         """Return the map (2, 3) from a frame's pixels to the plate's. A featureless background counts as still."""
         matrix: np.ndarray = np.eye(2, 3)
@@ -60,7 +65,8 @@ class Plate:
         """
         matrix = self.locate(frame) @ [[1, 0, view.left], [0, 1, view.top], [0, 0, 1]]
         flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        plate = cv2.warpAffine(self.pixels, matrix, view.size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
+        plate = cv2.warpAffine(self._rgba, matrix, view.size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
+        plate = cv2.cvtColor(plate, cv2.COLOR_RGBA2RGB)
         small = view.downsample(plate).astype(np.float32)
         mismatch = (channel_max(cv2.absdiff(image, small)) * is_background).sum() / (is_background.sum() + 1)
         trust = 1 - float(ramp(mismatch, MISMATCH_RAMP))

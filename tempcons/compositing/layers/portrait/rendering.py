@@ -33,7 +33,7 @@ def render_part(chosen: list[tuple[Sprite, float]], seen: Observation, frame: Fr
     before, opacity = frame.read(view.slices), cv2.extractChannel(film, 3)
     base = _without_person(before, frame, seen, list(zip(sprites, weights, placements, strict=True)))
     colour = cv2.cvtColor(film, cv2.COLOR_RGBA2RGB)
-    if (grain := estimate_grain(before)) > MIN_GRAIN:
+    if (grain := estimate_grain(_stripes(before))) > MIN_GRAIN:
         noise = np.random.default_rng(abs(head.frame_id)).standard_normal(view.size, np.float32)
         colour += cv2.merge([noise * opacity * (grain**2 - MIN_GRAIN**2) ** 0.5] * 3)
     edited = cv2.add(cv2.multiply(base, cv2.merge([1 - opacity] * 3), dtype=cv2.CV_32F), colour, dtype=cv2.CV_8U)
@@ -46,6 +46,11 @@ def render_part(chosen: list[tuple[Sprite, float]], seen: Observation, frame: Fr
             shown[box.slices] *= (1 - 2 * opening).clip(0)
     frame.write(view.slices, before, cv2.blendLinear(edited, before, shown, 1 - shown))
     return max(placement.coverage for placement in placements)
+
+
+def _stripes(image: np.ndarray) -> np.ndarray:
+    """Return evenly spread stripes of 32 rows of a large image, which suffice for its statistics."""
+    return image[np.arange(len(image)) // 32 % max(1, len(image) // 128) == 0]
 
 
 def _cropped(

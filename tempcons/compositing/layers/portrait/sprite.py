@@ -107,10 +107,13 @@ class Sprite:
             torso = pose.to_image(NECK)[:2] + pose.scale * TORSO[: len(TORSO) * self.on_body]
             ends.append(np.concatenate([points[chosen, :2], cv2.transform(_outline()[None], upright(pose))[0], torso]))
         facing = np.minimum(-normals @ head.pose.view, -normals @ self.pose.view)
-        slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 10 ** (1 - self.encloses))
+        slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 30 ** (1 - self.encloses))
         slack[: len(chosen)] = (0.03 + 0.5 * max(self.slip(head.pose), float(self.covered[1:].all()))) / (
             ramp(facing, (-0.1, 0.5)) + 1e-3
         )
+        # The temple that turns to the camera widens several times over, unlike what is worn on it.
+        is_upper = 1 - ramp(load_template().shape[chosen, 1:2], (0.4, 1.0))
+        slack[: len(chosen)] += 5 * ramp(normals @ (self.pose.view - head.pose.view), (0.1, 0.5)) * is_upper[:, 0]
         # In a turn, the face comes to lie on the skull's outline, and takes its place.
         gaps = np.linalg.norm(ends[0][len(chosen) :, None] - ends[0][: len(chosen)], axis=2).min(1) / head.pose.scale
         slack[len(chosen) :] /= ramp(gaps, (0, 0.6)) + 0.02
@@ -119,7 +122,6 @@ class Sprite:
         nodes = (pixel_grid(tuple(side // step + 3 for side in view.grid)) - 0.5) * step * view.step - 0.5
         nodes += np.array([view.left, view.top], np.float32)
         residual = ends[1] - cv2.transform(ends[0][None], rigid)[0]
-        is_upper = 1 - ramp(load_template().shape[chosen, 1:2], (0.4, 1.0))
         residual[: len(chosen)] *= 1 - 0.9 * self.slip(head.pose) * is_upper
         field = cv2.transform(nodes, rigid) + _spline(
             ends[0] / head.pose.scale, residual, slack, nodes / head.pose.scale
@@ -167,8 +169,10 @@ def _outline() -> np.ndarray:
 def _control_points() -> tuple[np.ndarray, np.ndarray]:
     """Return the indices of evenly spread points of the mesh, and the head's rough normals (N, 3) there."""
     shape, chosen = load_template().shape, [mesh.CHIN]
+    distances = np.full(len(shape), np.inf)
     while len(chosen) < CONTROL_POINTS:
-        chosen.append(int(np.linalg.norm(shape[:, None] - shape[chosen], axis=2).min(1).argmax()))
+        distances = np.minimum(distances, np.linalg.norm(shape - shape[chosen[-1]], axis=1))
+        chosen.append(int(distances.argmax()))
     normals = (shape[chosen] - [0, 0.4, SKULL[2]]) * [1, 0.4, 1]
     return np.array(chosen), normals / np.linalg.norm(normals, axis=1, keepdims=True)
 
