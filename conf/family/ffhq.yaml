@@ -1,4 +1,4 @@
-# The paper's networks: StyleGAN2 for faces at 1024 px, RAFT, LPIPS. Everything is downloaded (docs/official.md).
+# The paper's networks: StyleGAN2 for faces at 1024 px, RAFT, LPIPS. Everything is downloaded (docs/gpus.md).
 defaults:
   - override /recipe@_global_.recipe: paper
   - override /inversion@_global_.inversion: pti

@@ -99,13 +99,14 @@ def test_what_comes_in_front_stays_in_front(tmp_path, frame, head, dressed):
     assert badge[:, : BADGE[0]].sum() > 250 and not badge[:, BADGE[0] + 3 :].any()
 
 
-def test_long_hair_rests_on_the_body_and_leaves_no_old_hair_beside_a_microphone(tmp_path):
+def test_long_hair_belongs_to_the_body_even_if_the_frame_cuts_it_off(tmp_path):
     source, reference = (read_all(shared_clip(f"keyframes/blonde_{name}.mp4")) for name in ("source", "reference"))
-    painted, result = paint(tmp_path, source[:73:8], reference[0])
-    is_dark, was_dark = (video[380:480, 40:130].max(-1) < 60 for video in (result[-1], source[72]))
-    hair = was_dark & (reference[72, 380:480, 40:130].max(-1) > 100)
-    assert hair.sum() > 300 and is_dark[hair].mean() < 0.3
-    assert any("on the body" in location for location in painted.clip_only)
+    painted, result = paint(tmp_path, source[:2], reference[0])
+    [applied] = tempcons.apply(painted.filter, tmp_path / "clip.mp4", f"output.root={tmp_path}")
+    crown, tips = np.s_[0, 100:130, 330:350], np.s_[0, 480:500, 380:420]
+    filtered = read_all(applied.result)
+    assert min(result[crown].mean(), result[tips].mean(), filtered[crown].mean()) > 100
+    assert filtered[tips].mean() == pytest.approx(source[tips].mean(), abs=5)
 
 
 def test_a_beard_takes_no_skin_of_the_neck_along_onto_the_collar(tmp_path):

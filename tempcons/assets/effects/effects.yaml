@@ -1,4 +1,4 @@
-# The effects that need no generator, and the shades of dyes. docs/effects.md describes the keys, and how to add your own.
+# The effects that need no generator, and the shades of dyes. docs/filters.md describes the keys, and how to add your own.
 # Places and lengths are in eye distances, from between the eyes; x points outwards on both halves, and y down.
 
 # They replace CSS colours of the same name: red hair isn't #ff0000. The first is the default.

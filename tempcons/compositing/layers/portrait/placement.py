@@ -12,12 +12,11 @@ from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
 
 GRID_EYES_PX = 36  # at most this many samples of the grid per eye distance; lengths below are in samples
-# Passes of the flow: the finest level of its pyramid, and the stiffness. Hair and cloth bend more than what is worn.
-HEAD_PASSES, BODY_PASSES = ((1, 6.0), (0, 3.0)), ((1, 2.0), (0, 6.0), (0, 0.6))
+# Passes of the flow: the finest level of its pyramid, and the stiffness. More or softer ones make plain cloth wobble.
+PASSES = (1, 6.0), (0, 3.0)
 TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
 LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
 HEAD_RADIUS = 2.2  # eye distances
-VOTE_RADII = 3, 7, 14
 NOVELTY_RAMP = 8.0, 20.0  # intensity by which an occluder differs from all colours that the keyframe has nearby
 
 
@@ -41,8 +40,6 @@ class Placement(NamedTuple):
     person: np.ndarray  # where the unedited person may be
     removed: np.ndarray  # where they give way to the background
     coverage: float  # the fraction of the edited part that the keyframe shows
-    voted: np.ndarray | None  # the film from :func:`rematched`
-    repaired: np.ndarray  # and its weight
 
 
 def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
@@ -52,7 +49,7 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
     near = blur(grown((sample(scene.masks, field)[..., 0] > 127) | (seen.person > 0.6), 1.5).astype(np.float32), 1)
     exposure = sprite.exposure(seen.head)
     current = structure(seen.image) * near
-    for level, stiffness in BODY_PASSES if sprite.on_body else HEAD_PASSES:
+    for level, stiffness in PASSES:
         source = sample(scene.source, field) * exposure
         if level:  # large motions are found by whole areas, not by their detail
             flow, visible = correspond(structure(seen.image, 12) * near, structure(source, 12) * near, level)
@@ -77,15 +74,10 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
         cv2.erode(support, np.ones((5, 5))) * visible * (1 - occluded) * (1 - sprite.turn(seen.head.pose)),
         exposure,
     )
-    voted, repaired = None, np.zeros_like(person)
     if sprite.on_body:
-        voted, repaired = rematched(
-            sample(sprite.film, field - sprite.corner.astype(np.float32)), seen.image, source * light
-        )
         occluded = np.maximum(occluded, 1 - float(ramp(np.array(coverage), LOST_RAMP)))
-        repaired *= (1 - removed) * person * seen.person
     person = blur(grown((person > 0.3) | (seen.person > 0.6), 4).astype(np.float32), 1)
-    return Placement(field, light, occluded, person, removed * person, coverage, voted, repaired)
+    return Placement(field, light, occluded, person, removed * person, coverage)
 
 
 def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure: np.ndarray) -> np.ndarray:
@@ -122,34 +114,3 @@ def _occluders(seen: Observation, source: np.ndarray, person: np.ndarray) -> np.
     difference = channel_max(cv2.absdiff(new, old))
     purity = ramp(difference / (cv2.dilate(difference, nearby) + 1), (0.4, 0.8))
     return blur(np.maximum(grown(grown(found, 3), -6), grown(found, 2) * purity), 0.6)
-
-
-def rematched(film: np.ndarray, image: np.ndarray, source: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-    """Find the film of pixels that the flow has put on the wrong side of the edit's edge, by their colour.
-
-    A smooth field can't follow things that slide over each other. Where the frame differs from the warped source, the
-    nearby places at which that does look like it vote, as in "Image Analogies" (Hertzmann et al. 2001).
-
-    Returns:
-        Their mean film (h, w, 4), and the weight (h, w) with which it replaces the given one.
-    """
-    weighting = np.array([[1, 1, 1], [8, -8, 0], [4, 4, -8]], np.float32) * 1.5
-    new, old = (cv2.transform(cv2.log(one + 12), weighting) for one in (image, source))
-    (height, width), reach = image.shape[:2], VOTE_RADII[-1]
-    old, padded = (cv2.copyMakeBorder(one, reach, reach, reach, reach, cv2.BORDER_REPLICATE) for one in (old, film))
-
-    def vote(x: int, y: int) -> tuple[np.ndarray, np.ndarray]:
-        window = slice(reach + y, reach + y + height), slice(reach + x, reach + x + width)
-        difference = cv2.subtract(new, old[window])
-        return cv2.exp(cv2.blur(cv2.transform(difference * difference, -np.ones((1, 3))), (3, 3)).clip(-30)), padded[
-            window
-        ]
-
-    total, weights = np.zeros_like(film), np.full((height, width), 1e-6, np.float32)
-    for index, radius in enumerate(np.repeat(VOTE_RADII, 8)):
-        weight, values = vote(round(radius * np.cos(2.4 * index)), round(radius * np.sin(2.4 * index)))
-        cv2.accumulateProduct(values, cv2.merge([weight] * 4), total)
-        weights += weight
-    mean = total / weights[..., None]
-    is_better = ramp(weights / (weights + 8 * vote(0, 0)[0] + 0.3), (0.3, 0.7))
-    return mean, blur(is_better * ramp(np.abs(mean[..., 3] - film[..., 3]), (0.55, 0.85)), 0.7)

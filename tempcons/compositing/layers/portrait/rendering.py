@@ -60,7 +60,7 @@ def _cropped(
     changed = np.zeros(seen.view.grid, bool)
     for sprite, placement in zip(sprites, placements, strict=True):
         film = sample(sprite.film, placement.field - sprite.corner.astype(np.float32))
-        changed |= (channel_max(np.abs(film)) + placement.removed + placement.repaired) > 0.01
+        changed |= (channel_max(np.abs(film)) + placement.removed) > 0.01
     left, top, width, height = cv2.boundingRect(changed.view(np.uint8))
     box, view = Viewport.around(np.array([[left, top], [left + width, top + height]]), changed.shape, 4), seen.view
     size = np.minimum(np.multiply(box.size, view.step), view.size - view.step * np.array([box.top, box.left])).tolist()
@@ -94,16 +94,8 @@ def _posed(sprite: Sprite, seen: Observation) -> Placement:
     """Place a stored sprite, which knows nothing of the clip, by the head alone."""
     head, view, nothing = seen.head, seen.view, np.zeros_like(seen.person)
     light = np.full_like(seen.image, sprite.exposure(head))
-    return Placement(
-        sprite.with_features(sprite.posed_field(head, view), head, view),
-        light,
-        seen.in_front,
-        nothing,
-        nothing,
-        1.0,
-        None,
-        nothing,
-    )
+    field = sprite.with_features(sprite.posed_field(head, view), head, view)
+    return Placement(field, light, seen.in_front, nothing, nothing, 1.0)
 
 
 def _warp(sprite: Sprite, placement: Placement, seen: Observation) -> np.ndarray:
@@ -115,9 +107,6 @@ def _warp(sprite: Sprite, placement: Placement, seen: Observation) -> np.ndarray
     )
     positions = cv2.resize(padded, None, fx=view.step, fy=view.step)[view.step :, view.step :]
     film = sample(film, positions[: view.size[0], : view.size[1]], cv2.INTER_CUBIC)
-    if placement.voted is not None and placement.repaired.any():
-        voted, weight = map(view.upsample, (placement.voted, placement.repaired))
-        film = cv2.blendLinear(voted, film, weight, 1 - weight)
     light: np.ndarray = cv2.cvtColor(placement.light, cv2.COLOR_RGB2RGBA)
     if slip := sprite.slip(seen.head.pose):  # the eyes are then no longer where the film has them
         band, size = np.abs(load_template().shape[:, 1] - 0.15) < 0.45, (len(sprite.film), sprite.film.shape[1])
