@@ -26,6 +26,7 @@ MARGIN = 0.6  # eye distances around the sprites in which the flow is measured
 MAX_BLENDED = 3  # keyframes in one frame
 MIN_WEIGHT = 0.12  # of a keyframe, relative to the best one
 MAX_SPRITES, MAX_STORED_PX = 256, 4096
+FILM_RANGE = [-512, -512, -512, -1e-4], [512, 512, 512, 1]  # rounding can leave an opacity just below 0
 MAX_STORED_AREA = 1_500_000  # px of all films, which then take 12 MB of a filter file
 
 
@@ -92,7 +93,7 @@ class Portrait(Layer):
         sprites = []
         for index in range(int(Bounds(0, MAX_SPRITES).read(arrays, "count")[0])):
             height, width, _ = np.clip(arrays[f"{index}.film"].shape, 1, MAX_STORED_PX)
-            film = Bounds([-512] * 3 + [0], [512] * 3 + [1], (height, width, 4)).read(arrays, f"{index}.film")
+            film = Bounds(*FILM_RANGE, (height, width, 4)).read(arrays, f"{index}.film")
             points = Bounds(-MAX_STORED_PX, MAX_STORED_PX, (mesh.POINTS, 3)).read(arrays, f"{index}.points")
             covered = FLAG._replace(shape=(3,)).read(arrays, f"{index}.covered") > 0
             light = Bounds(1e-3, 512, (4,)).read(arrays, f"{index}.light")
