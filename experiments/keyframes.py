@@ -3,7 +3,7 @@
 python -m experiments.keyframes FOLDER OUT
 python -m experiments.keyframes FOLDER OUT all hat:44:64    # and hat again, with two more keyframes from its reference
 
-FOLDER has NAME_source.mp4, NAME_keyframe.png and NAME_reference.mp4. OUT gets the videos, keyframes.csv, and worst.jpg
+FOLDER has NAME_source.mp4, NAME_keyframe.png and NAME_reference.mp4. OUT gets the videos, scores.csv, and worst.jpg
 with the two worst frames of each: the source, ours, the reference. The columns are:
 
 reached      1 minus our distance from the reference, relative to the source's, where the reference changes the source
@@ -122,7 +122,7 @@ def main() -> None:
     scores, rows = zip(*(run_case(options.folder, case, options.out) for case in cases), strict=True)
     Image.fromarray(np.vstack(rows)).save(options.out / "worst.jpg", quality=92)
     table = pd.DataFrame(scores, cases).rename_axis("clip")
-    table.to_csv(options.out / "keyframes.csv")
+    table.to_csv(options.out / "scores.csv")
     print(table.to_markdown(floatfmt=".2f"))
 
 
