@@ -21,5 +21,6 @@ def run(name: str, arguments: Sequence[str]) -> None:
     try:
         command = import_module(f"{__name__}.{name}")
     finally:
+        gc.freeze()  # so later collections needn't visit them either
         gc.enable()
     command.main(arguments)

@@ -21,9 +21,36 @@ def matte(image: np.ndarray, mask: np.ndarray, view: Viewport, scale: float) -> 
     guide = view.downsample(image).astype(np.float32)
     slopes, offset = guided_filter(guide, mask, MATTE_RADIUS * scale / view.step, MATTE_EPS)
     alpha = view.upsample(offset)
-    for channel, slope in zip(cv2.split(image), view.upsample_maps(slopes), strict=True):
+    for channel, slope in zip(cv2.split(np.ascontiguousarray(image)), view.upsample_maps(slopes), strict=True):
         alpha += channel * slope
     return ramp(alpha, (0.03, 0.85))
+
+
+def strand_matte(
+    intensity: np.ndarray, mask: np.ndarray, reach: np.ndarray, radius: float
+) -> tuple[np.ndarray, np.ndarray]:
+    """Return the slope and offset (h, w) that map an intensity, also at a higher resolution, to the alpha of hair.
+
+    Near the edge of the mask (h, w), a pixel is ``alpha * hair + (1 - alpha) * background``. Solving that for alpha
+    finds single strands, as far as both are plain and unlike each other; elsewhere the mask stays.
+
+    Args:
+        reach: (h, w) where there may be strands outside the mask.
+        radius: px over which the mask's edge is uncertain.
+    """
+    window, moments = (2 * round(2 * radius) + 3,) * 2, []
+    for side in (mask, 1 - cv2.dilate(mask, np.ones((3, 3), np.uint8))):
+        weight = np.square(side * side)
+        total = cv2.blur(weight, window) + np.float32(1e-4)
+        mean = cv2.blur(weight * intensity, window) / total
+        moments.append((total, mean, np.abs(cv2.blur(weight * intensity**2, window) / total - mean**2)))
+    (near_hair, hair, hair_variance), (near_background, background, background_variance) = moments
+    contrast, mask = hair - background, cv2.GaussianBlur(mask, (5, 5), 0)
+    variance = mask * hair_variance + (1 - mask) * 2 * background_variance
+    is_edge = (10 * np.minimum(near_hair, near_background)).clip(0, 1) * np.maximum(reach, (3 * mask).clip(0, 1))
+    slope = is_edge * contrast / (contrast**2 + 6 * variance + MATTE_EPS)
+    offset = (1 - slope * contrast) * mask - slope * background
+    return 1.2 * slope, 1.2 * offset - 0.08  # the margins keep noise out of clear background and of solid hair
 
 
 def behind_occluders(head: Head, view: Viewport, before: np.ndarray, after: np.ndarray) -> np.ndarray:

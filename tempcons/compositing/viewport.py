@@ -48,6 +48,13 @@ class Viewport:
         """Return a copy with a coarse grid, for smooth quantities on a face of ``scale`` px per eye distance."""
         return replace(self, step=int(np.ceil(scale / COARSE_PX)))
 
+    def trimmed(self, mask: np.ndarray) -> tuple[Viewport, tuple[slice, slice]]:
+        """Return the bounding box of a uint8 mask (h, w) as a viewport, and its rows and columns on this grid."""
+        left, top, width, height = cv2.boundingRect(mask)
+        x, y = left * self.step, top * self.step
+        size = min(height * self.step, self.size[0] - y), min(width * self.step, self.size[1] - x)
+        return Viewport(self.left + x, self.top + y, size, self.step), np.s_[top : top + height, left : left + width]
+
     def local(self, points: np.ndarray) -> np.ndarray:
         """Convert points (N, 2 or 3) from frame pixels to grid coordinates."""
         centre = (self.step - 1) / 2
@@ -100,7 +107,7 @@ class Viewport:
 
 
 def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> np.ndarray:
-    """Apply a Gaussian blur and the motion blur of a velocity (2,) in px per second to an image (H, W, C) float32."""
+    """Apply a Gaussian blur and the motion blur of a velocity (2,) in px per second to a float32 or uint8 image."""
     if softness_px > 0:
         image = cv2.GaussianBlur(image, (0, 0), softness_px)
     path = EXPOSURE_S * velocity

@@ -29,14 +29,15 @@ class Raster:
 
     def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
         """Render per-vertex values (N, C) as a float32 image (H, W, C), linearly within each triangle."""
-        corners, corner_values = self.points[self.triangles], values[self.triangles]
-        (ax, ay), (bx, by) = (corners[:, 1:, :, None] - corners[:, :1, :, None]).transpose(1, 2, 0, 3)
-        along_a, along_b = (corner_values[:, 1:] - corner_values[:, :1]).transpose(1, 0, 2)
+        # With the triangles on the last axis, NumPy's inner loops are long.
+        (x, y), corners = (array.T.take(self.triangles.T, axis=1) for array in (self.points, values))
+        (ax, bx), (ay, by) = x[1:] - x[0], y[1:] - y[0]
+        along_a, along_b = corners[:, 1] - corners[:, 0], corners[:, 2] - corners[:, 0]
         determinant = ax * by - ay * bx
         determinant[np.abs(determinant) < 1e-6] = np.inf  # a degenerate triangle gets its first corner's value
-        planes = np.zeros((3, len(corners) + 1, values.shape[1]), np.float32)  # slopes along x and y, and offset
-        planes[0, :-1], planes[1, :-1] = (along_a * by - along_b * ay, along_b * ax - along_a * bx) / determinant
-        planes[2, :-1] = corner_values[:, 0] - planes[0, :-1] * corners[:, 0, :1] - planes[1, :-1] * corners[:, 0, 1:]
+        slope_x, slope_y = (along_a * by - along_b * ay) / determinant, (along_b * ax - along_a * bx) / determinant
+        planes = np.zeros((3, len(ax) + 1, values.shape[1]), np.float32)
+        planes.transpose(0, 2, 1)[..., :-1] = slope_x, slope_y, corners[:, 0] - slope_x * x[0] - slope_y * y[0]
         planes[2, -1] = outside
         index, (height, width) = self.index.astype(np.intp), self.index.shape
         image, down, offset = (table.take(index, axis=0).reshape(height, -1) for table in planes)

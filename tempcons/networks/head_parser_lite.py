@@ -60,11 +60,10 @@ class _Graph:
     def add(self, x: int, y: int) -> int:
         return self.apply(Operator.ADD, [x, y], self.shape(x), schema.AddOptionsT())
 
-    def upsample(self, x: int) -> int:
-        """Twice the size, bilinear."""
-        _, side, _, channels = self.shape(x)
-        size, options = np.full(2, 2 * side, np.int32), schema.ResizeBilinearOptionsT(halfPixelCenters=True)
-        return self.apply(Operator.RESIZE_BILINEAR, [x, size], [1, 2 * side, 2 * side, channels], options)
+    def resize(self, x: int, side: int) -> int:
+        """Bilinear."""
+        size, options = np.full(2, side, np.int32), schema.ResizeBilinearOptionsT(halfPixelCenters=True)
+        return self.apply(Operator.RESIZE_BILINEAR, [x, size], [1, side, side, self.shape(x)[3]], options)
 
     def repeat(self, x: int) -> int:
         """Twice the size, nearest neighbour; by operators that the CPU backend has."""
@@ -84,8 +83,8 @@ class _Graph:
         return bytes(builder.Output())
 
 
-def to_tflite(state: Mapping[str, np.ndarray]) -> bytes:
-    """Convert a float32 state dict to a model from ImageNet-normalised (SIZE, SIZE, 3) to class probabilities."""
+def to_tflite(state: Mapping[str, np.ndarray], side: int = SIZE) -> bytes:
+    """Convert a float32 state dict to a model from ImageNet-normalised (side, side, 3) to masks (SIZE, SIZE, C)."""
     graph = _Graph()
 
     def conv(x: int, name: str, activation: int = Activation.NONE, stride: int = 1) -> int:
@@ -100,7 +99,7 @@ def to_tflite(state: Mapping[str, np.ndarray]) -> bytes:
         weight = state[f"merge.{level}.0.weight"] * gain[:, None, None, None]
         return graph.conv(x, weight, bias - gain * mean, Activation.RELU)
 
-    image = graph.tensor([1, SIZE, SIZE, 3])
+    image = graph.tensor([1, side, side, 3])
     x, taps = conv(image, "trunk.0.0", Activation.RELU6, 2), list[int]()
     for number in range(1, TAPS[-1] + 1):
         block = f"trunk.{number}"
@@ -112,5 +111,5 @@ def to_tflite(state: Mapping[str, np.ndarray]) -> bytes:
     x = merge(taps[-1], len(taps) - 1)
     for level in reversed(range(len(taps) - 1)):
         x = merge(graph.add(taps[level], graph.repeat(x)), level)
-    logits = graph.upsample(conv(x, "output"))
+    logits = graph.resize(conv(x, "output"), SIZE)
     return graph.to_bytes(image, graph.apply(Operator.LOGISTIC, [logits], graph.shape(logits)))

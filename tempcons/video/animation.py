@@ -1,11 +1,12 @@
 """Read animated WebP, PNG and AVIF as videos, with Pillow. GIF is read by FFmpeg."""
 
+import re
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
 from pathlib import Path
 
 import numpy as np
-from PIL import AvifImagePlugin, Image, PngImagePlugin, WebPImagePlugin
+from PIL import Image
 
 from tempcons.video.colour import HD, HD_HEIGHT, SD
 from tempcons.video.display import UPRIGHT, VideoInfo
@@ -14,8 +15,7 @@ from tempcons.video.limits import check_frame_size
 from tempcons.video.profiles import to_rgb
 from tempcons.video.scan import is_constant_rate, mean_rate
 
-# Pillow would import all of its plug-ins to find a format that isn't imported yet.
-FORMATS = WebPImagePlugin.WebPImageFile.format, PngImagePlugin.PngImageFile.format, AvifImagePlugin.AvifImageFile.format
+FORMATS = ("WEBP", "PNG", "AVIF")
 DEFAULT_DURATION_MS = 100  # browsers show a frame without a duration for this long
 
 
@@ -24,6 +24,9 @@ def is_animation(path: Path) -> bool:
     if not path.is_file():
         return False
     try:
+        with path.open("rb") as file:  # Pillow imports all of its plug-ins before it rejects a video
+            if not re.search(b"WEBP|PNG|avi[fs]|m[is]f1", file.read(12)):
+                return False
         with open_header(path, FORMATS) as image:
             return bool(getattr(image, "is_animated", False))
     except DECODER_ERRORS:  # the reader that takes the file reports the error

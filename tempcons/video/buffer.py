@@ -123,8 +123,10 @@ def _upsampled(plane: np.ndarray, window: Window, step: int, size: tuple[int, ..
         top, left = (max(part.start // 2 - 1, 0) for part in window)
         doubled = cv2.resize(plane[top : window[0].stop // 2 + 2, left : window[1].stop // 2 + 2], None, fx=2, fy=2)
         return doubled[window[0].start - 2 * top :, window[1].start - 2 * left :][: size[0], : size[1]]
-    if step == 2 and not window[0].start % 2 and not window[1].start % 2:
-        return plane[window[0].start // 2 :, window[1].start // 2 :][: size[0], : size[1]]
+    if not any(part.start % 2 for part in window):
+        part = plane[window[0].start // 2 :, window[1].start // 2 :]
+        part = part[: (size[0] * step + 1) // 2, : (size[1] * step + 1) // 2]
+        return cv2.resize(part, None, fx=2 / step, fy=2 / step)[: size[0], : size[1]]
     top, left = ((part.start + step / 2) / 2 - 0.5 for part in window)
     matrix, flags = np.array([[step / 2, 0, left], [0, step / 2, top]]), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
     return cv2.warpAffine(plane, matrix, size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)

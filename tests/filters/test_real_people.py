@@ -68,6 +68,34 @@ def test_a_dye_stays_off_what_the_hair_touches(part):
         )
 
 
+@pytest.mark.parametrize(
+    ("name", "clip", "frame_id", "box"),
+    [
+        ("hair:blue", "keyframes/blonde_source", 40, (0.11, 0.4, 0.14, 0.9)),  # a gap between doors
+        ("hair:blue", "people/dim_studio", 0, (0.82, 0.75, 0.89, 0.82)),  # a fold of the curtain
+        ("older", "people/dim_studio", 0, (0.82, 0.75, 0.89, 0.82)),
+    ],
+)
+def test_a_dye_stays_off_background_of_the_hairs_colour(name, clip, frame_id, box):
+    *_, (before, after, _) = rendered(name, clip, (0, frame_id))
+    left, top, right, bottom = np.multiply(box, 2 * before.shape[1::-1]).astype(int)
+    assert np.abs(after - before)[top:bottom, left:right].max() < 10
+
+
+def test_loose_locs_are_dyed():
+    [(before, after, _)] = rendered("hair:blue", "people/locs_grimace")
+    for window in (np.s_[235:285, 115:145], np.s_[240:275, 416:435], np.s_[370:420, 355:370]):
+        assert ((after - before)[window][before[window].max(2) < 60, 2] > 30).mean() > 0.8
+
+
+def test_black_hair_in_dim_light_gets_strands_when_it_greys():
+    [(_, after, head)] = rendered("older", "people/dim_studio")
+    x, y, _ = head.pose.to_image(np.array([-1.45, 1.0, 0.5])).astype(int)
+    hair = after[y - 30 : y + 30, x - 30 : x + 30].mean(2)
+    along, across = (np.abs(np.diff(hair[::3, ::3], axis=axis)).mean() for axis in (0, 1))
+    assert across > 0.05 * hair.mean() and across > 1.5 * along
+
+
 @pytest.mark.parametrize("name", ["beard", "lipstick"])
 def test_a_surgical_mask_stays_as_it_is(name):
     for before, after, _ in rendered(name, "inputs/filters/07_mask", range(0, 12, 3)):

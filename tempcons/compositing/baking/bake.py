@@ -10,7 +10,6 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.effect_surface import SCATTERING
 from tempcons.compositing.baking.keyframes import Keyframes, frame_quality
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
@@ -18,6 +17,7 @@ from tempcons.compositing.layers.surface import (
     CHART,
     DARK,
     LIGHT_BLUR,
+    SCATTERING,
     Surface,
     chart_points,
 )

@@ -6,13 +6,11 @@ import numpy as np
 from PIL import Image
 
 from tempcons.compositing.layers.displacement import Displacement
-from tempcons.compositing.layers.surface import CHART, Surface, chart_coordinates
+from tempcons.compositing.layers.surface import CHART, SCATTERING, Surface, chart_coordinates
 from tempcons.compositing.light import SKIN_HUE
 from tempcons.errors import ConfigError
 from tempcons.faces.template import load_template
 from tempcons.settings.effects import Effect, Furrow, Pigment
-
-SCATTERING = np.array([0.85, 1.05, 1.1], np.float32)  # red light spreads under the skin, so shadows there are warm
 
 
 def effect_surface(effect: Effect) -> Surface:
@@ -36,7 +34,7 @@ def read_mask(path: str) -> np.ndarray:
     """Read a grey image as opacities (CHART, CHART) in [0, 1]; transparent pixels have 0. Raises ConfigError."""
     try:
         with Image.open(path) as image:
-            return (np.array(image.convert("LA").resize((CHART, CHART))) / 255).prod(2)
+            return np.multiply(*(np.array(band) / 255 for band in image.convert("LA").resize((CHART, CHART)).split()))
     except (OSError, Image.DecompressionBombError) as error:
         raise ConfigError("effects", f"can't read the mask {path}", f"save it as a grey PNG of {CHART} px") from error
 

@@ -52,7 +52,8 @@ class Displacement(NamedTuple):
         pose = load_template().pose_of(points)
         weights = self.weights / (1 + ((self.expressions - mesh.expression(points)) ** 2).sum(1)) ** 2
         offsets = np.average(self.offsets, axis=0, weights=weights)
-        offsets += _gap_basis() @ (self.gains[_gap_pairs()[2], None] * _gaps(pose.to_head(points)))
+        if self.gains.any():
+            offsets += _gap_basis() @ (self.gains[_gap_pairs()[2], None] * _gaps(pose.to_head(points)))
         return pose.scale * offsets @ pose.rotation.T
 
 

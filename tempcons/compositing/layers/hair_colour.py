@@ -6,6 +6,7 @@ Lengths are eye distances.
 from __future__ import annotations
 
 import logging
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
@@ -14,24 +15,26 @@ import numpy as np
 
 from tempcons.compositing.image_ops import blur, coarse_blur, masked_blur, ramp
 from tempcons.compositing.layer import COLOUR, FLAG, STRENGTH, Layer
-from tempcons.compositing.layers.strands import comb, straightness
+from tempcons.compositing.layers.strands import strand_texture, texture_quad
 from tempcons.compositing.light import LUMA, black_body, estimate_light
-from tempcons.compositing.matting import MATTE_RADIUS, matte
-from tempcons.compositing.viewport import Viewport
-from tempcons.faces.crop import crop_to_source, transform
+from tempcons.compositing.matting import MATTE_RADIUS, strand_matte
+from tempcons.compositing.viewport import Viewport, camera_blur, estimate_softness
+from tempcons.faces.crop import crop_to_source, side_px, transform
 from tempcons.faces.head import Head
 from tempcons.faces.masks.hair import CERTAIN, MIN_AREA, HairCrop, colour_odds, hair_posterior
+from tempcons.faces.masks.occlusion import opacity
 from tempcons.faces.masks.wide_crop import WideCrop, area
 from tempcons.faces.raster import silhouette
 from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)
 
-GRID_PX = 30  # approximate samples per eye distance of the grid for smooth quantities
+GRID_PX = 30  # maximum samples per eye distance of the grid for smooth quantities
 STRANDS = 0.06  # blur that separates strands from shading
 BLACK = 13.0  # intensity that is added before a logarithm, since black hair is noisy
 SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2  # standard deviations of log intensity that dyed hair is given
-MAX_GAINS = 1.1, 2.0  # of shading and strands; more would show the codec's noise
+MAX_GAINS = 1.2, 2.0  # of shading and strands; more would show the codec's noise
+CODEC_NOISE = 1.5  # intensity
 MAX_HIGHLIGHT = 0.55  # log intensity; what is much brighter than the hair is mostly background between its strands
 # Hair is grey if it has more than this log brightness, relative to the face, and less than this log saturation.
 GREY_BRIGHTNESS_RAMP, GREY_SATURATION_RAMP = (-0.62, -0.3), (0.15, 0.3)
@@ -46,7 +49,9 @@ class HairModel:
     colour_odds: np.ndarray  # see :func:`colour_odds`
     brightness: float  # median log intensity of the hair, relative to the light on the face
     gains: list[float]  # of its shading and its strands
-    straightness: float  # see :func:`straightness`
+    flatness: float  # the contrast that the shading lacks even then
+    texture: np.ndarray  # see :func:`strand_texture`
+    view: np.ndarray  # (3,) the ``Pose.view`` that it was made for
     colour: np.ndarray  # (3,) of the darker half of the hair, relative to the light on the face
     uptake: float  # factor on the coats: how grey the hair is, if only grey hair is dyed
 
@@ -85,26 +90,22 @@ class HairColour(Layer):
         return area(head.masks.hair > CERTAIN) > (2 if self.model else 1) * self.seen_area + MIN_AREA / 2
 
     def _measure(self, crop: HairCrop, head: Head, frame: FrameBuffer, white: np.ndarray) -> HairModel:
-        scale = head.pose.scale
-        view = _hair_window(crop, head, frame, margin=0.5)
-        before, grid = frame.read(view.slices), view.coarse(scale)
-        small = view.downsample(before)
-        prior = view.from_crop(crop.probability, crop.quad)
-        source = before.astype(np.float32)
-        mask = hair_posterior(small, head.light, prior, odds := colour_odds(small, head.light, prior))
-        alpha, intensity = matte(source, mask, view, scale), cv2.cvtColor(source, cv2.COLOR_RGB2GRAY)
+        view, small, maps = _surroundings(crop, head, frame)
+        odds, scale = colour_odds(small, head.light, maps[0]), head.pose.scale
+        mask, source = hair_posterior(small, head.light, maps, odds)[0], frame.read(view.slices)
+        alpha, intensity, grid = view.upsample(mask), _intensity(source), view.coarse(scale)
         core = cv2.erode(alpha, np.ones((5, 5), np.uint8)) > CERTAIN
         core = core if core.any() else alpha >= alpha.max()
-        straight = straightness(grid.downsample(intensity), grid.downsample(alpha), scale / grid.step)
-        weight = view.downsample(alpha)
-        shading, strands = _bands(comb(intensity, weight, head, view, straight)[0], weight, view, scale)
-        shading = view.upsample(shading)[core]
-        contrasts = np.array([shading.std(), strands[core].std()]) + 1e-3
+        shading = view.upsample(masked_blur(cv2.log(_intensity(small)), mask**4, STRANDS * scale / view.step))[core]
+        contrasts = np.array([shading.std(), (np.log(intensity[core]) - shading).std()]) + 1e-3
         gains = np.minimum(np.array([SHADING_CONTRAST, STRAND_CONTRAST]) / contrasts, MAX_GAINS)
+        flatness = float(np.sqrt(max(SHADING_CONTRAST**2 - (gains[0] * contrasts[0]) ** 2, 0)))
+        texture = strand_texture(grid.downsample(intensity), grid.downsample(alpha), head, grid)
+        texture = blur(texture, estimate_softness(frame, head.points) / 2 * len(texture) / side_px(texture_quad(head)))
         brightness = float(np.median(shading) - np.log(head.light.mean() + BLACK))
         colour = source[core & (intensity <= np.median(intensity[core]))].mean(0) / head.light
         uptake = _greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1.0
-        return HairModel(odds, brightness, gains.tolist(), straight, colour, uptake)
+        return HairModel(odds, brightness, gains.tolist(), flatness, texture, head.pose.view, colour, uptake)
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Dye the hair of a head in its frame; ``amount`` in [0, 1] fades the dye."""
@@ -116,34 +117,45 @@ class HairColour(Layer):
         if (model := self.model) is None:
             return
         crop = HairCrop.from_wide_crop(head, wide)
-        view = _hair_window(crop, head, frame, margin=MATTE_RADIUS)
+        if crop.probability.max() < CERTAIN:
+            return
+        around, small, maps = _surroundings(crop, head, frame)
+        mask, strays = hair_posterior(small, head.light, maps, model.colour_odds)
+        view, cells = around.trimmed(cv2.dilate((mask > 0.1).view(np.uint8), np.ones((9, 9), np.uint8)))
         if min(view.grid) < 4:
             return
-        before, scale = frame.read(view.slices), head.pose.scale
-        small, unit = view.downsample(before), scale / view.step
-        prior = view.from_crop(np.maximum(crop.probability, crop.nearby), crop.quad)
-        mask = hair_posterior(small, head.light, prior, model.colour_odds)
-        alpha = matte(before, mask, view, scale) * _hair_density(before, model.colour * head.light, head.light)
-        weight, purity = view.downsample(alpha), np.square(alpha * alpha)
-        # Where background or scalp shows between the strands, the hair has the colour of denser hair nearby.
-        nearby = masked_blur(small, np.square(weight * weight), MATTE_RADIUS * unit)
-        hair = cv2.blendLinear(before, view.upsample(cv2.convertScaleAbs(nearby)), purity, 1 - purity)
-        combed, added = comb(
-            cv2.cvtColor(hair, cv2.COLOR_RGB2GRAY).astype(np.float32), weight, head, view, model.straightness
+        before, coarse, mask = np.ascontiguousarray(frame.read(view.slices)), _intensity(small[cells]), mask[cells]
+        intensity, unit = _intensity(before), head.pose.scale / view.step
+        shading = masked_blur(cv2.log(coarse), np.square(mask * mask), STRANDS * unit)
+        probability, _, reach, _, strays = (part[cells] for part in (*maps, strays))
+        slope, offset = strand_matte(coarse, mask, strays, MATTE_RADIUS * unit)
+        alpha = (view.upsample(slope) * intensity + view.upsample(offset)).clip(0, 1)
+        density = _hair_density(before, model.colour * head.light, head.light)
+        # There is no scalp under loose locks or beside the skull: its colour there is warm light.
+        density += view.upsample(
+            strays * (1 - opacity(probability)) + ramp(probability * mask, (0.9, 1)) * (1 - _skull(head, view))
         )
-        shading, strands = _bands(combed, weight, view, scale)
-        shading -= np.float32(model.brightness + np.log(head.light.mean() + BLACK))
-        # Wispy hair at the edge is bright from the background behind it.
-        shading = np.minimum(shading, ramp(blur(weight, 2 * MATTE_RADIUS * unit), (0.5, 0.95)) * shading)
-        shade = view.upsample(model.gains[0] * shading + added - AMBIENT_OCCLUSION * _occlusion(head, view))
-        dyed = _shade_pigment(self.colour, black_body(self.white * head.light), shade + model.gains[1] * strands)
-        opacity = cv2.merge([cv2.convertScaleAbs(alpha, alpha=255 * amount * self.coverage(model.uptake))] * 3)
-        more, less = (
-            cv2.multiply(cv2.subtract(*pair), opacity, scale=1 / 255) for pair in ((dyed, hair), (hair, dyed))
-        )
-        # No pixel passes the dye's colour, or the background would get a halo where the matte is too wide.
-        after = before + cv2.min(more, cv2.subtract(dyed, before)) - cv2.min(less, cv2.subtract(before, dyed))
-        frame.write(view.slices, before, after)
+        alpha *= np.square(density.clip(0, 1))
+        # Where background or scalp shows between the strands, the hair is as bright as denser hair nearby.
+        detail = cv2.log(intensity) - view.upsample(shading)
+        strands = detail * np.square(alpha * alpha)
+        shade = _shade(model, head, view, mask, reach, shading, strands)
+        dyed = _shade_pigment(self.colour, black_body(self.white * head.light), shade)
+        alpha *= np.float32(amount * self.coverage(model.uptake))
+        frame.write(view.slices, before, _replace_light(before, dyed, alpha, cv2.exp(strands - detail)))
+
+
+def _replace_light(image: np.ndarray, dyed: np.ndarray, alpha: np.ndarray, ratio: np.ndarray) -> np.ndarray:
+    """Replace only the hair's part of each pixel of an image (H, W, 3) uint8 with the dyed hair.
+
+    ``ratio`` (H, W) is the intensity of the hair relative to the pixel's, which includes what is behind it.
+    """
+    added, removed = (
+        cv2.merge([cv2.convertScaleAbs(part, alpha=255)] * 3) for part in (alpha, alpha * ratio.clip(0, 1))
+    )
+    after = cv2.add(cv2.multiply(image, ~removed, scale=1 / 255), cv2.multiply(dyed, added, scale=1 / 255))
+    # No pixel passes the dye's colour, or the background would get a halo where the matte is too wide.
+    return cv2.min(after, cv2.max(image, dyed))
 
 
 def _greyness(albedo: np.ndarray, brightness: float) -> float:
@@ -152,12 +164,26 @@ def _greyness(albedo: np.ndarray, brightness: float) -> float:
     return float(ramp(np.array(brightness), GREY_BRIGHTNESS_RAMP) * (1 - ramp(red - blue, GREY_SATURATION_RAMP)))
 
 
-def _hair_window(crop: HairCrop, head: Head, frame: FrameBuffer, margin: float) -> Viewport:
-    """Return a viewport around all that may be hair, with a grid for smooth quantities."""
-    mask, scale = crop.probability + crop.nearby > 0.03, head.pose.scale
+def _surroundings(crop: HairCrop, head: Head, frame: FrameBuffer) -> tuple[Viewport, np.ndarray, Sequence[np.ndarray]]:
+    """Return a viewport around all that may be hair, and on its grid the pixels (h, w, 3) and the crop's maps."""
+    mask, size = crop.probability + crop.reach > 0.03, np.array(frame.size[::-1])
+    step = int(np.clip(np.ceil(head.pose.scale / GRID_PX), 1, size.min()))
     left, top, width, height = cv2.boundingRect(mask.view(np.uint8))
     box = transform(crop_to_source(crop.quad, len(mask)), np.array([[left, top], [left + width, top + height]]) - 0.5)
-    return replace(Viewport.around(box, frame.size, margin * scale), step=max(round(scale / GRID_PX), 1))
+    box[0] = box[0].clip(0, size - step) // (2 * step) * 2 * step  # a grid that moved over the frame would flicker
+    view = replace(Viewport.around(np.stack([box[0], np.maximum(box[1], box[0] + step)]), frame.size, 0), step=step)
+    small = frame.read(view.slices, step)
+    rows, columns = np.subtract(view.grid, small.shape[:2])
+    return (
+        view,
+        cv2.copyMakeBorder(small, 0, rows, 0, columns, cv2.BORDER_REPLICATE),
+        cv2.split(view.from_crop(crop.maps, crop.quad)),
+    )
+
+
+def _intensity(image: np.ndarray) -> np.ndarray:
+    """Return the luma (H, W) float32 of a uint8 image, plus ``BLACK``."""
+    return cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) + np.float32(BLACK)
 
 
 def _hair_density(image: np.ndarray, hair: np.ndarray, skin: np.ndarray) -> np.ndarray:
@@ -170,19 +196,59 @@ def _hair_density(image: np.ndarray, hair: np.ndarray, skin: np.ndarray) -> np.n
     densities = []
     for values, axis in ((red, [1, 0, 0]), (cv2.subtract(red, green), [1, -1, 0])):
         start, length = (np.stack([hair, skin - hair]) @ axis).clip(0)
-        scalp = (np.arange(256) - start) * length / (length**2 + start**2 + BLACK)
-        densities.append(cv2.LUT(values, 1 - ramp(scalp, (0.1, 0.9)).astype(np.float32)))
-    return np.maximum(*densities)
+        slope = length / (length**2 + start**2 + BLACK)
+        densities.append(cv2.addWeighted(values, -255 * slope, values, 0, 255 * (1.12 + slope * start)))  # saturates
+    return cv2.max(*densities) * np.float32(1 / 255)
 
 
-def _bands(intensity: np.ndarray, hair: np.ndarray, view: Viewport, scale: float) -> tuple[np.ndarray, np.ndarray]:
-    """Split an intensity (H, W) into the log shading (h, w) of the hair (h, w) on the grid, and its strands (H, W)."""
-    brightness, unit = cv2.log(cv2.GaussianBlur(intensity, (3, 3), 0.5) + BLACK), scale / view.step
-    shading = masked_blur(view.downsample(brightness), hair**2, STRANDS * unit)
+def _skull(head: Head, view: Viewport) -> np.ndarray:
+    """Return a soft mask (h, w) of the cranium."""
+    x, y, _ = view.local(head.pose.to_image(np.array([0, -0.4, 0.9]))).tolist()
+    rows, columns = (np.arange(side, dtype=np.float32) for side in view.grid)
+    distance = np.sqrt(np.square(columns - x) + np.square(rows - y)[:, None]) * (view.step / head.pose.scale)
+    return 1 - ramp(distance, (1.3, 1.7))
+
+
+def _shade(
+    model: HairModel,
+    head: Head,
+    view: Viewport,
+    hair: np.ndarray,
+    reach: np.ndarray,
+    shading: np.ndarray,
+    strands: np.ndarray,
+) -> np.ndarray:
+    """Return the log brightness (H, W) of dyed hair, around 0. What contrast the source lacks is synthesised.
+
+    Args:
+        hair, reach: (h, w) the mask, and ``HairCrop.reach``.
+        shading: (h, w) the source's smooth log intensity in the hair.
+        strands: (H, W) the rest of that log intensity.
+    """
+    unit = head.pose.scale / view.step
+    depth = ramp(coarse_blur(hair, 2 * MATTE_RADIUS * unit), (0.4, 1.0))
+    interior = ramp(cv2.blur(hair, (5, 5)), (0.6, 1.0))
+    energy = coarse_blur(interior * np.square(cv2.resize(strands, hair.shape[::-1])), 3 * STRANDS * unit)
+    energy /= coarse_blur(interior, 3 * STRANDS * unit) + np.float32(1e-3)
+    # Wiener's gain, as a light dye on dark hair would amplify the codec's blocks to blotches.
+    gain = model.gains[1] * energy / (energy + CODEC_NOISE**2 * cv2.exp(-2 * shading))
+    missing = (STRAND_CONTRAST - gain * np.sqrt(energy)).clip(0, 1)
+    missing *= max(float(model.view @ head.pose.view), 0.7) ** 2  # the strands are those of one view
+    gain *= 0.5 + 0.5 * interior  # the codec rings at the outline
+    shading = shading - np.float32(model.brightness + np.log(head.light.mean() + BLACK))
     # What is brighter at the hair's edge is skin or background, not a highlight.
-    strands, interior = brightness - view.upsample(shading), ramp(blur(hair, MATTE_RADIUS * unit / 2), (0.7, 1.0))
-    strands -= strands.clip(-0.5 / BLACK, 0.5 / BLACK) / 2  # so small a step may be the rounding of black
-    return shading, np.minimum(strands, view.upsample(interior) * strands)
+    shading = model.gains[0] * np.minimum(shading, depth * shading)
+    strands = np.minimum(
+        view.upsample(gain) * cv2.GaussianBlur(strands, (3, 3), 0.45), view.upsample(MAX_HIGHLIGHT * interior)
+    )
+    # Hair curves away from the light towards its outline and its roots.
+    bulk = cv2.blur(cv2.dilate(depth, np.ones((15, 15), np.uint8)), (9, 9))  # a single lock is lit from all sides
+    shading += 2 * model.flatness * (depth - 0.8 * bulk)
+    near_skin = cv2.blur(1 - reach, (5, 5))
+    shading -= AMBIENT_OCCLUSION * ((0.4 + 0.6 * bulk) * _occlusion(head, view) + near_skin / 2)
+    matrix = crop_to_source(replace(view, step=1).local(texture_quad(head)), len(model.texture))
+    texture = camera_blur(cv2.warpAffine(model.texture, matrix, view.size[::-1]), 0, head.velocity)
+    return view.upsample(shading) + strands + view.upsample(missing) * texture
 
 
 def _occlusion(head: Head, view: Viewport) -> np.ndarray:
@@ -203,5 +269,5 @@ def _shade_pigment(colour: np.ndarray, white: np.ndarray, shade: np.ndarray) -> 
     hue = (colour.clip(0.02) / brightness) ** np.exp(-0.55 * steps)
     linear = brightness * np.exp(steps) * hue / (hue @ LUMA)[:, None]
     table = white * np.where(linear < 0.7, linear, 0.7 + 0.4 * np.tanh((linear - 0.7) / 0.4))  # highlights roll off
-    indices = cv2.convertScaleAbs(np.maximum(shade, -2), alpha=255 / 4, beta=255 / 2)
-    return cv2.merge([cv2.LUT(indices, channel) for channel in cv2.convertScaleAbs(table.T)])
+    indices = cv2.convertScaleAbs(shade.clip(-2, 2), alpha=255 / 4, beta=255 / 2)
+    return cv2.applyColorMap(indices, cv2.convertScaleAbs(table[:, None]))

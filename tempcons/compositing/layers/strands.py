@@ -1,28 +1,24 @@
-"""Filtering along the strands of hair.
+"""The direction of hair, and synthetic strands along it.
 
 Source: Cabral and Leedom, "Imaging Vector Fields Using Line Integral Convolution", 1993.
 """
 
-from functools import cache
-
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, masked_blur, pixel_grid, ramp, sample
-from tempcons.compositing.viewport import Viewport, camera_blur
-from tempcons.faces.crop import source_to_crop
+from tempcons.compositing.image_ops import blur, coarse_blur, disc, pixel_grid, ramp, sample
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces.crop import corners, side_px, source_to_crop
 from tempcons.faces.head import Head
-from tempcons.faces.tracking.mesh_tracking import CROP_HALF_SIDE
+from tempcons.faces.tracking.mesh_tracking import head_quad
 
 ORIENTATION_SIGMA = 0.16  # eye distances over which the direction is averaged
 OUTLINE_SIGMA = 0.25  # blur of the hair's mask, whose contours the strands follow where the image shows none
 OUTLINE_CONTRAST = 30.0  # intensity that the mask counts as
 CURL_RAMP = 0.52, 0.68  # ratio of the gradients along and across the strands, from straight hair to curls
 MASS_WIDTH, MASS_RAMP = 0.35, (0.05, 0.2)  # eye distances; fraction of the hair that lies inside so wide a mass
-COMB_LENGTH = 0.7  # eye distances over which hair is averaged along its direction
-BLOCK_CONTRAST, BLOCK_SIGMA = 5.0, 0.18  # intensity up to which structure can be the codec's; its window
-ADDED_STRANDS, STRAND_WIDTH = 1.4, 0.033  # gain and width of the strands that stand in for those lost in the noise
-NOISE_PX = 256  # side of the noise, which repeats
+STRAND_LENGTHS = 0.04, 0.9  # eye distances, in curls and in straight hair
+TEXTURE_PX = 576  # largest side of the synthetic strands
 
 
 def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> np.ndarray:
@@ -35,7 +31,7 @@ def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> n
     tensor = np.zeros((*hair.shape, 2), np.float32)
     for image, weight in (
         (blur(intensity, 0.025 * unit), hair**2),
-        (OUTLINE_CONTRAST * coarse_blur(hair, OUTLINE_SIGMA * unit), 1.0),
+        (OUTLINE_CONTRAST * coarse_blur(np.maximum.accumulate(hair), OUTLINE_SIGMA * unit), 1.0),  # without its ends
     ):
         x, y = (cv2.Sobel(image, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
         weight = weight / (np.sqrt(x * x + y * y) + 0.1)  # otherwise one strong edge would set the direction
@@ -66,42 +62,31 @@ def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes:
     return image
 
 
-def comb(
-    intensity: np.ndarray, hair: np.ndarray, head: Head, view: Viewport, amount: float
-) -> tuple[np.ndarray, np.ndarray | float]:
-    """Turn the codec's blocks in straight hair into strands; a light dye on dark hair would amplify them to blotches.
+def texture_quad(head: Head) -> np.ndarray:
+    """Return the corners (4, 2) of the :func:`strand_texture`, which follow the skull."""
+    quad = head_quad(head.points)  # unlike ``head.quad``, this is smoothed over time
+    return corners(head.pose.to_image(np.array([0, 0.5, 0.8]))[:2], 0.9 * (quad[3] - quad[0]))
+
+
+def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Viewport) -> np.ndarray:
+    """Return synthetic strands (S, S), with a variance below 1, that run like those which a codec has lost.
 
     Args:
-        intensity, hair: (H, W) of the viewport, and (h, w) on its grid.
-        amount: the hair's :func:`straightness`.
-
-    Returns:
-        The intensity, averaged along the hair where its contrast is low, and the log brightness (h, w) of synthetic
-        strands for those places, which move with the head.
+        intensity, hair: (h, w) on the viewport's grid.
     """
-    if not amount:
-        return intensity, 0.0
-    small, unit = view.downsample(intensity), head.pose.scale / view.step
-    quad = view.local(head.quad)
-    to_noise = source_to_crop(quad, round(2 * CROP_HALF_SIDE / STRAND_WIDTH))
-    flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-    noise = cv2.warpAffine(_white_noise(), to_noise, view.grid[::-1], flags=flags, borderMode=cv2.BORDER_WRAP)
-    weight, directions = np.square(hair * hair) + np.float32(1e-3), strand_directions(small, hair, unit)
-    # OpenCV warps four channels twice as fast as three.
-    total, weights, noise, _ = cv2.split(
-        blur_along(cv2.merge([small * weight, weight, noise, noise]), directions, COMB_LENGTH * unit, passes=5)
-    )
-    residual = intensity - view.upsample(total / weights)
-    energy = masked_blur(view.downsample(residual**2), weight**2, BLOCK_SIGMA * unit)
-    is_signal = energy**2 / (energy**2 + BLOCK_CONTRAST**4)
-    kept = is_signal * ramp(blur(hair, 0.03 * unit), (0.7, 1.0))  # the edge mixes with the background
-    # On the crown the outline runs across the strands, and combing along it would erase the parting.
-    combed = amount * ramp(np.abs(directions[..., 1]), (0.2, 0.8))
-    added = combed * ADDED_STRANDS * (1 - 0.7 * is_signal) * camera_blur(noise, 0, head.velocity / view.step)
-    return intensity - view.upsample(combed * (1 - kept)) * residual, added
-
-
-@cache
-def _white_noise() -> np.ndarray:
-    """Return fixed noise (NOISE_PX, NOISE_PX) of variance 1, which :func:`blur_along` turns into strands."""
-    return np.random.default_rng(0).standard_normal((NOISE_PX, NOISE_PX), np.float32)
+    quad = view.local(texture_quad(head))
+    size = int(np.clip(side_px(quad) * view.step, 16, TEXTURE_PX))
+    unit = head.pose.scale / view.step
+    straight, to_texture = straightness(intensity, hair, unit), source_to_crop(quad, size)
+    x, y = cv2.split(strand_directions(intensity, hair, unit))
+    # Gravity bends the strands, so that they part where they would run level: on the crown.
+    side = np.sign(blur(x * y, 2 * OUTLINE_SIGMA * unit))
+    slant = cv2.warpAffine(np.arctan2(np.abs(x) * side, np.abs(y) + 0.3), to_texture, (size, size))
+    slant -= np.float32(np.arctan2(to_texture[1, 0], to_texture[0, 0]))
+    unit *= size / side_px(quad)
+    noise = np.random.default_rng(0).standard_normal((size, size), np.float32)
+    noise += 3 * straight * blur(noise, 0.03 * unit)  # straight hair gathers in locks
+    length = float(np.interp(straight, (0, 1), STRAND_LENGTHS))
+    strands = blur_along(noise, cv2.merge([np.sin(slant), np.cos(slant)]), length * unit, passes=7)
+    strands -= 0.8 * blur(strands, 0.02 * unit)  # interpolation has also blurred across the strands
+    return (0.45 + 0.43 * straight) * strands / np.sqrt(blur(strands**2, ORIENTATION_SIGMA * unit) + np.float32(1e-9))

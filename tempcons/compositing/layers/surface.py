@@ -8,6 +8,7 @@ Both terms scale with the frame's own light. The eyes and the inside of the mout
 from __future__ import annotations
 
 import struct
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property
 from typing import Self
@@ -34,6 +35,7 @@ DISPLACED_MARGIN = 0.25  # eye distances around the inner ring; there is no visi
 NEGLIGIBLE = 1e-3  # smaller texture values change no intensity
 MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
 MAX_KEYFRAMES = 64
+SCATTERING = np.array([0.85, 1.05, 1.1], np.float32)  # red light spreads under the skin, so shadows there are warm
 PNG_HEADER = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # 8-bit RGB, CHART px square
 
 
@@ -65,6 +67,7 @@ def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
     return x, y
 
 
+@cache
 def texels_per_eye_distance() -> float:
     """Return the chart's resolution in the middle of the face."""
     on_chart, on_face = (np.subtract(*points[mesh.EYE_CORNERS]) for points in (chart_points(), load_template().shape))
@@ -85,11 +88,11 @@ def project_chart(
     points = view.local(points)
     raster, scale = rasterise(points, load_template().triangles, view.grid), head.pose.scale / view.step
     visible = view.from_crop(visible_skin(head.masks), head.quad)
-    mouth, *eyes = (fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS)
-    openings = np.max([ramp(blur(mouth, lip_inset * scale), (0.6, 1)) if lip_inset else mouth, *eyes], axis=0)
+    mouth, left, right = (fill_polygon(points[contour], view.grid) for contour in mesh.OPENINGS)
+    openings = np.maximum(left, right) + (ramp(blur(mouth, lip_inset * scale), (0.6, 1)) if lip_inset else mouth)
     # Erode, because chart coordinates are meaningless where they are interpolated across the mesh's border.
     on_mesh = cv2.erode((raster.index >= 0).view(np.uint8), np.ones((3, 3), np.uint8))
-    return raster, visible, visible * on_mesh * (1 - 2 * blur(openings, 0.02 * scale)).clip(0)
+    return raster, visible, visible * on_mesh * (1 - 2 * blur(openings, 0.02 * scale)).clip(0, 1)
 
 
 @dataclass(frozen=True)
@@ -101,6 +104,7 @@ class Surface(Layer):
     displacement: Displacement
     _mip_levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False, init=False)
     lip_inset = 0.0  # see :func:`project_chart`
+    coarseness = 1  # of the grid that the mesh is rasterised on
 
     @property
     def order(self) -> Order:
@@ -132,19 +136,17 @@ class Surface(Layer):
         return max(float(self.brighten.max()), NEGLIGIBLE)
 
     def textures(self, texels_per_px: float) -> list[np.ndarray]:
-        """Return ``-darken`` and ``brighten / peak``, low-pass filtered for a face of this size.
-
-        The steps between mip levels are too small to see. Both textures are (CHART, CHART, 4) uint8, which OpenCV
-        processes fastest; the last channel is unused.
-        """
+        """Return the textures, low-pass filtered for a face of this size, in steps that are too small to see."""
         level = max(0, round(4 * np.log2(texels_per_px)))
         if level not in self._mip_levels:
-            sigma, textures = 0.4 * np.sqrt(2 ** (level / 2) - 1), (-self.darken, self.brighten / self.peak)
-            filtered = (
-                cv2.convertScaleAbs(blur(texture, sigma) if level else texture, alpha=255) for texture in textures
-            )
-            self._mip_levels[level] = [cv2.cvtColor(texture, cv2.COLOR_RGB2RGBA) for texture in filtered]
+            sigma = 0.4 * np.sqrt(2 ** (level / 2) - 1)
+            self._mip_levels[level] = self._mip_level(lambda texture: blur(texture, sigma) if level else texture)
         return self._mip_levels[level]
+
+    def _mip_level(self, low_pass: Callable[[np.ndarray], np.ndarray]) -> list[np.ndarray]:
+        """Return ``-darken`` and ``brighten / peak`` as (CHART, CHART, 4) uint8, which OpenCV processes fastest."""
+        textures = map(low_pass, (-self.darken, self.brighten / self.peak))
+        return [cv2.cvtColor(cv2.convertScaleAbs(texture, alpha=255), cv2.COLOR_RGB2RGBA) for texture in textures]
 
     def scaled(self, strength: float) -> Surface:
         """Return the edit ``strength`` (0 or more) times as strong."""
@@ -178,7 +180,7 @@ class Surface(Layer):
         """Paint the edit onto a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale, offsets = head.pose.scale, amount * self.displacement.of(head.points)
         offsets = np.concatenate([offsets, 0.6 * offsets[mesh.OUTLINE], 0 * offsets[mesh.OUTLINE]])
-        displaced, texels = append_rings(head.points) + offsets, texels_per_eye_distance() / scale
+        displaced = append_rings(head.points) + offsets
         if offsets.any():
             view = Viewport.around(displaced[: -len(mesh.OUTLINE)], frame.size, DISPLACED_MARGIN * scale)
         elif len(self._textured_points):
@@ -187,9 +189,9 @@ class Surface(Layer):
             return
         if min(view.size) < 4:
             return
-        grid = view.coarse(scale)
         # A change of shape comes with little more than shading, so on a large face half the resolution is enough.
-        step = 2 if offsets.any() and grid.step >= 3 else 1
+        step = 2 if offsets.any() and view.coarse(scale).step >= 3 else 1
+        grid = view.coarse(self.coarseness * scale)
         grid = replace(grid, step=grid.step + grid.step % step)
         raster, visible, weight = project_chart(head, displaced, grid, self.lip_inset)
         before = frame.read(view.slices)
@@ -205,25 +207,51 @@ class Surface(Layer):
             return values if factor == 1 else cv2.resize(values, None, fx=factor, fy=factor)[: size[1], : size[0]]
 
         u, v = map(refine, cv2.split(raster.interpolate(chart_points())))
-        weight = cv2.merge([cv2.convertScaleAbs(refine(weight), alpha=255 * amount)] * 4)
+        after = self._paint(head, replace(view, step=step), source, (u, v), refine(np.float32(amount) * weight))
+        frame.write(view.slices, before, behind_occluders(head, view, before, after))
+
+    def _paint(
+        self, head: Head, view: Viewport, source: np.ndarray, uv: tuple[np.ndarray, np.ndarray], weight: np.ndarray
+    ) -> np.ndarray:
+        """Return a uint8 RGBA image as textured RGB, given chart coordinates and a weight (h, w) on the grid."""
+        texels, velocity = view.step * texels_per_eye_distance() / head.pose.scale, head.velocity / view.step
+        weight = cv2.merge([cv2.convertScaleAbs(weight, alpha=255)] * 4)
         darken, brighten = (
-            _multiply_uint8(camera_blur(cv2.remap(texture, u, v, cv2.INTER_LINEAR), 0, head.velocity / step), weight)
-            for texture in self.textures(texels * step)
+            _multiply_uint8(camera_blur(cv2.remap(texture, *uv, cv2.INTER_LINEAR), 0, velocity), weight)
+            for texture in self.textures(texels)
         )
-        light = coarse_blur(source if step == 1 else cv2.resize(source, size), LIGHT_BLUR / texels / step)
+        light = coarse_blur(source if view.step == 1 else cv2.resize(source, view.grid[::-1]), LIGHT_BLUR / texels)
         added = _multiply_uint8(self.illumination(head, light), brighten, self.peak)
-        darken, added = (replace(view, step=step).upsample(one) for one in (darken, added))
-        after = cv2.add(_multiply_uint8(source, ~darken), added)
-        frame.write(view.slices, before, behind_occluders(head, view, before, cv2.cvtColor(after, cv2.COLOR_RGBA2RGB)))
+        after = cv2.add(_multiply_uint8(source, ~view.upsample(darken)), view.upsample(added))
+        return cv2.cvtColor(after, cv2.COLOR_RGBA2RGB)
 
 
 @dataclass(frozen=True)
 class Relief(Surface):
-    """Wrinkles and folds that were baked for no particular face."""
+    """Wrinkles and folds that were baked for no particular face. They are shading alone, without a colour."""
+
+    coarseness = 2
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Surface:
         """Scale the textures to the person's skin and light; see :func:`relief_gain`."""
         return replace(super().fitted_to(head, frame).scaled(relief_gain(head)), displacement=self.displacement)
+
+    def _mip_level(self, low_pass: Callable[[np.ndarray], np.ndarray]) -> list[np.ndarray]:
+        return [low_pass(gray(self.darken + self.brighten))]
+
+    def _paint(
+        self, head: Head, view: Viewport, source: np.ndarray, uv: tuple[np.ndarray, np.ndarray], weight: np.ndarray
+    ) -> np.ndarray:
+        [texture] = self.textures(view.step * texels_per_eye_distance() / head.pose.scale)
+        relief = camera_blur(cv2.remap(texture, *uv, cv2.INTER_LINEAR), 0, head.velocity / view.step)
+        return shade_skin(cv2.cvtColor(source, cv2.COLOR_RGBA2RGB), view.upsample(relief * weight))
+
+
+def shade_skin(image: np.ndarray, relief: np.ndarray) -> np.ndarray:
+    """Change the brightness of skin (H, W, 3) uint8 by a fraction (H, W)."""
+    relief = relief.clip(-1 / SCATTERING.max(), 1)
+    factors = cv2.merge([cv2.convertScaleAbs(relief, alpha=128 * channel, beta=128) for channel in SCATTERING])
+    return cv2.multiply(image, factors, scale=1 / 128)
 
 
 def relief_gain(head: Head) -> float:

@@ -5,6 +5,7 @@ A colour model of this person's hair corrects the head parser's coarse mask.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
 
@@ -31,7 +32,7 @@ BEARD = np.array([[x, y, z] for x in (-0.6, 0.6) for y in (1.2, 2.15) for z in (
 BINS, RANGES = [16, 20, 20], [-3.2, 2.4, -0.8, 1.2, -1.2, 0.8]  # of log brightness, red/green and blue/green
 BLACK = 10.0  # intensity that is added before a logarithm
 MAX_COLOUR_ODDS = 55.0
-BANDS = (5, 0.3), (21, 0.06)  # px around the parser's mask, and the probability of hair there
+REACH = 25  # px across the neighbourhood in which loose locks are followed
 
 
 @dataclass(frozen=True)
@@ -41,6 +42,8 @@ class HairCrop:
     quad: np.ndarray  # (4, 2) px of the frame
     probability: np.ndarray  # 0 outside the frame and where hair isn't connected to this head
     nearby: np.ndarray  # the probability of hair around that, as the parser's ends early and has holes
+    reach: np.ndarray  # where a loose lock can be: near the hair, and not on skin or an object
+    surroundings: np.ndarray  # background, clothes and objects, clear of the head
     headwear: np.ndarray
 
     @classmethod
@@ -64,16 +67,21 @@ class HairCrop:
         beard *= np.interp(abs(head.pose.view[0]), TURNED, (1, 0))  # in profile, long hair shows below the chin
         is_open = (1 - beard) * (1 - face * face) * (1 - opacity(2 * masks.occluder + occluder))
         # In the open background and next to an object, a trace of hair is more likely a dark line or a handle.
-        doubt = (np.square(masks.background**2) + 4 * cv2.blur(masks.occluder, (GAP, GAP))).clip(max=1)
+        doubt = (np.square(masks.background**2) + 4 * cv2.blur(masks.occluder, (GAP, GAP))).clip(0, 1)
         probability *= 1 - doubt * (1 - opacity(probability))
         probability = _connected_to(probability * is_open, face, scalp)
-        narrow, broad = (
-            prior * cv2.blur(cv2.dilate(probability**2, np.ones((width, width), np.uint8)), (width - 2, width - 2))
-            for width, prior in BANDS
-        )
         # Brows, shadows and hats often have the hair's colour. Black hair looks a little like a cap.
-        is_free = is_open * (1 - doubt) * (1 - face - masks.skin**2 - headwear**2).clip(0) ** 2
-        return cls(wide.quad, probability, is_free * np.maximum(narrow, broad * (1 - masks.background)), headwear)
+        is_free = is_open * (1 - face - masks.skin**2 - headwear**2).clip(0, 1) ** 2
+        nearby = 0.3 * is_free * (1 - doubt) * _spread(probability**2, 5)
+        hanging = cv2.dilate(opacity(probability), np.ones((2 * GAP, 1), np.uint8), anchor=(0, 2 * GAP - 1))
+        reach = is_free * _spread(hanging, REACH)
+        surroundings = 1 - _spread(opacity(probability + face + masks.skin), GAP) * (1 - opacity(masks.occluder))
+        return cls(wide.quad, probability, nearby, reach, surroundings, headwear)
+
+    @property
+    def maps(self) -> np.ndarray:
+        """The masks (MASK_PX, MASK_PX, 4) that :func:`hair_posterior` needs."""
+        return cv2.merge([self.probability, self.nearby, self.reach, self.surroundings])
 
     @property
     def shows_hair(self) -> bool:
@@ -101,18 +109,48 @@ def colour_odds(pixels: np.ndarray, light: np.ndarray, probability: np.ndarray) 
     """
     bins = _colour_bins(pixels, light)
     odds = _density(bins[probability > CERTAIN]) / _density(bins[probability < CONNECTED])
-    return odds.clip(1 / MAX_COLOUR_ODDS, MAX_COLOUR_ODDS).astype(np.float32)
+    return odds.clip(1 / MAX_COLOUR_ODDS, MAX_COLOUR_ODDS)
 
 
-def hair_posterior(pixels: np.ndarray, light: np.ndarray, prior: np.ndarray, odds: np.ndarray) -> np.ndarray:
-    """Return the probability of hair (h, w), given a prior (h, w) and the person's :func:`colour_odds`."""
+def hair_posterior(
+    pixels: np.ndarray, light: np.ndarray, maps: Sequence[np.ndarray], odds: np.ndarray
+) -> tuple[np.ndarray, np.ndarray]:
+    """Return the probability of hair (h, w), and where single strands beyond it can be told by their colour.
+
+    Args:
+        maps: the :attr:`HairCrop.maps` of the pixels, each (h, w).
+        odds: the person's :func:`colour_odds`.
+    """
+    probability, nearby, reach, surroundings = maps
     odds = odds.take(_colour_bins(pixels, light))
-    # A loose lock is thinner than the parser's pixels, and gets only a trace of its probability. So the colour counts
-    # twice where it is confined to a thin structure.
-    is_alike = odds / (odds + 3)
-    is_thin = cv2.morphologyEx(is_alike, cv2.MORPH_TOPHAT, np.ones((GAP, GAP), np.uint8))
-    evidence = prior * odds * (1 + odds * np.square(is_thin * is_thin) * (50 * prior - 0.4).clip(0, 1))
-    return evidence / (evidence + 1.005 - prior)
+    is_alike = np.square(odds) / (np.square(odds) + 4)
+    # The colour overrules the parser only where it isn't also found in the surroundings: a dark shirt, a gap, a fold.
+    false_positives = np.square(is_alike * surroundings)
+    for _ in range(2):
+        false_positives = cv2.blur(false_positives, (2 * REACH + 1,) * 2)
+    trust = 1 / (1 + np.square(false_positives / 1e-3))
+    prior = np.maximum(probability * np.maximum(trust, (2 * probability).clip(0, 1)), trust * nearby)
+    evidence = prior * np.minimum(odds, 1 + MAX_COLOUR_ODDS * np.maximum(trust, prior**2))
+    mass = evidence / (evidence + 1.005 - prior)
+    # A loose lock is thinner than the parser's pixels, and gets at most a trace of its probability.
+    locks = trust * opacity(2 * reach) * cv2.morphologyEx(is_alike, cv2.MORPH_TOPHAT, np.ones((GAP, GAP), np.uint8))
+    seeds = np.maximum(mass * opacity(probability), locks * (50 * probability).clip(0, 1))
+    return _reconstruct(seeds, np.maximum(mass, locks)), trust * reach
+
+
+def _reconstruct(seeds: np.ndarray, mask: np.ndarray) -> np.ndarray:
+    """Keep of a mask (h, w) in [0, 1] what a short path within it joins to the seeds, by geodesic dilation."""
+    seeds, mask = (cv2.convertScaleAbs(image, alpha=255) for image in (seeds, mask))
+    square = np.ones((3, 3), np.uint8)
+    for _ in range(REACH):
+        if np.array_equal(seeds, seeds := np.minimum(cv2.dilate(seeds, square), mask)):
+            break
+    return seeds * np.float32(1 / 255)
+
+
+def _spread(mask: np.ndarray, width: int) -> np.ndarray:
+    """Dilate a mask by a square of ``width`` px, with a soft edge."""
+    return cv2.blur(cv2.dilate(mask, np.ones((width, width), np.uint8)), (3, 3))
 
 
 @cache
@@ -146,12 +184,12 @@ def _colour_bins(pixels: np.ndarray, light: np.ndarray) -> np.ndarray:
     indices = [
         values.clip(0, count - 1).astype(np.int32) for values, count in zip(cv2.split(features), BINS, strict=True)
     ]
-    return (indices[0] * BINS[1] + indices[1]) * BINS[2] + indices[2]
+    return ((indices[0] * BINS[1] + indices[1]) * BINS[2] + indices[2]).astype(np.intp)
 
 
 def _density(bins: np.ndarray) -> np.ndarray:
     """Return the smoothed histogram of flat indices (N,), with a floor for colours that don't occur."""
-    counts = np.bincount(bins, minlength=np.prod(BINS)).reshape(BINS).astype(np.float64)
+    counts = np.bincount(bins, minlength=np.prod(BINS)).reshape(BINS).astype(np.float32)
     for axis in range(3):
         counts += 0.4 * (np.roll(counts, 1, axis) + np.roll(counts, -1, axis))
     return (counts / max(counts.sum(), 1) + 1e-4).ravel()

@@ -44,16 +44,16 @@ class WideMasks(NamedTuple):
     background: np.ndarray
 
 
-def load_parser(classes: int = len(Masks._fields)) -> LiteNetwork:
-    """Load the packaged parser with its first ``classes``; it is cached."""
-    return _load(asset_path(WEIGHTS), classes)
+def load_parser(classes: int = len(Masks._fields), side: int = MASK_PX) -> LiteNetwork:
+    """Load the packaged parser with its first ``classes``, for crops of ``side`` px (16, 32, ...); it is cached."""
+    return _load(asset_path(WEIGHTS), classes, side)
 
 
 @cache
-def _load(path: Path, classes: int) -> LiteNetwork:
+def _load(path: Path, classes: int, side: int) -> LiteNetwork:
     state = load_arrays(path)
     output = {name: state[name][:classes] for name in ("output.weight", "output.bias")}
-    return LiteNetwork(to_tflite(state | output))
+    return LiteNetwork(to_tflite(state | output, side))
 
 
 def parse(parser: LiteNetwork, crop: np.ndarray) -> np.ndarray:

@@ -1,6 +1,6 @@
 """A crop of head and shoulders with all of the parser's masks.
 
-The head parser is trained on such crops too. It sees them at its usual size, so that all of the hair is in view.
+The head parser is trained on such crops too. They show all of the hair.
 """
 
 from __future__ import annotations
@@ -31,12 +31,20 @@ class WideCrop:
     masks: WideMasks
 
     @classmethod
-    def from_frame(cls, head: Head, frame: FrameBuffer) -> WideCrop:
-        """Crop and parse the surroundings of a head."""
+    def from_frame(cls, head: Head, frame: FrameBuffer, side: int = MASK_PX) -> WideCrop:
+        """Crop and parse the surroundings of a head; at a smaller ``side`` in px, that is faster and coarser."""
         quad = wide_quad(head)
         pixels, in_frame = read_crop(frame, quad)
-        masks = parsing.parse(parsing.load_parser(len(WideMasks._fields)), pixels)
-        return cls(quad, pixels, in_frame, WideMasks(*cv2.split(masks)))
+        # What lies outside the frame is cut off first, so that a close-up loses no resolution.
+        left, top, width, height = cv2.boundingRect((in_frame > 0).view(np.uint8))
+        size = max(width, height, side)
+        cut = MASK_PX - size
+        x, y = np.clip([left + (width - size) // 2, top + (height - size) // 2], 0, cut).tolist()
+        square = cv2.resize(pixels[y : y + size, x : x + size], (side, side))
+        masks = cv2.split(parsing.parse(parsing.load_parser(len(WideMasks._fields), side), square))
+        border = y, cut - y, x, cut - x, cv2.BORDER_REPLICATE
+        padded = (cv2.copyMakeBorder(cv2.resize(mask, (size, size)), *border) for mask in masks)
+        return cls(quad, pixels, in_frame, WideMasks(*padded))
 
 
 def wide_quad(head: Head) -> np.ndarray:
@@ -55,7 +63,7 @@ def read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndar
     """Return the pixels (MASK_PX, MASK_PX, 3) at a quad, and a mask of those inside the frame."""
     size = np.array(frame.size[::-1])
     step = int(np.clip(0.8 * side_px(quad) / MASK_PX, 1, size.min()))
-    low = quad.min(0).clip(0, size - step).astype(int)
+    low = quad.min(0).clip(0, size - step).astype(int) // 2 * 2  # chroma is read fastest from even pixels
     high = np.ceil(quad.max(0)).clip(low + step, size).astype(int)
     image = frame.read((slice(low[1], high[1]), slice(low[0], high[0])), step)
     matrix = source_to_crop((quad - low + 0.5) / step - 0.5, MASK_PX)

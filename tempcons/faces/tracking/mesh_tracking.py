@@ -185,7 +185,7 @@ def _flow_time_constants() -> np.ndarray:
 def _flow_points() -> tuple[np.ndarray, np.ndarray]:
     """Return the indices (K,) of evenly spread mesh points, and the weights (468, K) that interpolate between them."""
     shape, chosen = load_template().shape, [mesh.NOSE_TIP]
-    distances = np.linalg.norm(shape[:, None] - shape, axis=2)
+    distances = np.sqrt(sum(np.square(axis[:, None] - axis) for axis in shape.T))
     nearest = distances[mesh.NOSE_TIP]
     while len(chosen) < FLOW_POINTS:  # farthest point sampling
         chosen.append(int(nearest.argmax()))
