@@ -221,7 +221,9 @@ class HeadTracker:
             neighbours = ([] if self._last_centre is None else [self._last_centre]) + centres[index : index + 2]
             velocity = (neighbours[-1] - neighbours[0]) * self.fps / max(len(neighbours) - 1, 1)
             observation, self._last_centre = self._buffered.popleft(), centres[index]
-            masks = Masks(*(channel / observation.weight_sum for channel in cv2.split(observation.mask_sum)))
+            # Rounded to the 8 bits that are stored, so that a stored head renders like this one.
+            factor = 255 / observation.weight_sum
+            masks = Masks(*(np.rint(factor * channel) / 255 for channel in cv2.split(observation.mask_sum)))
             confidence = observation.measurement.confidence
             heads.append(Head(meshes[index], velocity, confidence, observation.quad, observation.light, masks))
         return heads
