@@ -44,7 +44,7 @@ def test_each_has_its_licences_and_is_documented(name, capsys):
     filter_ = find_filter(name)
     assert filter_.name == name and filter_.commercial_use == (name in OPEN)
     assert (set(filter_.licences.values()) == {"Apache-2.0"}) == (name in OPEN)
-    assert f"`{name}`" in (ROOT / "docs" / "ready_made.md").read_text(encoding="utf-8")
+    assert f"`{name}`" in (ROOT / "docs" / "filters.md").read_text(encoding="utf-8")
     assert name in COMPUTED or f"`{name}`" in (FOLDER / "README.md").read_text(encoding="utf-8")
     with pytest.raises(SystemExit):
         main(["--help"])

@@ -24,7 +24,7 @@ def own_file(tmp_path, monkeypatch):
 
 
 def test_the_manuals_example(own_file):
-    own_file.write_bytes(re.findall(rb"```yaml\n(.*?)```", (ROOT / "docs" / "effects.md").read_bytes(), re.DOTALL)[0])
+    own_file.write_bytes(re.findall(rb"```yaml\n(.*?)```", (ROOT / "docs" / "filters.md").read_bytes(), re.DOTALL)[0])
     (hair, _, nose), (head, image) = find_filter("clown").layers, face()
     assert 255 * hair.colour == pytest.approx([0xB4, 0x56, 0x2A])
     green = painted(nose, head, image)[..., 1] / image[..., 1]
