@@ -33,6 +33,7 @@ class Ageing(HairColour):
 
     order = Order.TEXTURE
     needs_hair = False
+    grid_px = 21
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Age a head in its frame; ``amount`` in [0, 1] fades the change."""
@@ -77,7 +78,7 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
     is_collar = ramp(np.arange(256) / head.light.mean(), (1.2, 1.6))  # a neck lies in shadow
     gains = (amount * relief_gain(head) * (1 - is_collar)).astype(np.float32)
     relief = cv2.warpAffine(texture, crop_to_source(quad - [grid.left, grid.top], len(texture)), grid.size[::-1])
-    relief *= grid.upsample(skin[cells]) * cv2.LUT(cv2.cvtColor(before, cv2.COLOR_RGB2GRAY), gains)
+    relief = relief * grid.upsample(skin[cells]) * cv2.LUT(cv2.cvtColor(before, cv2.COLOR_RGB2GRAY), gains)
     frame.write(grid.slices, before, shade_skin(before, relief))
 
 

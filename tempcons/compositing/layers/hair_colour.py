@@ -29,7 +29,6 @@ from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)
 
-GRID_PX = 30  # maximum samples per eye distance of the grid for smooth quantities
 STRANDS = 0.06  # blur that separates strands from shading
 BLACK = 13.0  # intensity that is added before a logarithm, since black hair is noisy
 SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2  # standard deviations of log intensity that dyed hair is given
@@ -70,6 +69,7 @@ class HairColour(Layer):
     seen_area: float = 0.0  # of the hair in the frame that it was fitted to
     _warnings: set[str] = field(default_factory=set, compare=False, init=False)
     needs_hair: ClassVar = True  # whether to warn about a person without any
+    grid_px: ClassVar = 30  # maximum samples per eye distance of the grid for smooth quantities
 
     def coverage(self, uptake: float = 1.0) -> float:
         """Return the opacity of all coats."""
@@ -90,7 +90,7 @@ class HairColour(Layer):
         return area(head.masks.hair > CERTAIN) > (2 if self.model else 1) * self.seen_area + MIN_AREA / 2
 
     def _measure(self, crop: HairCrop, head: Head, frame: FrameBuffer, white: np.ndarray) -> HairModel:
-        view, small, maps = _surroundings(crop, head, frame)
+        view, small, maps = _surroundings(crop, head, frame, self.grid_px)
         odds, scale = colour_odds(small, head.light, maps[0]), head.pose.scale
         mask, source = hair_posterior(small, head.light, maps, odds)[0], frame.read(view.slices)
         alpha, intensity, grid = view.upsample(mask), _intensity(source), view.coarse(scale)
@@ -101,7 +101,8 @@ class HairColour(Layer):
         gains = np.minimum(np.array([SHADING_CONTRAST, STRAND_CONTRAST]) / contrasts, MAX_GAINS)
         flatness = float(np.sqrt(max(SHADING_CONTRAST**2 - (gains[0] * contrasts[0]) ** 2, 0)))
         texture = strand_texture(grid.downsample(intensity), grid.downsample(alpha), head, grid)
-        texture = blur(texture, estimate_softness(frame, head.points) / 2 * len(texture) / side_px(texture_quad(head)))
+        texel_px = float(side_px(texture_quad(head))) / len(texture)
+        texture = blur(texture, estimate_softness(frame, head.points) / 2 / texel_px)
         brightness = float(np.median(shading) - np.log(head.light.mean() + BLACK))
         colour = source[core & (intensity <= np.median(intensity[core]))].mean(0) / head.light
         uptake = _greyness(source[core] / (white * head.light), brightness) if self.only_grey else 1.0
@@ -119,7 +120,7 @@ class HairColour(Layer):
         crop = HairCrop.from_wide_crop(head, wide)
         if crop.probability.max() < CERTAIN:
             return
-        around, small, maps = _surroundings(crop, head, frame)
+        around, small, maps = _surroundings(crop, head, frame, self.grid_px)
         mask, strays = hair_posterior(small, head.light, maps, model.colour_odds)
         view, cells = around.trimmed(cv2.dilate((mask > 0.1).view(np.uint8), np.ones((9, 9), np.uint8)))
         if min(view.grid) < 4:
@@ -153,7 +154,7 @@ def _replace_light(image: np.ndarray, dyed: np.ndarray, alpha: np.ndarray, ratio
     added, removed = (
         cv2.merge([cv2.convertScaleAbs(part, alpha=255)] * 3) for part in (alpha, alpha * ratio.clip(0, 1))
     )
-    after = cv2.add(cv2.multiply(image, ~removed, scale=1 / 255), cv2.multiply(dyed, added, scale=1 / 255))
+    after = cv2.add(cv2.multiply(image, 255 - removed, scale=1 / 255), cv2.multiply(dyed, added, scale=1 / 255))
     # No pixel passes the dye's colour, or the background would get a halo where the matte is too wide.
     return cv2.min(after, cv2.max(image, dyed))
 
@@ -164,10 +165,12 @@ def _greyness(albedo: np.ndarray, brightness: float) -> float:
     return float(ramp(np.array(brightness), GREY_BRIGHTNESS_RAMP) * (1 - ramp(red - blue, GREY_SATURATION_RAMP)))
 
 
-def _surroundings(crop: HairCrop, head: Head, frame: FrameBuffer) -> tuple[Viewport, np.ndarray, Sequence[np.ndarray]]:
+def _surroundings(
+    crop: HairCrop, head: Head, frame: FrameBuffer, grid_px: int
+) -> tuple[Viewport, np.ndarray, Sequence[np.ndarray]]:
     """Return a viewport around all that may be hair, and on its grid the pixels (h, w, 3) and the crop's maps."""
     mask, size = crop.probability + crop.reach > 0.03, np.array(frame.size[::-1])
-    step = int(np.clip(np.ceil(head.pose.scale / GRID_PX), 1, size.min()))
+    step = int(np.clip(np.ceil(head.pose.scale / grid_px), 1, size.min()))
     left, top, width, height = cv2.boundingRect(mask.view(np.uint8))
     box = transform(crop_to_source(crop.quad, len(mask)), np.array([[left, top], [left + width, top + height]]) - 0.5)
     box[0] = box[0].clip(0, size - step) // (2 * step) * 2 * step  # a grid that moved over the frame would flicker

@@ -82,8 +82,8 @@ def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Vi
     # Gravity bends the strands, so that they part where they would run level: on the crown.
     side = np.sign(blur(x * y, 2 * OUTLINE_SIGMA * unit))
     slant = cv2.warpAffine(np.arctan2(np.abs(x) * side, np.abs(y) + 0.3), to_texture, (size, size))
-    slant -= np.float32(np.arctan2(to_texture[1, 0], to_texture[0, 0]))
-    unit *= size / side_px(quad)
+    slant = slant - np.float32(np.arctan2(to_texture[1, 0], to_texture[0, 0]))
+    unit *= size / float(side_px(quad))
     noise = np.random.default_rng(0).standard_normal((size, size), np.float32)
     noise += 3 * straight * blur(noise, 0.03 * unit)  # straight hair gathers in locks
     length = float(np.interp(straight, (0, 1), STRAND_LENGTHS))
