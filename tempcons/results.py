@@ -212,7 +212,7 @@ class Edited(Rendering):
 
     domain: Domain
     frame_ids: np.ndarray
-    unedited: Rendering  # the rendering without the edit
+    unedited: Rendering | None  # the rendering without the edit, which only compositing needs
     aligned: Frames  # the aligned input crops
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
@@ -220,7 +220,7 @@ class Edited(Rendering):
     openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
 
     @classmethod
-    def of(cls, edited: Rendering, unedited: Rendering, aligned: Aligned, **fields: Any) -> Edited:
+    def of(cls, edited: Rendering, unedited: Rendering | None, aligned: Aligned, **fields: Any) -> Edited:
         """Join the renderings of aligned frames; by default, the middle frame of each scene is its anchor."""
         fields = {"windows": anchor_windows(aligned.scenes, None, None), "scenes": tuple(aligned.scenes)} | fields
         return cls(**vars(edited), unedited=unedited, aligned=aligned.frames, frame_ids=aligned.frame_ids, **fields)
@@ -245,7 +245,7 @@ class Edited(Rendering):
         return replace(
             self.select(positions),
             frame_ids=self.frame_ids[positions],
-            unedited=self.unedited.select(positions),
+            unedited=self.unedited and self.unedited.select(positions),
             openings=None if self.openings is None else self.openings[positions],
             aligned=self.aligned.select(positions),
             windows=tuple(

@@ -8,7 +8,6 @@ import torch
 from torch import Tensor, nn
 
 from tempcons.consistency.losses import difference_mask, fuse_masks, visibility_mask
-from tempcons.consistency.openings import opening_visibility
 from tempcons.consistency.settings import Recipe
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.perceptual import FeatureDistance, Features
@@ -96,7 +95,7 @@ class FlowMaskCallback(pl.Callback):
         Args:
             pair: rendered images.
             inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
-            openings: (2B, 3, 5) their lips and lids; where these open or close, nothing is visible.
+            openings: (2B, 1, H, W) a mask that is 0 where their lips or lids open or close; nothing is visible there.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
@@ -107,10 +106,10 @@ class FlowMaskCallback(pl.Callback):
         if inputs is not None:
             input_distance = pair.distance_map(inputs)
             difference = self._maybe_detach(difference_mask(input_distance))
-            small_difference = downscale(difference, self.size)
+            small_difference = downscale(difference, pair.size)
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
         if openings is not None:
-            visible = visible * opening_visibility(openings, openings.roll(len(anchor), 0), visible.shape[-1])
+            visible = visible * downscale(openings, pair.size)
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 

@@ -12,6 +12,7 @@ from tempcons.consistency.fit import fit_phase, phase_key
 from tempcons.consistency.flow_masks import RenderedPair
 from tempcons.consistency.losses import cycle_loss, local_regularisation_loss, outside_mask_loss, photometric_loss
 from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
@@ -65,9 +66,10 @@ class GeneratorTunePhase(ConsistencyPhase):
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
         r = self.recipe
+        patch, batch = self.next_patch(batch, r.phase2)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W, fixed
-        images = self.generator.synthesis(codes)  # G(W), with the weights that are being tuned
-        pair, flow = self.flow_and_masks(images, batch)  # Section 3.2
+        images = self.generator.render_window(codes, *patch.window(self.generator.size))  # G(W), as tuned so far
+        pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
@@ -76,24 +78,25 @@ class GeneratorTunePhase(ConsistencyPhase):
         if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
             losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
         if r.lambda_r:
-            losses["r"] = r.lambda_r * self.lazy_regularisation(codes)  # Eq. 7
+            losses["r"] = r.lambda_r * self.lazy_regularisation(codes, patch)  # Eq. 7
         return self.sum_and_log(losses)
 
-    def lazy_regularisation(self, codes: Tensor) -> Tensor:
+    def lazy_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:
         """Return n L_r at every n-th step and 0 at the others, where n is ``regularise_every``."""
         interval = self.recipe.regularise_every
         if self.global_step % interval:
             return codes.new_zeros(())
-        return interval * self.local_regularisation(codes)
+        return interval * self.local_regularisation(codes, patch)
 
-    def local_regularisation(self, codes: Tensor) -> Tensor:
+    def local_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:
         """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""
         rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
         frame_codes = codes.chunk(2)[self.global_step // self.recipe.regularise_every % 2]
         w_r = nearby_codes(frame_codes, self.sample_codes(len(frame_codes), rng).to(frame_codes), self.alpha_interp)
+        window = patch.window(self.generator.size)
         with torch.no_grad():
-            original_images = self.original.synthesis(w_r, "none")
-        tuned_images = self.generator.synthesis(w_r, "none")
+            original_images = self.original.render_window(w_r, *window, noise="none")
+        tuned_images = self.generator.render_window(w_r, *window, noise="none")
         distance = RenderedPair(tuned_images, self.generator.size, self.lpips).distance(original_images.clamp(-1, 1))
         return local_regularisation_loss(distance, original_images, tuned_images)
 

@@ -9,6 +9,7 @@ from tempcons.consistency.fit import fit_phase, phase_key
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
 from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
 from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
@@ -59,34 +60,38 @@ class LatentMLPPhase(ConsistencyPhase):
             for name, values in batch.items()
         }
 
-    def render_pairs(self, refined: Tensor, codes: Tensor, batch: Batch) -> Tensor:
+    def render_pairs(self, refined: Tensor, codes: Tensor, batch: Batch, patch: TrainingPatch) -> Tensor:
         """Render the refined codes (2B, L, D) of a batch. With ``fixed_anchor``, anchors show the direct edit."""
         direct = stack_pair(batch["direct"])
         frame_ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
         fixed = len(codes) // 2 if self.recipe.fixed_anchor else 0
-        rendered = self.render_refined(refined[fixed:], codes[fixed:], direct[fixed:], frame_ids[fixed:])
+        rendered = self.render_refined(refined[fixed:], codes[fixed:], direct[fixed:], frame_ids[fixed:], patch)
         return torch.cat([direct[:fixed], rendered])
 
-    def render_refined(self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int]) -> Tensor:
-        """Render refined codes (B, L, D), with gradients.
+    def render_refined(
+        self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int], patch: TrainingPatch
+    ) -> Tensor:
+        """Render a patch of refined codes (B, L, D), with gradients.
 
         With a proxy, the result is the direct edit plus the change that the code update causes in the proxy's images.
         """
         if self.proxy is None:
-            return self.generator.synthesis(refined)
+            return self.generator.render_window(refined, *patch.window(self.generator.size))
         for frame_id, code in zip(frame_ids, codes, strict=True):
             if frame_id not in self.proxy_cache:
                 self.proxy_cache[frame_id] = self.proxy.synthesis(code[None])
-        return direct + self.proxy.synthesis(refined) - torch.cat([self.proxy_cache[i] for i in frame_ids])
+        before = patch.crop(torch.cat([self.proxy_cache[i] for i in frame_ids]))
+        return direct + self.proxy.render_window(refined, *patch.window(self.proxy.size)) - before
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
-        r, batch = self.recipe, self.at_rendered_size(batch)
+        r = self.recipe
+        patch, batch = self.next_patch(self.at_rendered_size(batch), r.phase1)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W
         residual = self.mapper(codes)  # f(W)
         refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
-        images = self.render_pairs(refined, codes, batch)  # G(W + alpha f(W))
-        pair, flow = self.flow_and_masks(images, batch)  # Section 3.2
+        images = self.render_pairs(refined, codes, batch, patch)  # G(W + alpha f(W))
+        pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),

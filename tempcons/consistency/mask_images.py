@@ -7,7 +7,7 @@ import pytorch_lightning as pl
 import torch
 from torch import Tensor
 
-from tempcons.consistency.pairs import anchor_pairs
+from tempcons.consistency.pairs import PairDataset
 from tempcons.frames import evenly_spaced
 from tempcons.results import Edited
 from tempcons.warp import downscale
@@ -46,14 +46,12 @@ class MaskImages(pl.Callback):
             return
         # Lightning has moved the module to the CPU by now; move it back to the flow network's device.
         pl_module.to(trainer.strategy.root_device)
-        pairs = anchor_pairs(self.edited.windows)
+        dataset = PairDataset(self.edited, self.codes, "anchor", None)
+        pairs = dataset.pairs
         tensors: dict[str, Tensor] = {}
         for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
             indices = [anchor, frame]
-            inputs = self.edited.aligned.images(indices) if self.edited.domain == "in" else None
-            openings = None if self.edited.openings is None else self.edited.openings[indices]
-            given = {"input": inputs, "openings": openings}
-            batch = {name: value[None].to(pl_module.device) for name, value in given.items() if value is not None}
+            batch = {name: value[None].to(pl_module.device) for name, value in dataset.load(indices).items()}
             images = pl_module.render(self.codes[indices].to(pl_module.device))  # type: ignore[operator]
             pair, flow = pl_module.flow_and_masks(images, batch)  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}

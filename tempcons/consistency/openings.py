@@ -41,10 +41,9 @@ def opening_visibility(own: Tensor, other: Tensor, size: int) -> Tensor:
     return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
 
 
-def opening_loss(images: Tensor, targets: Tensor, openings: Tensor) -> Tensor:
-    """Return the L1 distance of pairs (2B, 3, S, S) to their targets where lids or lips move between their frames.
+def opening_loss(images: Tensor, targets: Tensor, visible: Tensor) -> Tensor:
+    """Return the L1 distance of images (B, 3, S, S) to their targets outside their :func:`opening_visibility`.
 
     Eyes are too small to count in a mean over the image, so a network that learns to change less would damp a blink.
     """
-    released = 1 - opening_visibility(openings, openings.roll(len(images) // 2, 0), images.shape[-1])
-    return OPENING_WEIGHT * (released * (images - targets).abs()).mean()
+    return OPENING_WEIGHT * ((1 - visible) * (images - targets).abs()).mean()

@@ -8,6 +8,7 @@ import torch
 from torch import Tensor
 from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
+from tempcons.consistency.openings import opening_visibility
 from tempcons.frames import Frames
 from tempcons.results import AnchorWindow, Edited
 from tempcons.training.gpu import gpu_problem
@@ -50,10 +51,15 @@ class PairDataset(Dataset):
         return len(self.pairs)
 
     def __getitem__(self, index: int) -> Batch:
-        pair = list(self.pairs[index])
+        return self.load(list(self.pairs[index]))
+
+    def load(self, pair: list[int]) -> Batch:
+        """Return the sample of the two frames at these indices."""
         images = {name: video.images(pair) for name, video in self.videos.items()}
-        openings = {} if self.openings is None else {"openings": self.openings[pair]}
-        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images, **openings}
+        if self.openings is not None:
+            openings = self.openings[pair]
+            images["openings"] = opening_visibility(openings, openings.flip(0), images["direct"].shape[-1])
+        return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 
 
 class AnchorPairDataModule(pl.LightningDataModule):
@@ -61,7 +67,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
     ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. A
-    style's batch also has ``openings`` (B, 2, 3, 5), see :mod:`.openings`.
+    style's batch also has the mask ``openings`` (B, 2, 1, H, W), see :mod:`.openings`.
 
     Args:
         edited: the direct edit.

@@ -9,6 +9,7 @@ from torch import Tensor, nn
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
 from tempcons.consistency.openings import opening_loss
 from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.training.losses import sharpness_loss
@@ -31,9 +32,16 @@ class ConsistencyPhase(PartialCheckpointModule):
         super().__init__()
         self.lpips, self.recipe = lpips, recipe
 
-    def flow_and_masks(self, images: Tensor, batch: Batch) -> tuple[RenderedPair, PairFlow]:
+    def next_patch(self, batch: Batch, settings: PhaseSettings) -> tuple[TrainingPatch, Batch]:
+        """Return the patch that this step renders, and the batch with its images cropped to it."""
+        patch = TrainingPatch.at_step(self.global_step, settings.patch, self.flow_masks.size)
+        return patch, {name: patch.crop(values) if values.ndim == 5 else values for name, values in batch.items()}
+
+    def flow_and_masks(
+        self, images: Tensor, batch: Batch, patch: TrainingPatch = ENTIRE_CROP
+    ) -> tuple[RenderedPair, PairFlow]:
         """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
-        pair = RenderedPair(images, self.flow_masks.size, self.lpips)
+        pair = RenderedPair(images, patch.pixels(self.flow_masks.size), self.lpips)
         inputs, openings = (stack_pair(batch[name]) if name in batch else None for name in ("input", "openings"))
         return pair, self.flow_masks(pair, inputs, openings)
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Literal
 
-from tempcons.errors import check_number
+from tempcons.errors import ConfigError, check_number
 from tempcons.training.settings import Schedule
 
 
@@ -17,6 +17,7 @@ class PhaseSettings:
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
     steps: int | None = None  # maximum number of optimiser steps per epoch; None: no limit
+    patch: float = 1.0  # side of the square that a step renders of both frames, as a fraction of theirs
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -65,3 +66,5 @@ class Recipe:
             check_number(f"{name}.lr", phase.lr, 0, above=True)
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps or 1, 1)
+            if not 0 < phase.patch <= 1:
+                raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")

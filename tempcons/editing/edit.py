@@ -1,7 +1,6 @@
 """The direct edit, frame by frame: an in-domain edit changes the codes, an out-of-domain edit the generator."""
 
 import copy
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +19,7 @@ from tempcons.results import Aligned, Edited, Latents, Rendering, anchor_windows
 from tempcons.video.render import render_frames
 from tempcons.weights.assets import load_state, save_state
 
-UNEDITED, NOISE_WEIGHT_FILE = "unedited", "kept_noise.safetensors"
+NOISE_WEIGHT_FILE = "kept_noise.safetensors"
 
 
 def edit(
@@ -30,12 +29,14 @@ def edit(
     context: Context,
     anchor: int | None = None,
     anchor_window: int | None = None,
+    with_unedited: bool = True,
 ) -> Edited:
     """Apply the direct edit to an inverted clip; return the codes, generator and frames that the phases start from.
 
     Args:
         anchor: frame id of the anchor; None uses the middle frame of each scene.
         anchor_window: number of frames that share an anchor; None for a whole scene.
+        with_unedited: also render the frames without the edit.
 
     Raises:
         ConfigError: the anchor is not among the frames.
@@ -67,8 +68,7 @@ def edit(
 
     def make(folder: Path) -> dict[str, Any]:
         save_state(folder / NOISE_WEIGHT_FILE, {"kept": kept_noise.noise_weight(config, latents, family)}, {})
-        base, codes, generator = apply_edits(folder)
-        render_frames(base, latents.codes, folder / f"{UNEDITED}.npy", family.device)
+        _, codes, generator = apply_edits(folder)
         render_frames(generator, codes, folder / "frames.npy", family.device)
         return {"weights": files}
 
@@ -81,7 +81,15 @@ def edit(
     folder = context.cache.get("edit", depends, make)
     base, codes, generator = apply_edits(folder)
     edited = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
-    unedited = replace(edited, codes=latents.codes, generator=base, frames=Frames.open(folder / f"{UNEDITED}.npy"))
+    unedited = _render_unedited(base, latents.codes, edited.key, context) if with_unedited else None
     return Edited.of(
         edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )
+
+
+def _render_unedited(generator: FaceGenerator, codes: Tensor, edit_key: str, context: Context) -> Rendering:
+    def make(folder: Path) -> None:
+        render_frames(generator, codes, folder / "frames.npy", context.family.device)
+
+    folder = context.cache.get("unedited", {"edit": edit_key}, make)
+    return Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)

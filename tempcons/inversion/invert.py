@@ -28,7 +28,7 @@ from tempcons.weights.stored import save_codes, save_generator, saved_codes, sav
 log = logging.getLogger(__name__)
 
 BATCH = 8
-PSNR_FRAMES = 16  # frames on which the reconstruction is measured
+PSNR_FRAMES = 4  # frames on which the reconstruction is measured
 
 
 def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: bool = False) -> Latents:

@@ -29,6 +29,7 @@ class FaceMetrics:
     Args:
         faces: the face's box in each frame (:func:`face_box`), or None for a frame without a face.
         cuts: indices of frames that start a new scene; pairs across a cut are skipped.
+        stride: E_warp is the mean over every n-th pair of neighbours.
     """
 
     def __init__(
@@ -37,7 +38,9 @@ class FaceMetrics:
         flow: FlowNetwork,
         cuts: Collection[int] = (),
         device: torch.device | str = "cpu",
+        stride: int = 1,
     ) -> None:
+        self.stride = stride
         self.faces, self.flow, self.cuts, self.device = faces, flow, cuts, device
         self.sharpness, self.errors = NanMean(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
 
@@ -50,7 +53,7 @@ class FaceMetrics:
                 previous = first_face = None
             if face is not None:
                 self.sharpness.update(to_images(frame[face]))
-                if previous is not None:
+                if previous is not None and t % self.stride == 0:
                     self._update_error("e_warp", previous[face], frame[face])
                 if first_face is None:
                     first_face = frame[face]

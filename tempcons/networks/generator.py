@@ -110,20 +110,15 @@ class FaceGenerator(nn.Module, ABC):
             ValueError: the codes have the wrong shape.
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
-        noises: Sequence[Tensor | None]
-        if noise == "const":
-            noises = self._stored_noises(w)
-        else:
-            noises = [None] * len(self.convolutions()) if noise == "none" else noise
-        return self.to_image(self._features_from_input(w, noises, self.size), w)
+        return self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
 
-    def render_window(self, w: Tensor, rows: slice, columns: slice) -> Tensor:
-        """Render a window (B, 3, h, w) of the images of codes (B, L, D)."""
-        return self.synthesis(w)[..., rows, columns]
+    def render_window(self, w: Tensor, rows: slice, columns: slice, *, noise: Noise = "const") -> Tensor:
+        """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
+        return self.synthesis(w, noise)[..., rows, columns]
 
     def features(self, w: Tensor, size: int, start: Features | None = None) -> Features:
         """Compute the features at ``size`` px of codes (B, L, D) with the stored noise, optionally from ``start``."""
-        noises = self._stored_noises(w)
+        noises = self._noises(w)
         return self._features_from_input(w, noises, size) if start is None else self.run_blocks(start, w, noises, size)
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
@@ -133,8 +128,10 @@ class FaceGenerator(nn.Module, ABC):
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)
 
-    def _stored_noises(self, w: Tensor) -> list[Tensor]:
-        return [noise_at(maps, w[:, -1]) for maps in self.const_noises()]
+    def _noises(self, w: Tensor, noise: Noise = "const") -> Sequence[Tensor | None]:
+        if noise == "const":
+            return [noise_at(maps, w[:, -1]) for maps in self.const_noises()]
+        return [None] * len(self.convolutions()) if noise == "none" else noise
 
     @abstractmethod
     def run_blocks(self, features: Features, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:

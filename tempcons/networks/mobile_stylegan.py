@@ -19,7 +19,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features
+from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features, Noise
 from tempcons.networks.styled_mix import styled_mix
 
 HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # px, channels
@@ -189,7 +189,9 @@ class MobileStyleGAN(FaceGenerator):
         blocks = zip(count(1, 2), list(self.channels)[1:], self.blocks, strict=False)
         return [entry for entry in blocks if above < entry[1] <= size]
 
-    def render_window(self, w: Tensor, rows: slice, columns: slice, size: int | None = None) -> Tensor:
+    def render_window(
+        self, w: Tensor, rows: slice, columns: slice, size: int | None = None, *, noise: Noise = "const"
+    ) -> Tensor:
         """Render a window (B, 3, h, w) of the images, computing only the features in its receptive field.
 
         Args:
@@ -198,14 +200,14 @@ class MobileStyleGAN(FaceGenerator):
         """
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
-        x, window = self.window_features(w, rows, columns, size, last)
+        x, window = self.window_features(w, rows, columns, size, last, noise)
         return self._image(x, w, last, size)[(..., *window)]
 
     def window_features(
-        self, w: Tensor, rows: slice, columns: slice, size: int, last: int
+        self, w: Tensor, rows: slice, columns: slice, size: int, last: int, noise: Noise = "const"
     ) -> tuple[Tensor, tuple[slice, slice]]:
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
-        noises = self._stored_noises(w)
+        noises = self._noises(w, noise)
         (x,), top, left = self._features_from_input(w, noises, 4), 0, 0
         for row, side, block in self._blocks(4, last):
             row_range, column_range = (_receptive_range(part, size, side // 2) for part in (rows, columns))
@@ -213,9 +215,8 @@ class MobileStyleGAN(FaceGenerator):
                 ..., row_range.start - top : row_range.stop - top, column_range.start - left : column_range.stop - left
             ]
             top, left = 2 * row_range.start, 2 * column_range.start
-            window_noises = [
-                noise[..., top : 2 * row_range.stop, left : 2 * column_range.stop] for noise in noises[row : row + 2]
-            ]
+            window = ..., slice(top, 2 * row_range.stop), slice(left, 2 * column_range.stop)
+            window_noises = [None if maps is None else maps[window] for maps in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], window_noises)
         top, left = top * size // last, left * size // last
         return x, (slice(rows.start - top, rows.stop - top), slice(columns.start - left, columns.stop - left))

@@ -1,5 +1,6 @@
 """Measures the source and the composited video with and without the phases, and writes previews in the same pass."""
 
+import math
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -19,6 +20,7 @@ from tempcons.runtime.progress import track
 from tempcons.runtime.streams import prefetch
 
 MAX_COMPARED_FRAMES = 48
+MAX_WARP_PAIRS = 16  # of these frames, for E_warp; unlike flicker, it needs the flow of each video
 PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
 
 
@@ -35,7 +37,7 @@ def compare_composited(steps: StepResults, edits: Mapping[str, Clip], context: C
     geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}
     keys = {name: clip.key for name, clip in clips.items()}
-    return compare_full_frames(videos, keys, clips["source"], geometry, context)
+    return compare_full_frames(videos, keys, clips["source"], geometry, context, math.ceil(len(span) / MAX_WARP_PAIRS))
 
 
 def compare_full_frames(
@@ -44,6 +46,7 @@ def compare_full_frames(
     clip: Clip,
     geometry: Geometry,
     context: Context,
+    stride: int = 1,
 ) -> dict[Path, Metrics]:
     """Measure the face in full-frame videos, and write small previews of the frames with a face. Cached.
 
@@ -51,6 +54,7 @@ def compare_full_frames(
         videos: (H, W, 3) uint8 frames of "source", "direct" and others, one per frame of ``clip``. They are read once,
             one video after another, and not at all if the result is cached.
         depends: what the videos depend on, for the cache key.
+        stride: see :class:`~tempcons.metrics.full_frames.FaceMetrics`.
 
     Returns:
         The face's metrics at full resolution, by the path of the preview.
@@ -65,7 +69,7 @@ def compare_full_frames(
         family.to_device()
         absolute, scorer = {}, FaceScorer(geometry)
         for name, frames in videos.items():
-            metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device)
+            metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device, stride)
             measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
@@ -78,5 +82,5 @@ def compare_full_frames(
         return {name: metrics | scores[name].summary for name, metrics in relative_to_source(absolute).items()}
 
     key = {"clip": clip.key, "geometry": geometry.key, **depends, **family.cache_key("measuring_flow")}
-    folder = context.cache.get("full_frames", key, make)
+    folder = context.cache.get("full_frames", key | {"stride": stride}, make)
     return {folder / f"{name}.mp4": metrics for name, metrics in context.cache.info(folder).items()}

@@ -49,7 +49,7 @@ FITTING = (
     Stage("codes", "Learning the face", 27, per_frame=False),
     Stage("invert", "Learning the face", 34, per_frame=False, loops=2),
 )
-EDITING = (Stage("edit", "Editing the face", 6),)
+EDITING = (Stage("edit", "Editing the face", 4), Stage("unedited", "Editing the face", 2))
 PHASES = (
     Stage("target", "Looking for flicker", 3),
     Stage("phase1", "Removing flicker", 34, per_frame=False),

@@ -39,11 +39,22 @@ def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndar
 
 
 def render_keyframes(
-    person: Person, edit_config: EditConfig, indices: np.ndarray, config: Config, context: Context
+    person: Person,
+    edit_config: EditConfig,
+    indices: np.ndarray,
+    config: Config,
+    context: Context,
+    for_layer: bool = True,
 ) -> Rendered:
-    """Edit the aligned frames at ``indices``, and run the phases that ``config.phase`` selects."""
+    """Edit the aligned frames at ``indices``, and run the phases that ``config.phase`` selects.
+
+    Args:
+        for_layer: also render them without the edit, as a layer is baked from both.
+    """
     keyframes = person.select(indices)
-    edited = edit(keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window)
+    edited = edit(
+        keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window, for_layer
+    )
     if edited.domain == "out" and config.phase != "direct":  # other edits keep the source's eyes and mouth
         edited = replace(edited, openings=measure_openings(keyframes.geometry))
     return Rendered(edited, run_phases(config.phase, edited, config.recipe, context, measured_range(edited, config)))

@@ -55,7 +55,8 @@ def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], jo
     """Edit an inverted person on top of the ``earlier`` people. Only the first person's phases are logged."""
     if not job.composites:
         indices = np.arange(len(person.latents.codes))
-        return PersonEdit(config, person, render_keyframes(person, config.edit, indices, config, job.context), None)
+        crops = render_keyframes(person, config.edit, indices, config, job.context, for_layer=False)
+        return PersonEdit(config, person, crops, None)
     context = job.context.without_logging() if earlier else job.context
     config = check_prompts(config, person, context.without_logging())
     result = composite_person(config, person, composited_clip(earlier, job), context)

@@ -5,6 +5,7 @@ import torch
 from tiny import SIZE, ZeroFlow, tiny_lpips, tiny_recipe
 
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
+from tempcons.consistency.openings import opening_visibility
 from tempcons.consistency.target import consistent_video
 
 LEFT, RIGHT = (..., slice(7, 9), slice(6, 10)), (..., slice(7, 9), slice(22, 26))
@@ -20,7 +21,8 @@ def wink(frames: int) -> torch.Tensor:
 
 def test_a_closed_eye_is_invisible_in_both_frames_of_a_pair():
     pair = RenderedPair(torch.zeros(2, 3, SIZE, SIZE), SIZE, tiny_lpips())
-    mask = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, wink(2)).mask
+    openings = opening_visibility(wink(2), wink(2).flip(0), SIZE)
+    mask = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings).mask
     assert mask[LEFT].max() == 0 and mask[RIGHT].min() > 0.9 and mask[..., 16:, :].min() > 0.9
 
 

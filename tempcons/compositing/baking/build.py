@@ -76,6 +76,7 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         style = StyleLayer(clip, keyframes, edited.frame_filter, spec, config)
 
     def make_entries() -> Iterator[bytes]:
+        assert edited.unedited is not None
         renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
         size = after.size[0]
         region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region

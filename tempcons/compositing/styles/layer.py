@@ -54,9 +54,12 @@ class StyleLayer:
             after: the frames of the last phase.
             render: renders the same, at a higher resolution if the face is large.
         """
+        assert direct.unedited is not None
         geometry, size = self.geometry, max(after.size[0], CROP_PX)
         face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
-        change_at = smooth_over_time(partial(self._change, direct), geometry.aligned.scenes)
+        change_at = smooth_over_time(
+            partial(self._change, direct.unedited.frames, direct.frames), geometry.aligned.scenes
+        )
 
         @lru_cache(2 * SMOOTHED_FRAMES + 1)
         def mask_at(index: int) -> np.ndarray:
@@ -110,9 +113,9 @@ class StyleLayer:
         unit = max(len(crop) / CROP_PX, MIN_UNIT)
         return crop + self.weight * (255 * apply_filter(crop / 255, self.filter, unit) - crop)
 
-    def _change(self, direct: Edited, index: int) -> np.ndarray:
+    def _change(self, unedited: Frames, direct: Frames, index: int) -> np.ndarray:
         """Return a mask at ``OUTLINE_GRID`` of where the style does more to a frame than its filter does."""
-        crops = self._filter_crop(direct.unedited.frames, index), load_crop(direct.frames, index, OUTLINE_GRID)
+        crops = self._filter_crop(unedited, index), load_crop(direct, index, OUTLINE_GRID)
         sigma = 1 + 4 * self.filter.lines  # the generator draws each line a little differently
         filtered, styled = (np.log(blur(resized(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops)
         return ramp(abs(styled - filtered).max(2), CHANGE_RAMP)
