@@ -15,6 +15,7 @@ HELD_OUT = "fringe", "glasses_beard", "hat_beard", "street_selfie"
 SPEECH_START = {"princess_source": 28, "elf_source": 32}  # frame ids
 STYLE_FRAMES, PAIR_FRAMES = 24, 60
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
+PAINTED = "hat", "clothes"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
 # Our run of each published clip, and the methods whose results are published with it.
 PUBLISHED = {
@@ -89,7 +90,7 @@ def commands(clips: Path, scale: Scale, out: Path, shared: list[str]) -> Jobs:
     keyframes = find_clip(clips, "hat_keyframe").parent
     jobs = {
         "sweep": ["-m", "tempcons", "-m", *sweep, *shared, setting("output.root", out / "sweep")],
-        "keyframes": ["-m", "experiments.keyframes", str(keyframes), str(out / "keyframes")],
+        "keyframes": ["-m", "experiments.keyframes", str(keyframes), str(out / "keyframes"), "all", "hat:44:64"],
     }
     for name, (run, *methods) in PUBLISHED.items():
         source, *theirs = (str(find_clip(clips, f"{name}_{method}")) for method in ("source", *methods))
@@ -107,8 +108,10 @@ def timings(clips: Path, scale: Scale, out: Path, against: str | None) -> Jobs:
     """Return Python's arguments for the commands that need an idle machine."""
     other = ["--against", against] if against else []
     options = {name: ["--apply", name, f"clip.path={find_clip(clips, 'older_source')}"] for name in FILTERS}
+    painted, drawn = find_clip(clips, "glasses_720p"), out / "drawn"
+    options |= {f"paint {name}": ["--apply", str(drawn / f"{name}.png"), f"clip.path={painted}"] for name in PAINTED}
     options |= {name: ["--runs", str(scale.timed_runs), *other, *settings] for name, settings in TIMED_RUNS.items()}
-    return {
+    return {"drawn": ["-m", "experiments.drawn_keyframes", str(painted), str(drawn)]} | {
         f"speed/{name}": ["-m", "experiments.bench", "--csv", str(out / "speed" / name / "table.csv"), *arguments]
         for name, arguments in options.items()
     }

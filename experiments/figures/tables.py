@@ -114,7 +114,7 @@ def published_rows(out: Path) -> Rows:
 
 def steady_table(out: Path) -> str:
     """Format the comparison of deflickering methods."""
-    rows = {}
+    rows: dict[str, Any] = {}
     for clip in plan.FOREIGN_EDITS:
         table = pd.read_csv(out / "steady" / clip / "table.csv", index_col=0)
         table[["e_warp", "e_long"]] *= 1e4
