@@ -30,12 +30,12 @@ phase1:
   epochs: 2
   schedule: cosine
   kernel_lr: null
-  steps: {in: 20, out: 14}
-  patch: {in: 1.0, out: 0.5, ffhq: 1.0}  # neither the proxy nor StyleGAN2 is much faster on a patch
+  steps: {in: 20, out: 12}
+  patch: {in: 1.0, out: 0.625, ffhq: 1.0}  # neither the proxy nor StyleGAN2 is much faster on a patch
 phase2:
   lr: 1.0e-3
   epochs: 1
   schedule: cosine
   kernel_lr: 2.0e-2
-  steps: {in: 24, out: 80}
+  steps: {in: 24, out: 72}
   patch: {in: 0.625, out: 0.5, ffhq: 1.0}

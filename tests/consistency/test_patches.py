@@ -35,6 +35,14 @@ def test_a_short_phase_covers_the_crop_and_always_its_centre():
     assert visits[8:-8, 8:-8].min() > 0 and visits[64, 64] == 24
 
 
+@pytest.mark.parametrize("fraction", [0.5, 0.625, 0.9, 1.0])
+def test_every_second_patch_has_eyes_and_mouth(fraction):
+    for step in range(1, 40, 2):
+        rows, columns = TrainingPatch.at_step(step, fraction, SIZE).window(SIZE)
+        assert 0 <= rows.start <= 0.4 * SIZE and 0.85 * SIZE <= rows.stop <= SIZE
+        assert 0 <= columns.start <= 0.3 * SIZE and 0.7 * SIZE <= columns.stop <= SIZE
+
+
 def test_a_patch_is_large_enough_for_the_flow():
     assert TrainingPatch.at_step(3, 0.1, 128).pixels(128) == 64
     assert TrainingPatch.at_step(3, 0.5, 32) == TrainingPatch.at_step(3, 1.0, 128) == ENTIRE_CROP
