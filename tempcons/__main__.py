@@ -1,7 +1,5 @@
 """The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; see ``--help``."""
 
-import atexit
-import gc
 import io
 import os
 import sys
@@ -12,12 +10,6 @@ from tempcons.runtime.pipes import tolerate_closed_pipes
 from tempcons.settings.help import help_text
 
 
-def skip_final_collection() -> None:
-    """Spare short commands the garbage collection at shutdown. PyTorch's extensions would report that as a leak."""
-    if "torch" not in sys.modules:
-        gc.freeze()
-
-
 def main() -> None:
     """Run a subcommand; without one, ``train``. Only that one loads Hydra, so filters start sooner."""
     if isinstance(sys.stdout, io.TextIOWrapper):
@@ -26,7 +18,6 @@ def main() -> None:
     arguments = sys.argv[1:]
     if arguments[:1] in (["apply"], ["paint"]):  # their matrices are small, and OpenBLAS's idle threads spin
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-    atexit.register(skip_final_collection)
     with exit_on_error():
         if arguments in (["--help"], ["-h"]):
             print(help_text(), end="")

@@ -1,7 +1,9 @@
 """Subcommands: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this package."""
 
+import atexit
 import gc
 import pkgutil
+import sys
 from collections.abc import Sequence
 from importlib import import_module
 
@@ -17,6 +19,7 @@ def run(name: str, arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: invalid input or settings.
     """
+    atexit.register(_prepare_shutdown)
     gc.disable()  # imports make many objects and no garbage
     try:
         command = import_module(f"{__name__}.{name}")
@@ -24,3 +27,11 @@ def run(name: str, arguments: Sequence[str]) -> None:
         gc.freeze()  # so later collections needn't visit them either
         gc.enable()
     command.main(arguments)
+
+
+def _prepare_shutdown() -> None:
+    """Spare short commands the last garbage collection. PyTorch's extensions would report that as a leak."""
+    if "torch" in sys.modules:
+        gc.unfreeze()
+    else:
+        gc.freeze()
