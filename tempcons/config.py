@@ -1,6 +1,7 @@
 """The typed configuration: built from Hydra's, and validated before any stage runs."""
 
 import dataclasses
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -117,6 +118,12 @@ class Config:
         return bool(self.every_frame or compared or not is_layer)
 
     @property
+    def is_on_mesh(self) -> bool:
+        """Whether keyframes are rendered, and the edit's files say that they all become surfaces or accessories."""
+        kinds = {part.reversed_layer or part.layer if part.strength < 0 else part.layer for part in self.edit.parts}
+        return kinds <= {"surface", "accessory"} and self.stitch.region == "face" and not self.renders_every_frame
+
+    @property
     def is_compared(self) -> bool:
         """Whether other methods are measured too. They start from the codes of the direct edit."""
         return bool(self.compare or self.baselines or self.metrics.controls)
@@ -160,9 +167,14 @@ def parse(config: DictConfig) -> Config:
 
 def _parse(composed: dict[str, Any]) -> Config:
     """Build the configuration for one person."""
+    config = _build(composed, on_mesh=False)
+    return _build(composed, on_mesh=True) if config.is_on_mesh else config
+
+
+def _build(composed: dict[str, Any], on_mesh: bool) -> Config:
     edit = parse_checked_edit(composed)
     inversion = nearest_inversion(composed["inversion"], composed["family"]["name"], CONF)
-    composed = composed | recipes_for(edit, composed) | {"inversion": inversion}
+    composed = composed | recipes_for(edit, composed, on_mesh) | {"inversion": inversion}
     values = {name: value for name, value in composed.items() if name not in (*RECIPE, "people")} | {"edit": edit}
     values["recipe"] = build_dataclass(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
     if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
@@ -182,9 +194,9 @@ def parse_checked_edit(composed: dict[str, Any]) -> EditConfig:
     return parse_edit(composed["edit"], build_dataclass)
 
 
-def recipes_for(edit: EditConfig, composed: dict[str, Any]) -> dict[str, Any]:
-    """Resolve the settings of both recipes for an edit. A value may be keyed by edit name, family or domain."""
-    selectors = (edit.name, composed["family"]["name"], edit.domain)
+def recipes_for(edit: EditConfig, composed: dict[str, Any], on_mesh: bool) -> dict[str, Any]:
+    """Resolve both recipes for an edit. A value may be keyed by edit name, family, "mesh" or domain."""
+    selectors = (edit.name, composed["family"]["name"], *(["mesh"] if on_mesh else []), edit.domain)
 
     def resolve(value: Any) -> Any:
         if not isinstance(value, dict):
@@ -200,8 +212,11 @@ def choose_values(config: DictConfig) -> None:
     """Resolve the recipes for the edit in place, as a run does. Missing values stay ``???``."""
     composed: Any = OmegaConf.to_container(config, resolve=True)
     try:
-        resolved = recipes_for(parse_checked_edit(composed), composed)
+        edit = parse_checked_edit(composed)
     except ConfigError:  # the edit is incomplete, such as a stack without entries
         return
+    on_mesh = False
+    with suppress(ConfigError):  # other settings may be missing or wrong, and are still shown
+        on_mesh = parse(config).is_on_mesh
     with flag_override(config, ["struct", "readonly"], [False, False]):
-        config.update(resolved)
+        config.update(recipes_for(edit, composed, on_mesh))

@@ -101,10 +101,19 @@ def test_trainers_for_smaller_gpus_use_checkpointing():
     assert parsed("trainer=8gb", "trainer.precision=32-true").trainer.precision == "32-true"
 
 
+def test_only_keyframes_of_layers_on_the_mesh_get_the_shorter_phases():
+    def steps(*settings):
+        return parsed("phase2.steps={in:9,mesh:3}", *settings).recipe.phase2.steps
+
+    assert steps() == steps("edit=stack", "edit.stack=[beard,smile]") == 3
+    for setting in ("every_frame=true", "phase=both", "stitch=feather", "edit=glasses_off", "edit.strength=-1"):
+        assert steps(setting) == 9, setting
+
+
 def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
     assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
-    assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.04, 72, 0.005)
+    assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.04, 80, 0.005)
 
 
 def test_settings_are_kept_as_plain_values():

@@ -1,6 +1,7 @@
 # @package _global_
 # The paper's objective, with what improves it: neighbour pairs, a target solved along the flow, a term for detail, an
 # MLP that reads motion, and Muon for the generator's kernels. Values may differ by domain (in, out) or edit.
+# Layers on the mesh (mesh) average their keyframes, so they need fewer steps.
 recipe: tempcons
 alpha: {in: 0.04, out: 0.04, eyeglasses: 0.12}
 lambda_photo: 40.0
@@ -30,12 +31,12 @@ phase1:
   epochs: 2
   schedule: cosine
   kernel_lr: null
-  steps: {in: 20, out: 12}
+  steps: {in: 36, out: 12, mesh: 12}
   patch: {in: 1.0, out: 0.625, ffhq: 1.0}  # neither the proxy nor StyleGAN2 is much faster on a patch
 phase2:
   lr: 1.0e-3
   epochs: 1
   schedule: cosine
   kernel_lr: 2.0e-2
-  steps: {in: 24, out: 72}
-  patch: {in: 0.625, out: 0.5, ffhq: 1.0}
+  steps: {in: 24, out: 80, mesh: 14}
+  patch: {in: 1.0, out: 0.5, mesh: 0.625, ffhq: 1.0}

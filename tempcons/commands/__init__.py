@@ -1,11 +1,10 @@
 """Subcommands: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this package."""
 
-import atexit
-import gc
 import pkgutil
-import sys
 from collections.abc import Sequence
 from importlib import import_module
+
+from tempcons.runtime.collector import uncollected_imports
 
 
 def names() -> list[str]:
@@ -19,19 +18,6 @@ def run(name: str, arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: invalid input or settings.
     """
-    atexit.register(_prepare_shutdown)
-    gc.disable()  # imports make many objects and no garbage
-    try:
+    with uncollected_imports():
         command = import_module(f"{__name__}.{name}")
-    finally:
-        gc.freeze()  # so later collections needn't visit them either
-        gc.enable()
     command.main(arguments)
-
-
-def _prepare_shutdown() -> None:
-    """Spare short commands the last garbage collection. PyTorch's extensions would report that as a leak."""
-    if "torch" in sys.modules:
-        gc.unfreeze()
-    else:
-        gc.freeze()

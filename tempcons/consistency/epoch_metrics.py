@@ -48,7 +48,7 @@ class EpochMetrics(pl.Callback):
         errors, distances, sharpnesses, direct_sharpnesses = WarpError(), [], [], []
         pairs = neighbour_pairs(self.edited.scenes)
         for pair in map(list, pairs[:: math.ceil(len(pairs) / MEASURED_PAIRS)]):
-            images = pl_module.render(self.codes[pair].to(pl_module.device)).clamp(-1, 1)  # type: ignore[operator]
+            images = pl_module.render_each(self.codes[pair]).clamp(-1, 1)  # type: ignore[operator]
             images = images.nan_to_num()  # if training has diverged, the end of the epoch reports that
             # Quantise to 8 bits, like the frames that the final table measures.
             images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)

@@ -52,7 +52,7 @@ class MaskImages(pl.Callback):
         for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
             indices = [anchor, frame]
             batch = {name: value[None].to(pl_module.device) for name, value in dataset.load(indices).items()}
-            images = pl_module.render(self.codes[indices].to(pl_module.device))  # type: ignore[operator]
+            images = pl_module.render_each(self.codes[indices])  # type: ignore[operator]
             pair, flow = pl_module.flow_and_masks(images, batch)  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:

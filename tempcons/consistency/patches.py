@@ -4,7 +4,6 @@ The generator is convolutional, so the cost of a step follows the patch's area, 
 elsewhere.
 """
 
-import math
 from dataclasses import dataclass
 
 from torch import Tensor
@@ -30,9 +29,7 @@ class TrainingPatch:
         Every second patch is moved onto the eyes and the mouth.
         """
         side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
-        # Arcsine distribution: with uniform positions, few patches would reach the border, whose colours then drift.
-        positions = (math.sin((0.5 + step // 2 * stride) % 1 * math.pi / 2) ** 2 for stride in STRIDES)
-        top, left = (round(position * (CELLS - side)) for position in positions)
+        top, left = (int((0.5 + step // 2 * stride) % 1 * (CELLS - side + 1)) for stride in STRIDES)
         if step % 2:
             limits = [sorted((start, stop - side)) for start, stop in FACE]
             top, left = (min(max(at, low), high) for at, (low, high) in zip((top, left), limits, strict=True))

@@ -12,6 +12,7 @@ from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.perceptual import FeatureDistance
+from tempcons.runtime.threads import in_threads
 from tempcons.training.losses import sharpness_loss
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.muon import Muon, parameter_groups
@@ -31,6 +32,14 @@ class ConsistencyPhase(PartialCheckpointModule):
     def __init__(self, lpips: FeatureDistance, recipe: Recipe) -> None:
         super().__init__()
         self.lpips, self.recipe = lpips, recipe
+
+    def render(self, codes: Tensor) -> Tensor:
+        """Render (B, L, D) codes of the phase's input as its result so far, without gradients."""
+        raise NotImplementedError
+
+    def render_each(self, codes: Tensor) -> Tensor:
+        """Like :meth:`render`, with a thread for each frame, which is faster on a CPU."""
+        return torch.cat(list(in_threads(self.render, codes.to(self.device).split(1), self.device)))
 
     def next_patch(self, batch: Batch, settings: PhaseSettings) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""

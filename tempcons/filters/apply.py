@@ -10,6 +10,7 @@ import numpy as np
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.renderer import Renderer
 from tempcons.errors import NoFaceError, id_ranges
+from tempcons.faces.head import TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.filter import Filter
@@ -20,6 +21,8 @@ from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 
 log = logging.getLogger(__name__)
+
+TRACKED_AHEAD = 8  # frames; tracking goes on while the layers are fitted to a new person
 
 
 def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: ApplySettings) -> dict[str, Path]:
@@ -37,17 +40,22 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
     layers = filter_.scaled(settings.strength).layers
+    adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
     has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
 
     trackers: list[Tracker] = []  # one for each pass
 
-    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+    def track(frames: Iterator[Frame]) -> Iterator[tuple[int, Frame, list[TrackedHead]]]:
         trackers.append(tracker := Tracker(settings.person, parser, clip.fps))
-        renderer = Renderer(layers)
-        for index, (frame, heads) in enumerate(prefetch(tracker(prefetch(frames)))):
+        for index, (frame, heads) in enumerate(tracker(prefetch(frames))):
             has_face[index] = bool(heads)
-            has_glasses[index] = any(head.masks.shows_glasses for head, _ in heads)
+            has_glasses[index] = adds_glasses and any(head.masks.shows_glasses for head, _ in heads)
             is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
+            yield index, frame, heads
+
+    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+        renderer = Renderer(layers)
+        for index, frame, heads in prefetch(track(frames), TRACKED_AHEAD):
             if index == len(has_face) - 1 and not has_face.any():  # before the last frame, so that no file is left
                 if settings.person.is_named:
                     finding = f"{clip.source} shows no face for {settings.person}"
@@ -68,6 +76,6 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
         log.warning(
             "apply: the face is covered in frames %s of %s; only its visible part is edited", covered, source.name
         )
-    if has_glasses.sum() > has_face.sum() / 2 and any(isinstance(layer, Glasses) for layer in layers):
+    if has_glasses.sum() > has_face.sum() / 2:
         log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
     return files

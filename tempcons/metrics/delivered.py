@@ -4,7 +4,7 @@ They need only the two videos and the source's mesh, so they can score the outpu
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import NamedTuple
 
 import cv2
@@ -16,6 +16,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.raster import silhouette
 from tempcons.faces.tracking.mesh_tracking import CROP_PX, head_crop, map_mesh
 from tempcons.networks.flow import DISFlow
+from tempcons.runtime.threads import in_threads
 
 COLUMNS = ("flicker_1", "flicker_8", "change", "weakest", "lip_sync", "lip_motion", "shape")
 FRAME_GAPS = {"flicker_1": 1, "flicker_8": 8}  # distance in frames between the two frames of a pair
@@ -67,7 +68,8 @@ class FaceScorer:
             name: [cv2.GaussianBlur(crop.astype(np.float32), (0, 0), CODEC_BLUR) for crop in crops]
             for name, crops in self.crops.items()
         }
-        errors = {column: self._warp_errors(blurred, gap) for column, gap in FRAME_GAPS.items()}
+        by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
+        errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
         network, scores = mesh.load_face_mesh(), {}
         meshes = {
             name: np.stack(

@@ -3,10 +3,12 @@
 from pathlib import Path
 
 import torch
+from torch import Tensor
 
 from tempcons.context import Context
 from tempcons.frames import evenly_spaced
 from tempcons.results import Edited, Rendering
+from tempcons.runtime.threads import in_threads
 from tempcons.training.losses import nearby_codes
 
 SAMPLES = 4
@@ -23,10 +25,14 @@ def generator_drift(edited: Edited, tuned: Rendering, context: Context) -> float
         codes = edited.codes[evenly_spaced(len(edited.codes), SAMPLES)].to(family.device)
         sampled = family.sample_codes(len(codes), torch.Generator().manual_seed(SEED)).to(codes)
         generators = [rendering.generator.to(family.device) for rendering in (edited, tuned)]
-        distances = [
-            family.perceptual(*(generator.synthesis(code, "none").clamp(-1, 1) for generator in generators))
-            for code in nearby_codes(codes, sampled, family.alpha_interp).split(1)
-        ]
+
+        @torch.no_grad()
+        def distance(code: Tensor) -> Tensor:
+            return family.perceptual(*(generator.synthesis(code, "none").clamp(-1, 1) for generator in generators))
+
+        distances = list(
+            in_threads(distance, nearby_codes(codes, sampled, family.alpha_interp).split(1), family.device)
+        )
         for generator in generators:
             generator.cpu()
         return {"drift": torch.cat(distances).mean().item()}

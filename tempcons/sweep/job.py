@@ -13,6 +13,7 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key, write_json
 from tempcons.errors import ConfigError, TempconsError, near_names
+from tempcons.runtime.collector import uncollected_imports
 from tempcons.settings.effects import OWN_FILE_VARIABLE
 from tempcons.settings.help import CONF
 from tempcons.settings.old_names import ENDS
@@ -50,7 +51,8 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
     settings = parse(config)
     if settings.clip.path != DEMO:  # which may have to be downloaded first
         find_source(settings.clip)
-    from tempcons import pipeline
+    with uncollected_imports():
+        from tempcons import pipeline
 
     return pipeline.run(settings, folder)
 
