@@ -34,17 +34,20 @@ class Scale:
 
     frames: int  # of the paper's tables
     seeds: tuple[int, ...]  # likewise
+    edits: tuple[str, ...]  # likewise
+    styles: tuple[str, ...]
     style_clips: tuple[str, ...]
     pairs: tuple[str, ...]  # of experiments/quality.yaml
     timed_runs: int
 
 
+STYLE_CLIPS = "elf_source", "dim_studio", "speaker"
+SMALL_EDITS = "surprised", "nada_sketch"
+SMALL_STYLES = "nada_sketch", "nada_elf"
 SMALL_PAIRS = (
     "older_source-older",
     "eyeglasses_source-eyeglasses",
     "thumbs_up-beard",
-    "dim_studio-smile",
-    "profile-older",
     "dim_studio-lipstick",
     "locs_grimace-blue",
     "street_selfie-eyeglasses",
@@ -53,8 +56,8 @@ SMALL_PAIRS = (
     "hat_beard-smile",
 )
 SCALES = {
-    "small": Scale(8, (0,), ("elf_source",), SMALL_PAIRS, 1),
-    "full": Scale(24, (0, 1, 2), ("elf_source", "dim_studio", "speaker"), tuple(read_pairs(PAIRS)), 3),
+    "small": Scale(8, (0,), SMALL_EDITS, SMALL_STYLES, ("elf_source",), SMALL_PAIRS, 1),
+    "full": Scale(24, (0, 1, 2), (*IN_DOMAIN, *STYLES), STYLES, STYLE_CLIPS, tuple(read_pairs(PAIRS)), 3),
 }
 
 
@@ -74,8 +77,8 @@ def runs(clips: Path, scale: Scale) -> list[Jobs]:
     groups = [{f"people/{name}": settings_of(listed[name], clips, PAIR_FRAMES)} for name in scale.pairs]
     for clip in scale.style_clips:
         frames = excerpt(clips, clip, STYLE_FRAMES)
-        groups.append({f"styles/{clip}-{style}": [*frames, f"edit={style}"] for style in STYLES})
-    cases = [*product([*IN_DOMAIN, *STYLES], ["both"]), *product(ABLATED, ["generator"])]
+        groups.append({f"styles/{clip}-{style}": [*frames, f"edit={style}"] for style in scale.styles})
+    cases = [*product(scale.edits, ["both"]), *product(ABLATED, ["generator"])]
     for seed in scale.seeds:
         groups.append({})
         for (edit, phase), recipe in product(cases, RECIPES):
