@@ -112,8 +112,6 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     inverted = store_crops(geometry.aligned if keyframes is None else geometry.aligned.select(keyframes), context.cache)
     if needs_codes:
         inversion = config.inversion if keyframes is None else config.inversion.for_keyframes()
-        if not for_any_edit and config.edit.domain == "out":
-            inversion = inversion.for_style()
         latents = invert(inverted, inversion, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)

@@ -4,7 +4,7 @@
     python -m experiments.figures CLIPS --scale full
 
 docs/results.md lists the files that CLIPS must hold. The same command resumes after an interruption; a commit that
-changes the package or its settings starts afresh. Speed is measured first, so leave the machine idle until then.
+changes the package or its settings starts afresh. Speed is measured last, and needs an idle machine.
 """
 
 import argparse

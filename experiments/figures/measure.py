@@ -59,15 +59,14 @@ def start_worker() -> None:
 
 
 def measure(clips: Path, scale: plan.Scale, out: Path, against: str | None) -> None:
-    """Measure speed with all cores, then everything else with one core for each job.
+    """Measure quality with one core for each job, then speed with all cores.
 
     Raises:
         TempconsError: a clip is missing, which is checked first, or a job fails.
     """
     shared = [setting("output.cache", out / "cache"), "logger.wandb=disabled", "metrics.every_epochs=0"]
     groups, commands = plan.runs(clips, scale), plan.commands(clips, scale, out, shared)
-    for name, arguments in plan.timings(clips, scale, out, against).items():
-        once(run_python, arguments, out / name)
+    timings = plan.timings(clips, scale, out, against)
     runs = {name: [*settings, *shared] for group in groups for name, settings in group.items()}
     # The first run of a group makes the inversion that the others would wait for.
     firsts = (next(iter(group)) for group in sorted(groups, key=len, reverse=True))
@@ -75,3 +74,5 @@ def measure(clips: Path, scale: plan.Scale, out: Path, against: str | None) -> N
     with ProcessPoolExecutor(min(MAX_WORKERS, available_cpus()), get_context("spawn"), start_worker) as pool:
         for job, jobs in ((run_pipeline, runs), (run_python, commands)):
             list(pool.map(once, [job] * len(jobs), jobs.values(), (out / name for name in jobs)))
+    for name, arguments in timings.items():
+        once(run_python, arguments, out / name)

@@ -121,10 +121,6 @@ class InversionConfig:
         noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
         return replace(self, codes=codes, noise=noise)
 
-    def for_style(self) -> "InversionConfig":
-        """Return settings with a shorter fit of the noise, whose detail a style attenuates and draws anew."""
-        return replace(self, noise=self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 2)))
-
     def __post_init__(self) -> None:
         if self.source not in SOURCES:
             setting = "inversion.pivot" if self.name in PIVOT_METHODS else "inversion.name"
