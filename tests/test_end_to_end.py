@@ -209,6 +209,12 @@ def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monk
     assert rows["direct"] == skipped["result"] != rows["result"]
 
 
+def test_only_a_composited_run_renders_the_unedited_frames(base):
+    for phase in ("both", "full"):
+        steps = read(base.run(f"unedited_{phase}", "edit=nada_sketch", f"phase={phase}"), "manifest.json")["steps"]
+        assert any(step["step"] == "unedited" for step in steps) == (phase == "full")
+
+
 def test_the_evaluation_reuses_the_direct_edit(base):
     with patch.object(keyframes, "edit", wraps=keyframes.edit) as edit:
         base.run("edited_once", "edit=older")

@@ -143,7 +143,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
     edits = []
 
     def record_edit(*arguments: Any) -> Edited:
-        edits.append(edit(*arguments))
+        edits.append(edit(*arguments[:-1], with_unedited=True))  # the tests compare with the unedited codes
         return edits[-1]
 
     with pretended_gpu(), patch("tempcons.stages.keyframes.edit", record_edit):
