@@ -31,5 +31,6 @@ eyeglasses_source-beard: [eyeglasses_source, edit=beard]
 # Held out: nothing may be trained or tuned on these four clips.
 street_selfie-eyeglasses: [street_selfie, edit=eyeglasses]
 glasses_beard-glasses_off: [glasses_beard, edit=glasses_off]
+glasses_beard-blue: [glasses_beard, "edit=blue hair"]
 fringe-lipstick: [fringe, "edit=red lipstick"]
 hat_beard-smile: [hat_beard, edit=smile]

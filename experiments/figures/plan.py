@@ -39,6 +39,7 @@ class Scale:
     style_clips: tuple[str, ...]
     pairs: tuple[str, ...]  # of experiments/quality.yaml
     timed_runs: int
+    lambda_r: str  # the sweep's values
 
 
 STYLE_CLIPS = "elf_source", "dim_studio", "speaker"
@@ -47,17 +48,18 @@ SMALL_STYLES = "nada_sketch", "nada_elf"
 SMALL_PAIRS = (
     "older_source-older",
     "eyeglasses_source-eyeglasses",
-    "thumbs_up-beard",
     "dim_studio-lipstick",
     "locs_grimace-blue",
     "street_selfie-eyeglasses",
-    "glasses_beard-glasses_off",
+    "glasses_beard-blue",
     "fringe-lipstick",
     "hat_beard-smile",
 )
 SCALES = {
-    "small": Scale(8, (0,), SMALL_EDITS, SMALL_STYLES, ("elf_source",), SMALL_PAIRS, 1),
-    "full": Scale(24, (0, 1, 2), (*IN_DOMAIN, *STYLES), STYLES, STYLE_CLIPS, tuple(read_pairs(PAIRS)), 3),
+    "small": Scale(8, (0,), SMALL_EDITS, SMALL_STYLES, ("elf_source",), SMALL_PAIRS, 1, "20,200"),
+    "full": Scale(
+        24, (0, 1, 2), (*IN_DOMAIN, *STYLES), STYLES, STYLE_CLIPS, tuple(read_pairs(PAIRS)), 3, "20,200,2000"
+    ),
 }
 
 
@@ -89,7 +91,8 @@ def runs(clips: Path, scale: Scale) -> list[Jobs]:
 
 def commands(clips: Path, scale: Scale, out: Path, shared: list[str]) -> Jobs:
     """Return Python's arguments for the commands that follow the runs, given the settings that all runs share."""
-    sweep = ["experiment=sweep_lambda_r_alpha", "edit=surprised", *excerpt(clips, "princess_source", scale.frames)]
+    sweep = ["experiment=sweep_lambda_r_alpha", f"lambda_r={scale.lambda_r}", "edit=surprised"]
+    sweep += excerpt(clips, "princess_source", scale.frames)
     keyframes = find_clip(clips, "hat_keyframe").parent
     jobs = {
         "sweep": ["-m", "tempcons", "-m", *sweep, *shared, setting("output.root", out / "sweep")],
