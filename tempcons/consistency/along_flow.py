@@ -76,10 +76,15 @@ class PairsAlongFlow:
         The error is the weighted sum of squared differences along the flow, in both directions, of a video (T, 3, H,
         W).
         """
-        first, second = (video.detach()[indices].requires_grad_(True) for indices in (self.first, self.second))
-        error_first = (first - self.to_first(second)) * self.weight_first
-        error_second = (second - self.to_second(first)) * self.weight_second
-        return torch.autograd.grad(error_first.square().sum() + error_second.square().sum(), (first, second))
+        first, second = (
+            video.detach().index_select(0, indices).requires_grad_(True) for indices in (self.first, self.second)
+        )
+        warped = self.to_first(second), self.to_second(first)
+        with torch.no_grad():  # autograd is needed only for the adjoint of the warps
+            at_first = (first - warped[0]).mul_(2 * self.weight_first.square())
+            at_second = (second - warped[1]).mul_(2 * self.weight_second.square())
+        via_second, via_first = torch.autograd.grad(warped, (first, second), (at_first, at_second))
+        return at_first.sub_(via_second), at_second.sub_(via_first)
 
     def others(self, video: Tensor) -> Tensor:
         """Return (T, C, H, W): for each frame, the weighted sum of its paired frames, warped onto it."""

@@ -182,7 +182,10 @@ class JointCodes(PartialCheckpointModule):
             rendered = self.generator.render_window(w, *rectangle(INNER, self.generator.size))
             return expression_distance(rendered.clamp(-1, 1), frames[1:], self.lpips)
 
-        distance = sum_in_threads((full_face_loss, codes[:1]), (inner_face_loss, codes[1:]))
+        if isinstance(self.generator, Thumbnails):
+            distance = sum_in_threads((full_face_loss, codes[:1]), (inner_face_loss, codes[1:]))
+        else:  # at full size one term takes twice as long as the other, and keeps all threads busy by itself
+            distance = full_face_loss(codes[:1]) + inner_face_loss(codes[1:])
         self.log("distance", distance.detach(), on_step=False, on_epoch=True, batch_size=len(frames))
         return distance + self.config.lambda_typical * (atypicality(shared) + motion.square().mean())
 

@@ -235,7 +235,7 @@ def why_unmeasurable(frames: Frames) -> str:
     """Return the reason why a video's warping error would be meaningless, or "" if there is none."""
     first, changes = None, False
     for t, frame in enumerate(frames.stream()):
-        if np.ptp(frame, axis=(0, 1)).max() <= MIN_CONTRAST:
+        if (frame.max(0).max(0) - frame.min(0).min(0)).max() <= MIN_CONTRAST:  # far faster than both axes at once
             return f"frame {t} is a single colour"
         first = frame if first is None else first
         changes = changes or not np.array_equal(frame, first)

@@ -33,6 +33,8 @@ RECEPTIVE_MARGIN = 2  # px of a block's input: one for its two convolutions, and
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
 HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # from the four bands to 2x2 pixels
 
+Window = tuple[slice, slice]  # rows and columns
+
 
 def inverse_haar(bands: Tensor) -> Tensor:
     """Invert one level of Haar bands (B, 4C, H, W) to images (B, C, 2H, 2W) in channels-last layout.
@@ -45,12 +47,33 @@ def inverse_haar(bands: Tensor) -> Tensor:
     return pixels.unflatten(3, (2, 2)).transpose(2, 3).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
 
 
-def _receptive_range(window: slice, size: int, side: int) -> slice:
-    """Return the rows of a feature map of ``side`` px that a window of an image of ``size`` px depends on."""
-    return slice(
-        max(0, window.start * side // size - RECEPTIVE_MARGIN),
-        min(side, math.ceil(window.stop * side / size) + RECEPTIVE_MARGIN),
+def _receptive_field(window: Window, size: int, side: int) -> Window:
+    """Return the part of a feature map of ``side`` px that a window of an image of ``size`` px depends on."""
+    rows, columns = (
+        slice(
+            max(0, part.start * side // size - RECEPTIVE_MARGIN),
+            min(side, math.ceil(part.stop * side / size) + RECEPTIVE_MARGIN),
+        )
+        for part in window
     )
+    return rows, columns
+
+
+def _scaled(window: Window, factor: int) -> Window:
+    rows, columns = (slice(factor * part.start, factor * part.stop) for part in window)
+    return rows, columns
+
+
+def _within(window: Window, outer: Window) -> Window:
+    """Return a window relative to the corner of a larger one."""
+    rows, columns = (slice(a.start - b.start, a.stop - b.start) for a, b in zip(window, outer, strict=True))
+    return rows, columns
+
+
+def _crop(x: Tensor, window: Window) -> Tensor:
+    """Crop features (B, C, H, W). Unlike a slice, negative padding keeps the gradient in channels-last layout."""
+    rows, columns = window
+    return F.pad(x, (-columns.start, columns.stop - x.shape[3], -rows.start, rows.stop - x.shape[2]))
 
 
 class SeparableConv(nn.Module):
@@ -68,9 +91,11 @@ class SeparableConv(nn.Module):
         self.bias = nn.Parameter(torch.zeros(out_channel))
         self.scale = 1 / math.sqrt(in_channel)
 
-    def forward(self, x: Tensor, w: Tensor, noise: Tensor | None = None) -> Tensor:
-        """(B, C, H, W) features and (B, D) codes to (B, C', H, W) features."""
+    def forward(self, x: Tensor, w: Tensor, noise: Tensor | None = None, window: Window | None = None) -> Tensor:
+        """(B, C, H, W) features and (B, D) codes to (B, C', H, W) features, or to a window of them."""
         x = F.conv2d(x, (self.spatial * SLOW_LR_MUL).to(x.dtype), padding=1, groups=x.shape[1])
+        if window is not None:
+            x, noise = _crop(x, window), None if noise is None else noise[(..., *window)]
         if noise is not None and noise.shape[1] == 1:  # a fitted noise map already includes its weight
             noise = self.noise["weight"] * noise
         return styled_mix(x, self.weight.flatten(1), self.modulation(w) * self.scale, self.bias * SLOW_LR_MUL, noise)
@@ -103,11 +128,11 @@ class Block(nn.Module):
         self.conv1 = SeparableConv(in_channel // 4, out_channel, style_dim)
         self.conv2 = SeparableConv(out_channel, out_channel, style_dim)
 
-    def forward(self, x: Tensor, w: Tensor, noises: Sequence[Tensor | None]) -> Tensor:
-        """Features (B, C, H, W) to (B, C', 2H, 2W)."""
+    def forward(self, x: Tensor, w: Tensor, noises: Sequence[Tensor | None], window: Window | None = None) -> Tensor:
+        """Features (B, C, H, W) to (B, C', 2H, 2W), or to a window of them."""
         style = self.modulation(w[:, 0])[:, :, None, None].to(x.dtype) / 2
         x = self.conv1(inverse_haar(x * style), w[:, 0], noises[0])
-        return self.conv2(x, w[:, 1], noises[1])
+        return self.conv2(x, w[:, 1], noises[1], window)
 
 
 class ToBands(nn.Module):
@@ -205,21 +230,15 @@ class MobileStyleGAN(FaceGenerator):
 
     def window_features(
         self, w: Tensor, rows: slice, columns: slice, size: int, last: int, noise: Noise = "const"
-    ) -> tuple[Tensor, tuple[slice, slice]]:
+    ) -> tuple[Tensor, Window]:
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
-        noises = self._noises(w, noise)
-        (x,), top, left = self._features_from_input(w, noises, 4), 0, 0
+        noises, field = self._noises(w, noise), _receptive_field((rows, columns), size, 4)
+        x = _crop(self._features_from_input(w, noises, 4)[0], field)
         for row, side, block in self._blocks(4, last):
-            row_range, column_range = (_receptive_range(part, size, side // 2) for part in (rows, columns))
-            x = x[
-                ..., row_range.start - top : row_range.stop - top, column_range.start - left : column_range.stop - left
-            ]
-            top, left = 2 * row_range.start, 2 * column_range.start
-            window = ..., slice(top, 2 * row_range.stop), slice(left, 2 * column_range.stop)
-            window_noises = [None if maps is None else maps[window] for maps in noises[row : row + 2]]
-            x = self.run(block, x, w[:, row : row + 2], window_noises)
-        top, left = top * size // last, left * size // last
-        return x, (slice(rows.start - top, rows.stop - top), slice(columns.start - left, columns.stop - left))
+            upsampled, field = _scaled(field, 2), _receptive_field((rows, columns), size, side)
+            window_noises = [None if maps is None else maps[(..., *upsampled)] for maps in noises[row : row + 2]]
+            x = self.run(block, x, w[:, row : row + 2], window_noises, _within(field, upsampled))
+        return x, _within((rows, columns), _scaled(field, size // last))
 
     def to_image(self, features: Features, w: Tensor) -> Tensor:
         (x,) = features

@@ -58,7 +58,7 @@ class RaftFlow(nn.Module):
         model, block = self.model, self.model.update_block
         features = model.feature_encoder(images)
         volume = copy.copy(model.corr_block)  # it holds the pyramid, and other threads may use the model
-        volume.build_pyramid(features, torch.cat(features.chunk(2)[::-1]))
+        volume.corr_pyramid = correlation_pyramid(features, torch.cat(features.chunk(2)[::-1]), volume.num_levels)
         hidden, context = model.context_encoder(images).tensor_split([block.hidden_state_size], dim=1)
         hidden, context = hidden.tanh(), context.relu()
         cells = pixel_grid(context.shape[-2], context.shape[-1], images).expand(len(images), -1, -1, -1)
@@ -102,7 +102,7 @@ class SmallImageRaftFlow(RaftFlow):
 
     def _prepare(self, images: Tensor) -> Tensor:
         """Pad images so that there is a cell at or beyond the last pixel."""
-        below, right = (max(MIN_SIDE - side, (1 - side) % CELL + CELL - 1) for side in images.shape[-2:])
+        below, right = ((1 - side) % CELL + CELL - 1 for side in images.shape[-2:])
         return F.pad(images, (0, right, 0, below), mode="replicate")
 
     def _to_pixels(self, flow: Tensor, hidden: Tensor, height: int, width: int) -> Tensor:
@@ -110,6 +110,19 @@ class SmallImageRaftFlow(RaftFlow):
         size = [CELL * (cells - 1) + 1 for cells in flow.shape[-2:]]
         upsampled = CELL * F.interpolate(flow, size=size, mode="bilinear", align_corners=True)
         return upsampled[..., :height, :width]
+
+
+def correlation_pyramid(a: Tensor, b: Tensor, levels: int) -> list[Tensor]:
+    """Correlate each cell of features a (B, C, h, w) with all of b; return (B h w, 1, h', w') at halving resolutions.
+
+    Unlike torchvision's, this accepts small images: b is padded with zeros, which is what a lookup outside it gives.
+    """
+    below, right = (max(0, MIN_SIDE // CELL - side) for side in b.shape[-2:])
+    b = F.pad(b, (0, right, 0, below))
+    pyramid = [(a.flatten(2).mT @ b.flatten(2)).view(-1, 1, *b.shape[-2:]) / a.shape[1] ** 0.5]
+    while len(pyramid) < levels:
+        pyramid.append(F.avg_pool2d(pyramid[-1], 2))
+    return pyramid
 
 
 def refine_flow(flow: Tensor, a: Tensor, b: Tensor) -> Tensor:

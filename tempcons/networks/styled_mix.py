@@ -10,6 +10,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.networks.matmul import linear
+
 SLOPE = 0.2
 
 
@@ -45,15 +47,11 @@ class _StyledMix(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, x: Tensor, weight: Tensor, style: Tensor, bias: Tensor, noise: Tensor | None) -> Tensor:
         kernels, bias = (weight * style[:, None]).to(x.dtype), bias.to(x.dtype)
-        y = x.new_empty(*x.shape[:2], len(weight))
         ctx.noise_shape = None if noise is None else noise.shape
-        noises = [None] * len(x) if noise is None else noise.to(x.dtype).expand(len(x), -1, -1)
-        for image, kernel, image_noise, result in zip(x, kernels, noises, y, strict=True):
-            if image_noise is None:
-                torch.addmm(bias, image, kernel.T, out=result)
-            else:
-                torch.add(image_noise, bias, out=result).addmm_(image, kernel.T)
-        F.leaky_relu_(y, SLOPE)
+        with torch.autocast(x.device.type, enabled=False):  # the backward pass expects the type of x
+            images = [linear(image, kernel, bias) for image, kernel in zip(x, kernels, strict=True)]
+        y = images[0][None] if len(x) == 1 else torch.stack(images)
+        F.leaky_relu_(y if noise is None else y.add_(noise), SLOPE)
         ctx.save_for_backward(x, weight, style, y)
         return y
 
@@ -64,7 +62,7 @@ class _StyledMix(torch.autograd.Function):
         grad_y = torch.ops.aten.leaky_relu_backward(gradient.contiguous(), y, SLOPE, True)
         grad_x = grad_weight = grad_style = None
         if needs_x or needs_style:
-            grad_x = grad_y @ weight.to(x.dtype)  # times the style, below
+            grad_x = linear(grad_y.flatten(0, 1), weight.T.to(x.dtype)).view_as(x)  # times the style, below
         if needs_weight:
             grad_kernels = torch.stack([grad.T @ image for grad, image in zip(grad_y, x, strict=True)]).to(weight.dtype)
             grad_weight = (grad_kernels * style[:, None]).sum(0)

@@ -1,4 +1,4 @@
-"""Muon: Adam for most parameters, orthogonalise momentum for convolution kernels."""
+"""Muon: Adam for most parameters, orthogonalised momentum for convolution kernels."""
 
 import math
 from collections.abc import Callable, Iterable
@@ -6,6 +6,8 @@ from typing import Any
 
 import torch
 from torch import Tensor, nn
+
+from tempcons.networks.matmul import linear
 
 MOMENTUM = 0.95
 # Coefficients and number of steps of the Newton-Schulz iteration. Source: Jordan 2024.
@@ -26,11 +28,11 @@ def orthogonalise(matrix: Tensor) -> Tensor:
     """
     a, b, c = NEWTON_SCHULZ
     tall = matrix.shape[0] > matrix.shape[1]
-    x = matrix.T if tall else matrix
+    x = matrix.T.contiguous() if tall else matrix
     x = x / x.norm().clamp(min=NORM_FLOOR)
     for _ in range(ITERATIONS):
-        gram = x @ x.T
-        x = a * x + (b * gram + c * gram @ gram) @ x
+        gram = linear(x, x)
+        x = torch.addmm(x, linear(gram, gram).add_(gram, alpha=b / c), x, beta=a, alpha=c)
     return x.T if tall else x
 
 

@@ -86,6 +86,11 @@ def test_the_packages_network_finds_motion_both_ways(packaged):
         assert packaged.pair(a, a)[0].abs().mean() < 0.1
 
 
+def test_the_packages_network_finds_motion_in_a_patch(packaged):
+    a, b, flow = (values[..., 32:96, 32:96] for values in moved_pair(128, 4.0))
+    assert error(packaged.pair(a, b)[0], flow) < 0.05 * error(flow, torch.zeros(1))
+
+
 def test_gradients_reach_the_images_and_not_the_weights(packaged):
     a, b, _ = moved_pair(128, 1.0)
     a.requires_grad_()

@@ -5,6 +5,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.networks.matmul import MIN_ROWS
 from tempcons.networks.styled_mix import SLOPE, styled_mix
 
 NOISES = pytest.mark.parametrize(
@@ -35,3 +36,14 @@ def test_its_gradients(noise_shape, frozen):
     for index in frozen:
         values[index].requires_grad_(False)
     assert torch.autograd.gradcheck(styled_mix, values)
+
+
+@pytest.mark.parametrize("batch", [1, 2])
+def test_large_features_in_single_precision_agree_with_double_precision(batch):
+    """Only these go through oneDNN."""
+    shapes = (batch, 6, MIN_ROWS, 3), (5, 6), (batch, 6), (5,), (1, 5, MIN_ROWS, 3)
+    values, results = [torch.randn(shape, requires_grad=True) for shape in shapes], []
+    for dtype in (torch.float32, torch.float64):
+        mixed = styled_mix(*(value.to(dtype) for value in values))
+        results.append([mixed.float(), *torch.autograd.grad(mixed.square().mean(), values)])
+    torch.testing.assert_close(*results, rtol=1e-4, atol=1e-5)
