@@ -32,7 +32,7 @@ phase1:
   schedule: cosine
   kernel_lr: null
   steps: {in: 36, out: 12, mesh: 12}
-  patch: {in: 1.0, out: 0.625, ffhq: 1.0}  # neither the proxy nor StyleGAN2 is much faster on a patch
+  patch: {in: 1.0, out: 0.5, ffhq: 1.0}  # neither the proxy nor StyleGAN2 is much faster on a patch
 phase2:
   lr: 1.0e-3
   epochs: 1

@@ -10,8 +10,11 @@ from torch import Tensor
 
 CELLS = 16  # patches lie on a grid with this many cells on a side, so that they have whole pixels at each resolution
 MIN_FLOW_PX = 64  # a smaller patch leaves too little context for the flow and for LPIPS
-FACE = (6, 14), (4, 12)  # rows and columns of cells with eyes and mouth, whose motion is the hardest to keep
-STRIDES = 0.7548777, 0.5698403  # of the R2 sequence (Roberts 2018), which covers a square evenly in few steps
+# Where successive patches lie: rows and columns as fractions of the room that a patch has. The corners tile the crop,
+# because a part that goes unseen for many steps drifts. Eyes and mouth, whose motion is the hardest to keep, are where
+# the tiles meet, so they get every third step.
+FACE = 0.75, 0.5
+POSITIONS = (0, 0), (1, 1), FACE, (0, 1), (1, 0), FACE
 
 
 @dataclass(frozen=True)
@@ -24,15 +27,9 @@ class TrainingPatch:
 
     @classmethod
     def at_step(cls, step: int, fraction: float, flow_size: int) -> "TrainingPatch":
-        """Return a step's patch: this fraction of the crop's side, but at least MIN_FLOW_PX at the flow's size.
-
-        Every second patch is moved onto the eyes and the mouth.
-        """
+        """Return a step's patch: this fraction of the crop's side, but at least MIN_FLOW_PX at the flow's size."""
         side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
-        top, left = (int((0.5 + step // 2 * stride) % 1 * (CELLS - side + 1)) for stride in STRIDES)
-        if step % 2:
-            limits = [sorted((start, stop - side)) for start, stop in FACE]
-            top, left = (min(max(at, low), high) for at, (low, high) in zip((top, left), limits, strict=True))
+        top, left = (round(position * (CELLS - side)) for position in POSITIONS[step % len(POSITIONS)])
         return cls(top, left, side)
 
     def window(self, size: int) -> tuple[slice, slice]:

@@ -27,17 +27,17 @@ def generator():
     return network.requires_grad_(False)
 
 
-def test_a_short_phase_covers_the_crop_and_always_its_centre():
+@pytest.mark.parametrize("first", range(7))
+def test_any_six_steps_cover_the_crop(first):
     visits = torch.zeros(SIZE, SIZE)
-    for step in range(24):
-        TrainingPatch.at_step(step, 0.625, SIZE).crop(visits).add_(1)
-    assert visits.sum() == 24 * 80**2
-    assert visits[8:-8, 8:-8].min() > 0 and visits[64, 64] == 24
+    for step in range(first, first + 6):
+        TrainingPatch.at_step(step, 0.5, SIZE).crop(visits).add_(1)
+    assert visits.sum() == 6 * 64**2 and visits.min() > 0
 
 
 @pytest.mark.parametrize("fraction", [0.5, 0.625, 0.9, 1.0])
-def test_every_second_patch_has_eyes_and_mouth(fraction):
-    for step in range(1, 40, 2):
+def test_every_third_patch_has_eyes_and_mouth(fraction):
+    for step in range(2, 40, 3):
         rows, columns = TrainingPatch.at_step(step, fraction, SIZE).window(SIZE)
         assert 0 <= rows.start <= 0.4 * SIZE and 0.85 * SIZE <= rows.stop <= SIZE
         assert 0 <= columns.start <= 0.3 * SIZE and 0.7 * SIZE <= columns.stop <= SIZE
@@ -53,6 +53,13 @@ def test_a_patch_has_the_pixels_of_the_image(generator, noise):
     codes, patch = tiny_codes(generator, 2), TrainingPatch(5, 0, 10)
     rendered = generator.render_window(codes, *patch.window(SIZE), noise=noise)
     torch.testing.assert_close(rendered, patch.crop(generator.synthesis(codes, noise)))
+
+
+@pytest.mark.parametrize("step", range(5))
+def test_a_patch_has_the_gradients_of_that_part_of_the_image(generator, step):
+    codes, patch = tiny_codes(generator, 2).requires_grad_(True), TrainingPatch.at_step(step, 0.5, SIZE)
+    images = generator.render_window(codes, *patch.window(SIZE)), patch.crop(generator.synthesis(codes))
+    torch.testing.assert_close(*(torch.autograd.grad(image.square().mean(), codes) for image in images))
 
 
 @pytest.mark.parametrize("name", ["phase1", "phase2"])
