@@ -9,7 +9,7 @@ from omegaconf import DictConfig, OmegaConf, flag_override
 from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.baselines.interface import Baseline
-from tempcons.compositing.settings import StitchConfig
+from tempcons.compositing.settings import LayerKind, StitchConfig
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig, parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
@@ -29,6 +29,7 @@ from tempcons.video.output import RenderConfig
 from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
+DERIVED = ("composed", "others", "replacement_recipe")  # fields of Config that are no settings
 
 
 @dataclass(frozen=True)
@@ -92,6 +93,7 @@ class Config:
     dry_run: bool
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
+    replacement_recipe: Recipe | None = None  # see :meth:`for_layer`
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
@@ -134,6 +136,16 @@ class Config:
         has_layers = (self.phase == "full" or self.draft) and self.stitch.detail and self.edit.domain == "in"
         return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
 
+    def for_layer(self, kind: LayerKind) -> "Config":
+        """Return the settings for a layer's keyframes.
+
+        An edit on the mesh may need a replacement on some people, as new glasses do to remove old ones. That layer
+        shows the generator's pixels, so the recipe's values for "mesh" don't apply to it.
+        """
+        if kind != "replacement" or self.replacement_recipe is None:
+            return self
+        return dataclasses.replace(self, recipe=self.replacement_recipe)
+
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""
         family = self.family.name
@@ -157,7 +169,7 @@ def parse(config: DictConfig) -> Config:
         name = getattr(error, "full_key", None) or "?"
         raise ConfigError("config", f"{name}: {str(error).splitlines()[0]}", "set it on the command line") from error
     composed = without_gone(composed)
-    known = [*RECIPE, "people", *(f.name for f in dataclasses.fields(Config) if f.name not in ("composed", "others"))]
+    known = [*RECIPE, "people", *(f.name for f in dataclasses.fields(Config) if f.name not in DERIVED)]
     for name in composed.keys() - set(known):
         raise ConfigError("config", f"no setting {name}", near_names(str(name), known))
     first, *others = (_parse(values) for values in settings_per_person(composed))
@@ -168,7 +180,9 @@ def parse(config: DictConfig) -> Config:
 def _parse(composed: dict[str, Any]) -> Config:
     """Build the configuration for one person."""
     config = _build(composed, on_mesh=False)
-    return _build(composed, on_mesh=True) if config.is_on_mesh else config
+    if not config.is_on_mesh:
+        return config
+    return dataclasses.replace(_build(composed, on_mesh=True), replacement_recipe=config.recipe)
 
 
 def _build(composed: dict[str, Any], on_mesh: bool) -> Config:

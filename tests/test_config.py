@@ -110,6 +110,11 @@ def test_only_keyframes_of_layers_on_the_mesh_get_the_shorter_phases():
         assert steps(setting) == 9, setting
 
 
+def test_removing_old_glasses_under_new_ones_gets_the_longer_phases():
+    config = parsed("edit=eyeglasses", "phase2.steps={in:9,mesh:3}")
+    assert [config.for_layer(kind).recipe.phase2.steps for kind in ("accessory", "replacement")] == [3, 9]
+
+
 def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
     assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)

@@ -26,7 +26,7 @@ CARDS = sorted((ROOT / "tempcons" / "assets").rglob("*.md"))
 CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
 # Fields of Config that are derived, or that the reference lists as groups.
-NOT_SETTINGS = {"composed", "others", "recipe", "compare", "baselines", "edit.span"}
+NOT_SETTINGS = {"composed", "others", "replacement_recipe", "recipe", "compare", "baselines", "edit.span"}
 # Settings that are converted before they reach a dataclass.
 CONVERTED = {"people", "edit.from", "edit.to", "edit.fade"}
 

@@ -85,9 +85,8 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
         has_logged |= is_logged
         indices = keyframe_indices(person, layer.spec, config)
         log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
-        return render_keyframes(
-            person, layer.edit, indices, config, context if is_logged else context.without_logging()
-        )
+        layer_context = context if is_logged else context.without_logging()
+        return render_keyframes(person, layer.edit, indices, config.for_layer(layer.spec.kind), layer_context)
 
     warn_if_nothing_to_remove(config.edit, person.geometry)
     return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)
