@@ -34,32 +34,13 @@ class Scale:
 
     frames: int  # of the paper's tables
     seeds: tuple[int, ...]  # likewise
-    edits: tuple[str, ...]  # likewise
-    styles: tuple[str, ...]
     style_clips: tuple[str, ...]
-    pairs: tuple[str, ...]  # of experiments/quality.yaml
     timed_runs: int
-    lambda_r: str  # the sweep's values
 
 
-STYLE_CLIPS = "elf_source", "dim_studio", "speaker"
-SMALL_EDITS = "surprised", "nada_sketch"
-SMALL_STYLES = "nada_sketch", "nada_elf"
-SMALL_PAIRS = (
-    "older_source-older",
-    "eyeglasses_source-eyeglasses",
-    "dim_studio-lipstick",
-    "locs_grimace-blue",
-    "street_selfie-eyeglasses",
-    "glasses_beard-blue",
-    "fringe-lipstick",
-    "hat_beard-smile",
-)
 SCALES = {
-    "small": Scale(8, (0,), SMALL_EDITS, SMALL_STYLES, ("elf_source",), SMALL_PAIRS, 1, "20,200"),
-    "full": Scale(
-        24, (0, 1, 2), (*IN_DOMAIN, *STYLES), STYLES, STYLE_CLIPS, tuple(read_pairs(PAIRS)), 3, "20,200,2000"
-    ),
+    "small": Scale(8, (0,), ("elf_source",), 1),
+    "full": Scale(24, (0, 1, 2), ("elf_source", "dim_studio", "speaker"), 3),
 }
 
 
@@ -76,11 +57,11 @@ def excerpt(clips: Path, name: str, frames: int) -> list[str]:
 def runs(clips: Path, scale: Scale) -> list[Jobs]:
     """Return the settings of all runs, in groups that share an inversion."""
     listed, data = read_pairs(PAIRS), excerpt(clips, "princess_source", scale.frames)
-    groups = [{f"people/{name}": settings_of(listed[name], clips, PAIR_FRAMES)} for name in scale.pairs]
+    groups = [{f"people/{name}": settings_of(listed[name], clips, PAIR_FRAMES)} for name in listed]
     for clip in scale.style_clips:
         frames = excerpt(clips, clip, STYLE_FRAMES)
-        groups.append({f"styles/{clip}-{style}": [*frames, f"edit={style}"] for style in scale.styles})
-    cases = [*product(scale.edits, ["both"]), *product(ABLATED, ["generator"])]
+        groups.append({f"styles/{clip}-{style}": [*frames, f"edit={style}"] for style in STYLES})
+    cases = [*product((*IN_DOMAIN, *STYLES), ["both"]), *product(ABLATED, ["generator"])]
     for seed in scale.seeds:
         groups.append({})
         for (edit, phase), recipe in product(cases, RECIPES):
@@ -91,7 +72,7 @@ def runs(clips: Path, scale: Scale) -> list[Jobs]:
 
 def commands(clips: Path, scale: Scale, out: Path, shared: list[str]) -> Jobs:
     """Return Python's arguments for the commands that follow the runs, given the settings that all runs share."""
-    sweep = ["experiment=sweep_lambda_r_alpha", f"lambda_r={scale.lambda_r}", "edit=surprised"]
+    sweep = ["experiment=sweep_lambda_r_alpha", "edit=surprised"]
     sweep += excerpt(clips, "princess_source", scale.frames)
     keyframes = find_clip(clips, "hat_keyframe").parent
     jobs = {

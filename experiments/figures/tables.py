@@ -9,6 +9,7 @@ import pandas as pd
 
 from experiments.bench import DISK, HELP, MEMORY, PROCESSOR, UNTIL_VIDEO, WHOLE
 from experiments.figures import plan
+from experiments.quality import PAIRS, read_pairs
 from tempcons.sweep.tables import PAPER
 
 Rows = Mapping[str, Mapping[Any, Any]]
@@ -157,14 +158,14 @@ def headline(published: Rows, style_runs: Sequence[Path]) -> str:
 
 def make_tables(out: Path, scale: plan.Scale) -> dict[str, str]:
     """Return the contents of the pages' blocks, by name."""
-    styles = {style: [out / "styles" / f"{clip}-{style}" for clip in scale.style_clips] for style in scale.styles}
-    people = {name: [out / "people" / name] for name in scale.pairs}
-    held_out = {name: people.pop(name) for name in scale.pairs if name.partition("-")[0] in plan.HELD_OUT}
+    styles = {style: [out / "styles" / f"{clip}-{style}" for clip in scale.style_clips] for style in plan.STYLES}
+    people = {name: [out / "people" / name] for name in read_pairs(PAIRS)}
+    held_out = {name: people.pop(name) for name in list(people) if name.partition("-")[0] in plan.HELD_OUT}
     published, keyframes = published_rows(out), pd.read_csv(out / "keyframes" / "scores.csv", index_col=0)
     return {
         "headline": headline(published, [run for runs in styles.values() for run in runs]),
-        "table1": paper_table(out, scale.seeds, "1", [edit for edit in plan.STYLES if edit in scale.edits]),
-        "table2": paper_table(out, scale.seeds, "2", [edit for edit in plan.IN_DOMAIN if edit in scale.edits]),
+        "table1": paper_table(out, scale.seeds, "1", plan.STYLES),
+        "table2": paper_table(out, scale.seeds, "2", plan.IN_DOMAIN),
         "table3": ablation_table(out, scale.seeds),
         "published": markdown("clip, video", published),
         "styles": delivered_table("style", styles),

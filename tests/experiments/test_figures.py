@@ -9,6 +9,7 @@ from experiments.figures import plan
 from experiments.figures.measure import once, run_python
 from experiments.figures.pages import fill_pages, measured_commit
 from experiments.figures.tables import crop_means, markdown
+from experiments.quality import PAIRS, read_pairs
 from tempcons.errors import InputError
 
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
@@ -60,7 +61,5 @@ def test_missing_values_are_dashes():
     assert table.splitlines()[2:] == ["| a | 1.23 | - |", "| b | - | 7 |"]
 
 
-def test_each_scale_reports_all_held_out_clips():
-    for scale in plan.SCALES.values():
-        assert set(scale.pairs) <= set(plan.SCALES["full"].pairs)
-        assert set(plan.HELD_OUT) <= {name.partition("-")[0] for name in scale.pairs}
+def test_the_benchmark_has_all_held_out_clips():
+    assert set(plan.HELD_OUT) <= {name.partition("-")[0] for name in read_pairs(PAIRS)}
