@@ -8,6 +8,8 @@ defaults:
   - recipe: tempcons
   - inversion: joint
   - compare: null
+  # Before edit, which may select it.
+  - domain: auto
   # Before edit, because the edit selects the weights of the Latent Transformer baseline.
   - baselines: []
   - edit: eyeglasses
@@ -16,6 +18,8 @@ defaults:
   - flow: null
   - metrics: null
   - stitch: detail
+  - losses: null
+  - callbacks: null
   - trainer: default
   - logger: wandb
   - experiment: null
@@ -36,6 +40,13 @@ draft: false
 anchor: null
 # number of rendered frames that share an anchor; null: one anchor per scene, as in the paper
 anchor_window: 200
+
+# further loss terms and Lightning callbacks by name: +losses.NAME._target_=MODULE.CLASS (docs/develop.md)
+losses: {}
+callbacks: {}
+
+logger:
+  wandb: disabled  # unless logger=wandb is chosen, as it is by default
 
 edit:
   strength: 1.0  # multiplier of the edit's default strength

@@ -81,7 +81,7 @@ def optimise_direction(
     initial: Tensor, target: Target, weight: Tensor, family: Family, peak_lr: float = LEARNING_RATE
 ) -> Tensor:
     """Optimise a direction (L, D) from ``initial`` so that its proxy images match the target; ``weight`` scales L1."""
-    generator, proxy, random = family.generator, family.thumbnails(family.generator), torch.manual_seed(0)
+    generator, proxy, random = family.stylegan("this script"), family.thumbnails(family.generator), torch.manual_seed(0)
     assert proxy is not None
     typical = typical_codes(generator)
     preconditioner = Preconditioner(typical, ROWS, GRADIENT_HISTORY)

@@ -105,7 +105,7 @@ def main() -> None:
     args = parser.parse_args()
     config = compose()
     family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
-    generator, encoder = family.generator.requires_grad_(False), family.encoder
+    generator, encoder = family.stylegan("this script").requires_grad_(False), family.encoder
     assert isinstance(encoder, FaceEncoder)
     encoder.requires_grad_(False)
 

@@ -16,7 +16,7 @@ from PIL import Image
 from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.context import Context
-from tempcons.editing.load import add_difference
+from tempcons.editing.adaptation import add_difference
 from tempcons.faces.tracking import detection
 from tempcons.family import Family, load_family
 from tempcons.preflight import prepare_run
@@ -35,7 +35,7 @@ def render_examples(asset: str, family: Family, folder: Path) -> Path:
     """Write portraits in a bundled style into a folder, and return it."""
     print(f"no --examples: learning from {RENDERED_EXAMPLES} portraits that {asset} renders, in {folder}")
     folder.mkdir(exist_ok=True)
-    generator = NoisyGenerator(add_difference(family.generator, load_asset(asset), 1.0))
+    generator = NoisyGenerator(add_difference(family.stylegan("a style"), load_asset(asset), 1.0))
     for number, code in enumerate(family.sample_codes(RENDERED_EXAMPLES, torch.Generator().manual_seed(0))):
         Image.fromarray(generator.render(code[None])).save(folder / f"{number}.png")
     return folder

@@ -32,6 +32,7 @@ from tempcons.family import load_family
 from tempcons.frames import to_images
 from tempcons.networks.clip import TextImageModel
 from tempcons.person import Person, invert_person
+from tempcons.pipeline import edit_consistently
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.stages.people import composite_person
@@ -109,7 +110,7 @@ def try_prompt(prompt: str, config: Config, person: Person, context: Context) ->
     logger.addHandler(warnings)
     try:
         config = check_prompts(replace(config, edit=compose(f"edit={prompt}").edit), person, context)
-        clip = composite_person(replace(config, draft=True), person, person.clip, context).clip
+        clip = composite_person(replace(config, draft=True), person, person.clip, context, edit_consistently).clip
         clip.frames.take(0)  # retouches are fitted when they are first painted
     finally:
         logger.removeHandler(warnings)

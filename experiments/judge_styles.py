@@ -17,8 +17,8 @@ from PIL import Image
 from torch import Tensor
 
 from experiments.generated_faces import load_base
-from tempcons.editing.config import TEXT_MODEL_WEIGHTS
-from tempcons.editing.load import add_difference
+from tempcons.editing.adaptation import add_difference
+from tempcons.editing.editors.inputs import TEXT_MODEL_WEIGHTS
 from tempcons.editing.words import vocabulary
 from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.networks.siglip import text_features, tokenize

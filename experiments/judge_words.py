@@ -58,15 +58,16 @@ def main() -> None:
     config = compose()
     family = load_family(config.family, torch.device("cpu"), config.inversion.encoder)
     clip = load_clip(registry.require([CLIP])[CLIP])
-    codes = family.generator.sample_codes(FACES, torch.Generator().manual_seed(1))
+    generator = family.stylegan("this script")
+    codes = generator.sample_codes(FACES, torch.Generator().manual_seed(1))
     codes = torch.lerp(family.mean_code, codes, TRUNCATION)
-    rows, table = [render(codes, family.generator)], {}
+    rows, table = [render(codes, generator)], {}
     before, feature = clip.images(rows[0]), cache(clip.text)
     for text in args.texts:
         edit = compose(f"edit={text}").edit
         apply = load_edit(edit, family).apply
-        edited = torch.cat([apply(code[None], family.generator)[0] for code in codes])  # edit each face separately
-        rows.append(render(edited, family.generator))
+        edited = torch.cat([apply(code[None], generator)[0] for code in codes])  # edit each face separately
+        rows.append(render(edited, generator))
         text_direction = feature(edit.target) - feature(edit.source)
         gain = (clip.images(rows[-1]) - before) @ text_direction / (before @ text_direction).std()
         table[text] = {"nearer %": 100 * (gain > 0).float().mean().item(), "by": gain.mean().item()}

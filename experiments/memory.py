@@ -36,6 +36,7 @@ from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.consistency.target import consistent_video
 from tempcons.family import ALPHA_INTERP, TRUNCATION
+from tempcons.inversion.methods import PTI
 from tempcons.inversion.pivotal import PivotalTuning
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
@@ -104,16 +105,17 @@ def calculate(config: Config, frames: int) -> dict[str, float]:
 
 def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[str]:
     """Run each memory-intensive stage, and yield its name when it is done."""
-    family, recipe, pivotal = config.family, config.recipe, config.inversion.pivotal
-    assert family.size and family.flow.size and pivotal
-    generator = FakeGenerator(family.size).requires_grad_(False)
-    flow = RaftFlow(raft_large(weights=None), family.flow.updates)
+    family, recipe, full_size = config.family, config.recipe, config.family.size or 1024
+    assert family.flow.size and isinstance(config.inversion, PTI)
+    pivotal = config.inversion.pivotal
+    generator = FakeGenerator(full_size).requires_grad_(False)
+    flow = RaftFlow(raft_large(weights=None), family.flow.network.values["updates"])
     sampler = partial(generator.sample_codes, truncation=TRUNCATION, mean=torch.zeros(generator.style_dim))
 
     def codes(*count: int) -> Tensor:
         return torch.zeros(*count, generator.n_latent, generator.style_dim)
 
-    def images(*count: int, size: int = family.size) -> Tensor:
+    def images(*count: int, size: int = full_size) -> Tensor:
         return torch.zeros(*count, 3, size, size)
 
     tuning = PivotalTuning(generator, sampler, ALPHA_INTERP, lpips, pivotal, steps=100)
@@ -152,7 +154,7 @@ def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
         yield f"target of {frames} frames"
 
     with torch.no_grad():
-        generator.synthesis(codes(render_batch(GIGABYTES.get(config.trainer.name, 24) << 30, family.size)))
+        generator.synthesis(codes(render_batch(GIGABYTES.get(config.trainer.name, 24) << 30, full_size)))
     yield "rendering"
     with torch.no_grad():
         flow.pair(images(1), images(1))

@@ -10,7 +10,6 @@ from experiments.generated_faces import LICENCE
 from tempcons.api import compose
 from tempcons.cache import Cache
 from tempcons.context import Context
-from tempcons.editing.text import train_towards_text
 from tempcons.family import load_family
 from tempcons.preflight import prepare_run
 from tempcons.weights.assets import save_asset
@@ -24,7 +23,7 @@ def main() -> None:
     config = compose("edit=nada_text", *args.settings)
     family = load_family(config.family, prepare_run(config, args.out.parent), config.inversion.encoder)
     context = Context(family, Cache(Path(config.output.cache)), config.trainer, config.seed)
-    look = train_towards_text(config.edit, context)
+    look = config.edit.editor.prepare(context).trained  # type: ignore[attr-defined]
     about = {"source": config.edit.source, "target": config.edit.target}
     save_asset(args.out, look.tensors, "generator_difference", about, LICENCE)
 

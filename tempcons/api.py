@@ -13,8 +13,12 @@ from typing import TYPE_CHECKING
 from tempcons.runtime.process_state import preserve_environment, preserve_training_state
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
+    from torch import Tensor, nn
+
     from tempcons.config import Config
+    from tempcons.consistency.driver import Phases
     from tempcons.filters.batch import Applied
+    from tempcons.networks.image_generator import Sampler
     from tempcons.painting.run import Painted
 
 
@@ -42,7 +46,7 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     Args:
         clip: a video, a photo, a folder of images, or "demo".
         settings: the name of an edit or a text prompt such as "heavy make-up", and command-line overrides such as
-            "edit.strength=1.3" or "phase=direct".
+            "edit.strength=1.3", "phase=direct" or "--config-dir=FOLDER".
         edit: the edit as a keyword, or several: "[smile,beard]". Defaults to "smile" unless ``settings`` name one.
         folder: the output folder. Defaults to a new one in ``output.root``.
 
@@ -58,17 +62,83 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     from tempcons import pipeline
     from tempcons.config import parse
     from tempcons.settings.cli import compose_overrides, expand_arguments
+    from tempcons.settings.folders import folders_in
     from tempcons.settings.saved_run import save_run
 
     overrides = expand_arguments([setting("clip.path", clip), *settings])
     composed = compose_overrides(overrides)
-    config = parse(composed)
+    config = parse(composed, folders_in(overrides))
     output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
     metrics = pipeline.run(config, output_folder)
     if not config.dry_run:
         save_run(output_folder, composed, overrides)
     video = next(output_folder.glob("full.*"), output_folder / "side_by_side.mp4")
     return Result(output_folder, video, output_folder / "report.html", metrics)
+
+
+@dataclass(frozen=True)
+class Consistent:
+    """The result of :func:`make_consistent`, on the device of the codes that it was given.
+
+    Attributes:
+        codes: (T, L, D) after phase 1.
+        generator: a frozen float32 copy of the given module, after phase 2.
+        frames: (T, 3, H, W) in [-1, 1], rendered from these two.
+        metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
+    """
+
+    codes: Tensor
+    generator: nn.Module
+    frames: Tensor
+    metrics: dict[str, float]
+
+
+@preserve_training_state()
+def make_consistent(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Consistent:
+    """Remove the flicker from the video that a generator renders from codes, with the paper's two phases.
+
+    Args:
+        generator: any differentiable module that maps codes (B, L, D) to images (B, 3, H, W) in [-1, 1]. It is copied.
+        codes: (T, L, D), one for each frame.
+        settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
+        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
+            "domain=in" the default.
+        sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, L, D), which set the scale of phase
+            1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
+
+    Raises:
+        TempconsError: invalid input or settings, or training diverged.
+    """
+    from tempcons.method import render_images, set_up, unwrapped
+
+    method = set_up(generator, codes, settings, source, sample_codes)
+    result, metrics = method.run(new_folder(method.settings["output"]["root"], "consistent"))
+    tuned, refined = unwrapped(result.generator).to(codes.device), result.codes.to(codes.device)
+    return Consistent(refined, tuned, render_images(tuned, refined), metrics)
+
+
+@preserve_training_state()
+def prepare_phases(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Phases:
+    """Return the modules and the data of :func:`make_consistent`, whose arguments it takes, for your own Trainer.
+
+    Raises:
+        TempconsError: invalid input or settings.
+    """
+    from tempcons.method import set_up
+
+    return set_up(generator, codes, settings, source, sample_codes).phases
 
 
 @preserve_training_state()
@@ -174,8 +244,9 @@ def compose(*settings: str) -> Config:
     """
     from tempcons.config import parse
     from tempcons.settings import cli
+    from tempcons.settings.folders import folders_in
 
-    return parse(cli.compose(settings))
+    return parse(cli.compose(settings), folders_in(settings))
 
 
 def setting(name: str, path: str | Path) -> str:

@@ -1,35 +1,42 @@
 """The typed configuration: built from Hydra's, and validated before any stage runs."""
 
 import dataclasses
-from contextlib import suppress
+from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
-from omegaconf import DictConfig, OmegaConf, flag_override
-from omegaconf.errors import OmegaConfBaseException
+from omegaconf import DictConfig, OmegaConf
 
 from tempcons.baselines.interface import Baseline
-from tempcons.compositing.settings import LayerKind, StitchConfig
+from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.settings import Recipe
-from tempcons.editing.config import EditConfig, parse_edit
+from tempcons.editing.config import EditConfig
+from tempcons.editing.editors import AdaptedGenerator
+from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
-from tempcons.faces.tracking.detection import WEIGHTS as FACE_DETECTOR
-from tempcons.inversion.settings import InversionConfig
+from tempcons.inversion.interface import Inversion
+from tempcons.inversion.methods import PTI, PivotedInversion
 from tempcons.planning.unused_settings import warn_of_edit_with_people
-from tempcons.settings.help import CONF
-from tempcons.settings.old_names import nearest_inversion, without_gone
+from tempcons.results import Domain
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.cli import explain_settings
+from tempcons.settings.components import Component, components_in
+from tempcons.settings.folders import make_importable
+from tempcons.settings.migration import migrate
 from tempcons.settings.people import settings_per_person
-from tempcons.settings.typed import build_dataclass
-from tempcons.training.run_log import LoggerConfig
+from tempcons.settings.recipes import choose_domain, plain_values, resolve_recipes
+from tempcons.settings.typed import build_dataclass, settings_of
+from tempcons.training.logger_settings import parse_loggers
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
-DERIVED = ("composed", "others", "replacement_recipe")  # fields of Config that are no settings
+DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
 
 
 @dataclass(frozen=True)
@@ -78,14 +85,16 @@ class Config:
     clip: ClipConfig
     align: AlignConfig
     family: FamilyConfig
-    inversion: InversionConfig
+    inversion: Inversion
     edit: EditConfig
+    domain: Domain  # that the phases treat the edit as; by default its editor's
     recipe: Recipe  # loss weights, resolved for this edit
+    mesh_recipe: Recipe  # the same for keyframes of a layer on the mesh; the planner chooses
     compare: Recipe | None = None  # a second recipe to evaluate
     baselines: dict[str, Baseline]  # other methods to evaluate
     stitch: StitchConfig
     trainer: TrainerConfig
-    logger: LoggerConfig
+    logger: list[Component]
     metrics: MetricsConfig
     render: RenderConfig
     output: OutputConfig
@@ -93,7 +102,6 @@ class Config:
     dry_run: bool
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
-    replacement_recipe: Recipe | None = None  # see :meth:`for_layer`
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
@@ -104,7 +112,9 @@ class Config:
             raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
         check_number("anchor_window", self.anchor_window, 2)
-        self.edit.check(self.family.name, self.inversion.name)
+        if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
+            finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
+            raise ConfigError("config", finding, "take inversion=restyle_psp, as the paper does (Section 4.2)")
 
     @property
     def title(self) -> str:
@@ -120,12 +130,6 @@ class Config:
         return bool(self.every_frame or compared or not is_layer)
 
     @property
-    def is_on_mesh(self) -> bool:
-        """Whether keyframes are rendered, and the edit's files say that they all become surfaces or accessories."""
-        kinds = {part.reversed_layer or part.layer if part.strength < 0 else part.layer for part in self.edit.parts}
-        return kinds <= {"surface", "accessory"} and self.stitch.region == "face" and not self.renders_every_frame
-
-    @property
     def is_compared(self) -> bool:
         """Whether other methods are measured too. They start from the codes of the direct edit."""
         return bool(self.compare or self.baselines or self.metrics.controls)
@@ -136,101 +140,98 @@ class Config:
         has_layers = (self.phase == "full" or self.draft) and self.stitch.detail and self.edit.domain == "in"
         return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
 
-    def for_layer(self, kind: LayerKind) -> "Config":
-        """Return the settings for a layer's keyframes.
-
-        An edit on the mesh may need a replacement on some people, as new glasses do to remove old ones. That layer
-        shows the generator's pixels, so the recipe's values for "mesh" don't apply to it.
-        """
-        if kind != "replacement" or self.replacement_recipe is None:
-            return self
-        return dataclasses.replace(self, recipe=self.replacement_recipe)
-
     def official_weights(self) -> list[str]:
         """Return the names of all downloads that the run needs."""
-        family = self.family.name
         names = self.family.official_weights(self.inversion.encoder)
-        names += [name for part in self.generated_parts for name in part.official_weights(family)]
-        names += [FACE_MESH, *(FACE_DETECTOR for part in self.edit.parts if part.examples)]
-        names += [name for baseline in self.baselines.values() for name in baseline.official_weights(family)]
+        names += [name for part in self.generated_parts for name in part.official_weights()]
+        names += [FACE_MESH]
+        names += [name for baseline in self.baselines.values() for name in baseline.official_weights()]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))
 
 
-def parse(config: DictConfig) -> Config:
+RECIPE = tuple(settings_of(Recipe))
+SETTINGS = (*RECIPE, "callbacks", "flow", "people", *(name for name in settings_of(Config) if name not in DERIVED))
+
+
+def parse(config: DictConfig, folders: Sequence[Path] = ()) -> Config:
     """Validate Hydra's configuration and convert it to a :class:`Config`.
+
+    Editors, inversions and baselines are created here. The other components need PyTorch, and are checked when a run
+    starts.
+
+    Args:
+        folders: the user's config folders, for the edits of a stack and the modules that targets name.
 
     Raises:
         ConfigError: the first invalid setting.
     """
-    try:
-        composed: Any = OmegaConf.to_container(config, resolve=True, throw_on_missing=True)
-    except OmegaConfBaseException as error:
-        name = getattr(error, "full_key", None) or "?"
-        raise ConfigError("config", f"{name}: {str(error).splitlines()[0]}", "set it on the command line") from error
-    composed = without_gone(composed)
-    known = [*RECIPE, "people", *(f.name for f in dataclasses.fields(Config) if f.name not in DERIVED)]
-    for name in composed.keys() - set(known):
-        raise ConfigError("config", f"no setting {name}", near_names(str(name), known))
-    first, *others = (_parse(values) for values in settings_per_person(composed))
+    raw, composed = read_settings(config, folders)
+    with explain_settings():
+        first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
     warn_of_edit_with_people(composed)
     return dataclasses.replace(first, others=tuple(others))
 
 
-def _parse(composed: dict[str, Any]) -> Config:
+def read_settings(config: DictConfig, folders: Sequence[Path] = ()) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return the settings unresolved, and resolved and in today's names. Their targets become importable."""
+    composed = migrate(plain_values(config))
+    for name in composed.keys() - set(SETTINGS):
+        raise ConfigError("config", f"no setting {name}", near_names(str(name), SETTINGS))
+    if flow := composed.pop("flow", None):  # the group replaces the family's network, without merging its arguments
+        composed["family"]["flow"] = {"size": composed["family"]["flow"].get("size")} | flow
+    make_importable((component.target for component in components_in(composed)), folders)
+    raw: Any = OmegaConf.to_container(config)
+    return raw | {"family": raw["family"] | {"recipes": composed["family"].get("recipes", {})}}, composed
+
+
+def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) -> Config:
     """Build the configuration for one person."""
-    config = _build(composed, on_mesh=False)
-    if not config.is_on_mesh:
-        return config
-    return dataclasses.replace(_build(composed, on_mesh=True), replacement_recipe=config.recipe)
-
-
-def _build(composed: dict[str, Any], on_mesh: bool) -> Config:
-    edit = parse_checked_edit(composed)
-    inversion = nearest_inversion(composed["inversion"], composed["family"]["name"], CONF)
-    composed = composed | recipes_for(edit, composed, on_mesh) | {"inversion": inversion}
-    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "people")} | {"edit": edit}
-    values["recipe"] = build_dataclass(Recipe, {name: composed[name] for name in RECIPE if name in composed}, "")
+    family = build_dataclass(FamilyConfig, composed["family"], "family")
+    edit = parse_edit(composed["edit"], family.name, catalogue)
+    raw = raw | {
+        "domain": choose_domain(raw.get("domain"), edit.domain),
+        "edit": raw["edit"] | {"recipes": edit.recipes},
+    }
+    recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
+    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], catalogue)}
+    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "callbacks", "people")}
+    values |= {
+        "family": family,
+        "edit": edit,
+        "domain": composed["domain"]["name"],
+        "recipe": build_recipe(recipes),
+        "mesh_recipe": build_recipe(on_mesh),
+        "inversion": Component.from_setting(composed["inversion"], "inversion").build(Inversion),
+        "trainer": TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
+        "logger": parse_loggers(composed.get("logger") or {}),
+    }
     if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
         values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
     if values.setdefault("baselines", {}):
         from tempcons.baselines.methods import parse_baselines  # loads PyTorch
 
-        values["baselines"] = parse_baselines(values["baselines"], build_dataclass)
+        values["baselines"] = parse_baselines(values["baselines"], family.name, catalogue)
     return build_dataclass(Config, {**values, "composed": composed}, "")
 
 
-RECIPE = [f.name for f in dataclasses.fields(Recipe)]
+def build_recipe(values: dict[str, Any]) -> Recipe:
+    """Build the recipe from the settings that it has among these."""
+    return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")
 
 
-def parse_checked_edit(composed: dict[str, Any]) -> EditConfig:
-    """Parse and validate the settings of the edit."""
-    return parse_edit(composed["edit"], build_dataclass)
+def with_pivots(inversion: dict[str, Any] | str, catalogue: Catalogue, where: str = "inversion") -> dict[str, Any]:
+    """Replace the name of an option, for an inversion or the ``pivot`` of ours, by that option's settings."""
+    if isinstance(inversion, str):
+        if inversion not in (known := catalogue.names("inversion")):
+            raise ConfigError("config", f"{where} = {inversion!r}", near_names(inversion, known))
+        inversion = catalogue.load("inversion", inversion)
+        make_importable((component.target for component in components_in(inversion)), catalogue.folders)
+    if "pivot" in inversion and _is_pivoted(inversion, where):
+        return inversion | {"pivot": with_pivots(inversion["pivot"], catalogue, f"{where}.pivot")}
+    return inversion
 
 
-def recipes_for(edit: EditConfig, composed: dict[str, Any], on_mesh: bool) -> dict[str, Any]:
-    """Resolve both recipes for an edit. A value may be keyed by edit name, family, "mesh" or domain."""
-    selectors = (edit.name, composed["family"]["name"], *(["mesh"] if on_mesh else []), edit.domain)
-
-    def resolve(value: Any) -> Any:
-        if not isinstance(value, dict):
-            return value
-        if value.keys() & {"in", "out"}:
-            return next((value[selector] for selector in selectors if selector in value), None)
-        return {name: resolve(part) for name, part in value.items()}
-
-    return {name: resolve(composed[name]) for name in (*RECIPE, "compare") if name in composed}
-
-
-def choose_values(config: DictConfig) -> None:
-    """Resolve the recipes for the edit in place, as a run does. Missing values stay ``???``."""
-    composed: Any = OmegaConf.to_container(config, resolve=True)
-    try:
-        edit = parse_checked_edit(composed)
-    except ConfigError:  # the edit is incomplete, such as a stack without entries
-        return
-    on_mesh = False
-    with suppress(ConfigError):  # other settings may be missing or wrong, and are still shown
-        on_mesh = parse(config).is_on_mesh
-    with flag_override(config, ["struct", "readonly"], [False, False]):
-        config.update(recipes_for(edit, composed, on_mesh))
+def _is_pivoted(inversion: dict[str, Any], where: str) -> bool:
+    target = Component.from_setting(inversion, where).locate()
+    return isinstance(target, type) and issubclass(target, PivotedInversion)

@@ -231,6 +231,14 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
         raise ValueError(f"{path.name}: {shape[0]} frames expected, {count} given")
 
 
+def store_frames(path: Path | None, shape: tuple[int, int, int], batches: Iterable[Tensor | np.ndarray]) -> Frames:
+    """Write batches as :func:`write_frames` does and open them, or for None keep them in memory."""
+    if path is None:
+        return Frames(np.concatenate([part if isinstance(part, np.ndarray) else to_frames(part) for part in batches]))
+    write_frames(path, shape, batches)
+    return Frames.open(path)
+
+
 @contextmanager
 def _npy_writer(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
     """Yield a function that appends frames to a new ``.npy``. With a memory map, a full disk would kill the process."""

@@ -27,7 +27,6 @@ from tempcons.editing.config import EditConfig
 from tempcons.faces.align import store_crops, track_face
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
-from tempcons.inversion.invert import invert
 from tempcons.planning.plan import EditProbe, PlannedLayer, plan_layers
 from tempcons.results import Aligned, Clip, Edited, Latents, Rendering
 
@@ -112,7 +111,7 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     inverted = store_crops(geometry.aligned if keyframes is None else geometry.aligned.select(keyframes), context.cache)
     if needs_codes:
         inversion = config.inversion if keyframes is None else config.inversion.for_keyframes()
-        latents = invert(inverted, inversion, context, config.draft)
+        latents = inversion.invert(inverted, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)
         latents = Latents(codes, inverted.frame_ids, family.generator, f"mean-{inverted.key}")

@@ -3,16 +3,25 @@
 clip -> geometry -> aligned frames -> latents -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
 """
 
+import logging
 from pathlib import Path
 
+import numpy as np
+
 from tempcons.config import Config
-from tempcons.person import invert_person
+from tempcons.consistency.cached import run_phases
+from tempcons.context import Context
+from tempcons.person import Person, Rendered, invert_person
+from tempcons.planning.plan import PlannedLayer, choose_recipe
 from tempcons.runtime.latest import point_latest
 from tempcons.stages.delivery import deliver, print_summary, save_report
+from tempcons.stages.editors import prepare_editors
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
-from tempcons.stages.own_style import with_learned_style
+from tempcons.stages.keyframes import direct_edit, keyframe_indices, measured_range
 from tempcons.stages.people import PersonEdit, apply_edit, configs_per_person
+
+log = logging.getLogger(__name__)
 
 
 def run(config: Config, folder: Path) -> dict[str, float]:
@@ -29,9 +38,9 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     with open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):
-            person_config = with_learned_style(person_config, job)  # edit=examples
+            person_config = prepare_editors(person_config, job)  # such as learning a style
             person = invert_person(person_config, job.clip, job.context, for_any_edit=False)  # track, align, invert
-            edits.append(apply_edit(person_config, person, edits, job))  # direct edit, phases 1 and 2, layers
+            edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
         files = deliver(edits, job)  # video, filter
         report = evaluate(edits, job)  # baselines, metrics
         if config.dry_run:
@@ -41,3 +50,14 @@ def run(config: Config, folder: Path) -> dict[str, float]:
     point_latest(folder, Path(config.output.root))
     print_summary(report, files, job)
     return {} if report is None else report.result
+
+
+def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> Rendered:
+    """Apply the paper's method to the keyframes of a layer, or for None to all crops: direct edit, phases 1 and 2."""
+    edit, indices, recipe = config.edit, np.arange(len(person.latents.codes)), config.recipe
+    if layer is not None:
+        edit, indices = layer.edit, keyframe_indices(person, layer.spec, config)
+        recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
+        log.info("edit: %s, as %s layer from %d keyframes", edit.name, layer.spec.kind, len(indices))
+    edited = direct_edit(person, edit, indices, config, context, for_layer=layer is not None)
+    return Rendered(edited, run_phases(config.phase, edited, recipe, context, measured_range(edited, config)))

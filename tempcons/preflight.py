@@ -1,29 +1,37 @@
-"""Checks and setup before a run: folders, weights, seeds, threads and the device."""
+"""Checks and setup before a run: components, folders, weights, seeds, threads and the device."""
 
 import logging
 import random
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from itertools import product
 from pathlib import Path
 from tempfile import TemporaryFile
 
 import numpy as np
 import torch
+from pytorch_lightning.loggers import Logger
 
 from tempcons.cache import make_key
 from tempcons.config import Config
-from tempcons.editing.words import check_texts
+from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.settings import PHASE_NAMES, Recipe
+from tempcons.editing.prompts import check_texts
 from tempcons.errors import ConfigError, DiskFullError, TempconsError
+from tempcons.networks.flow import FlowNetwork
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.runtime.threads import limit_threads
 from tempcons.runtime.time_left import equivalent_frames, log_time_left, on_keyframes, run_stages
+from tempcons.settings.components import Component
+from tempcons.training.fit import build_trainer
 from tempcons.training.gpu import gpu_problem
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged
+from tempcons.weights.settings import MOBILE, FamilyConfig
 
 log = logging.getLogger(__name__)
 
@@ -38,6 +46,8 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     Raises:
         TempconsError: a folder can't be written to, weights are missing, or there is no GPU for official networks.
     """
+    logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
+    check_components(config.family, [config.recipe, config.compare], config.trainer, config.logger)
     for path in (folder, Path(config.output.cache)):
         check_folder(path)
     fetch_files(config)
@@ -46,10 +56,26 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     np.random.seed(config.seed)
     torch.manual_seed(config.seed)
     limit_threads(config.trainer.num_threads)
-    logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
-    if config.family.name == "mobile":  # at 1024 px, fragmentation would waste gigabytes
+    if config.family.generator == MOBILE:  # at 1024 px, fragmentation would waste gigabytes
         keep_freed_memory()
-    return pick_device(config.trainer, config.family.name)
+    return pick_device(config.trainer, config.family)
+
+
+def check_components(
+    family: FamilyConfig, recipes: Sequence[Recipe | None], trainer: TrainerConfig, loggers: Sequence[Component]
+) -> None:
+    """Raise ConfigError for a wrong target or argument of a component that is only created after minutes of work."""
+    if isinstance(family.generator, Component):
+        family.generator.check(torch.nn.Module)
+    for flow in family.flows:
+        flow.network.check(FlowNetwork)
+    for logger in loggers:
+        logger.check(Logger, save_dir="", settings={})
+    for recipe, phase in product(filter(None, recipes), PHASE_NAMES):
+        for loss in losses_of_phase(recipe, phase).values():
+            loss.loss.build(AddedLoss)
+    if trainer.arguments or trainer.callbacks:
+        build_trainer(trainer, logger=False)
 
 
 def time_left(config: Config, clip: Clip) -> AbstractContextManager:
@@ -65,7 +91,7 @@ def time_left(config: Config, clip: Clip) -> AbstractContextManager:
         and all(p.layer != "replacement" for p in config.edit.parts)
     ):
         stages = on_keyframes(stages)
-    is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.name == "mobile"
+    is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.generator == MOBILE
     frames = equivalent_frames(len(clip.frames), clip.frames.size)
     return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)
 
@@ -83,7 +109,7 @@ def fetch_files(config: Config) -> None:
         WeightsError: a download failed.
     """
     for person in (config, *config.others):
-        check_texts(person.edit, config.family.name)
+        check_texts(person.edit)
     fetch_packaged([*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])])
 
 
@@ -102,7 +128,7 @@ def check_folder(folder: Path) -> None:
         raise DiskFullError("output", finding, "free some space, or set output.root and output.cache")
 
 
-def pick_device(trainer: TrainerConfig, family: str) -> torch.device:
+def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     """Choose the device that stages compute on.
 
     Raises:
@@ -113,8 +139,8 @@ def pick_device(trainer: TrainerConfig, family: str) -> torch.device:
     problem = gpu_problem()
     if problem is None:
         return torch.device("cuda")
-    if family != "mobile":
-        raise ConfigError("runtime", f"family={family} needs a GPU: {problem}", "trainer=cpu takes days")
+    if family.needs_gpu:
+        raise ConfigError("runtime", f"family={family.name} needs a GPU: {problem}", "trainer=cpu takes days")
     if trainer.accelerator == "gpu":
         setting = f"trainer={trainer.name}" if trainer.name in PRESETS else "trainer.accelerator=gpu"
         raise ConfigError("runtime", f"{setting} needs a GPU: {problem}", "use trainer=cpu instead")

@@ -22,7 +22,7 @@ from tempcons.settings.frame_filter import FrameFilter
 if TYPE_CHECKING:  # filters use clips and spans without torch
     from torch import Tensor
 
-    from tempcons.networks.generator import FaceGenerator
+    from tempcons.networks.image_generator import ImageGenerator
 
 Domain = Literal["in", "out"]
 Part = Literal["eyes", "face", "head"]  # each region lies within the next
@@ -89,13 +89,19 @@ def subset_key(key: str, positions: Positions) -> str:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Rendering:
+class Generated:
     """The result of the direct edit or of a phase: W+ codes, a generator, and the frames rendered from them."""
 
     codes: Tensor  # (T, L, D)
-    generator: FaceGenerator
+    generator: ImageGenerator
     frames: Frames  # T frames of side S
-    folder: Path  # the stage's folder in the cache
+
+
+@dataclass(frozen=True, kw_only=True)
+class Rendering(Generated):
+    """Such a result in the cache."""
+
+    folder: Path  # the stage's folder
 
     @property
     def key(self) -> str:
@@ -113,7 +119,7 @@ class Latents:
 
     codes: Tensor
     frame_ids: np.ndarray
-    generator: FaceGenerator
+    generator: ImageGenerator
     key: str
 
     def select(self, positions: Positions) -> Latents:
@@ -204,20 +210,32 @@ def parse_seconds(name: str, value: Any) -> float | None:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Edited(Rendering):
-    """The direct, per-frame edit, which is the input of the phases. It has full strength, whatever its span.
+class EditedVideo(Generated):
+    """A video that was edited frame by frame, which is the input of the phases.
 
     An in-domain edit has edited codes; an out-of-domain edit keeps the inversion's codes.
     """
 
     domain: Domain
     frame_ids: np.ndarray
-    unedited: Rendering | None  # the rendering without the edit, which only compositing needs
-    aligned: Frames  # the aligned input crops
+    aligned: Frames  # the source frames, aligned with the edited ones
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
-    frame_filter: FrameFilter | None = None  # of a style that has one
     openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
+
+    @property
+    def anchor(self) -> int:
+        """The position of the anchor that is nearest to the middle of the clip."""
+        middle = (len(self.frame_ids) - 1) / 2
+        return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))
+
+
+@dataclass(frozen=True, kw_only=True)
+class Edited(EditedVideo, Rendering):
+    """The direct edit of a clip's face crops, in the cache. It has full strength, whatever its span."""
+
+    unedited: Rendering | None  # the rendering without the edit, which only compositing needs
+    frame_filter: FrameFilter | None = None  # of a style that has one
 
     @classmethod
     def of(cls, edited: Rendering, unedited: Rendering | None, aligned: Aligned, **fields: Any) -> Edited:
@@ -229,12 +247,6 @@ class Edited(Rendering):
     def key(self) -> str:
         """The cache key of the frames and their anchors."""
         return f"{self.folder.name}-{'-'.join(f'{w.anchor}:{w.frames.start}:{w.frames.stop}' for w in self.windows)}"
-
-    @property
-    def anchor(self) -> int:
-        """The position of the anchor that is nearest to the middle of the clip."""
-        middle = (len(self.frame_ids) - 1) / 2
-        return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))
 
     def excerpt(self, positions: range) -> Edited:
         """Return the edit of a range of consecutive frames, which must contain the anchor."""

@@ -8,8 +8,12 @@ import yaml
 from composed import parsed
 from tiny import ROOT
 
+from tempcons.api import compose
+from tempcons.compositing.settings import LayerSpec
 from tempcons.config import PHASES
 from tempcons.consistency.settings import PhaseSettings
+from tempcons.inversion.methods import PTI, Encoder
+from tempcons.planning.plan import choose_recipe
 
 CONF = ROOT / "conf"
 NEEDS = {
@@ -17,6 +21,7 @@ NEEDS = {
     "clip=ravdess": ["clip.path=some.mp4"],
     "baselines=folder": [f"baselines.folder={CONF}"],
     "baselines=latent_transformer": ["family=ffhq", "edit=eyeglasses"],
+    "family=custom": ["family.generator._target_=mine.Generator", f"edit.file={CONF / 'config.yaml'}"],
     "edit=examples": ["edit.examples=portraits"],
     "edit=stack": ["edit.stack=[smile,beard:0.5]"],
 }
@@ -35,13 +40,7 @@ def required_settings(option: str) -> list[str]:
     edit = yaml.safe_load((CONF / "edit" / f"{name}.yaml").read_text(encoding="utf-8"))
     placeholders = {"file": str(CONF / "config.yaml"), "source": "a photo", "target": "a sketch"}
     overrides = [f"edit.{key}={placeholders[key]}" for key, value in edit.items() if value == "???"]
-    if "mobile" in edit:
-        return overrides
-    return [
-        *overrides,
-        "family=ffhq",
-        *(["inversion=restyle_psp"] if edit["ffhq"]["kind"] == "checkpoint" else []),
-    ]
+    return overrides if edit.keys() & {"mobile", "_target_"} else [*overrides, "family=ffhq"]
 
 
 @pytest.mark.parametrize("option", options())
@@ -57,7 +56,7 @@ def test_defaults_need_no_account_and_no_extra_downloads():
     assert (config.family.name, config.recipe.recipe, config.phase) == ("mobile", "tempcons", "full")
     assert (
         config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh"]
-        and config.logger.wandb == "offline"
+        and config.composed["logger"]["wandb"] == "offline"
     )
 
 
@@ -85,13 +84,13 @@ def test_the_familys_calibration_reaches_the_papers_recipe_and_the_command_line_
 
 
 def test_a_value_on_the_command_line_reaches_the_recipe():
-    config = parsed(
+    config = compose(
         "edit=smile", "lambda_r=50", "phase1.lr=0.3", "+alpha.smile=0.7", "compare=paper", "compare.lambda_m=1"
     )
     assert (config.recipe.lambda_r, config.recipe.phase1.lr, config.recipe.alpha) == (50, 0.3, 0.7)
     assert config.compare is not None
     assert (config.compare.lambda_r, config.compare.lambda_m, config.compare.alpha) == (200, 1, 0.04)
-    assert parsed("edit=beard", "+alpha.smile=0.7").recipe.alpha == 0.04
+    assert compose("edit=beard", "+alpha.smile=0.7").recipe.alpha == 0.04
     assert parsed("alpha=0.5", "edit=nada_sketch").recipe.alpha == 0.5
 
 
@@ -102,17 +101,43 @@ def test_trainers_for_smaller_gpus_use_checkpointing():
 
 
 def test_only_keyframes_of_layers_on_the_mesh_get_the_shorter_phases():
-    def steps(*settings):
-        return parsed("phase2.steps={in:9,mesh:3}", *settings).recipe.phase2.steps
+    config = parsed()
+    steps = {
+        (kind, on_keyframes): choose_recipe(
+            LayerSpec(kind), on_keyframes, config.recipe, config.mesh_recipe
+        ).phase2.steps
+        for kind in ("surface", "accessory", "replacement")
+        for on_keyframes in (True, False)
+    }
+    assert {case for case in steps if steps[case] == 14} == {("surface", True), ("accessory", True)}
+    assert set(steps.values()) == {14, 24}
 
-    assert steps() == steps("edit=stack", "edit.stack=[beard,smile]") == 3
-    for setting in ("every_frame=true", "phase=both", "stitch=feather", "edit=glasses_off", "edit.strength=-1"):
-        assert steps(setting) == 9, setting
+
+@pytest.mark.parametrize("setting", ["phase2.steps=9", "phase2.steps.in=9", "phase2.steps={in:9}"])
+def test_what_a_user_sets_holds_for_every_layer(setting):
+    config = compose(setting)
+    assert (config.recipe.phase2.steps, config.mesh_recipe.phase2.steps, config.mesh_recipe.phase1.steps) == (9, 9, 12)
 
 
-def test_removing_old_glasses_under_new_ones_gets_the_longer_phases():
-    config = parsed("edit=eyeglasses", "phase2.steps={in:9,mesh:3}")
-    assert [config.for_layer(kind).recipe.phase2.steps for kind in ("accessory", "replacement")] == [3, 9]
+def test_the_edit_selects_the_domain_unless_the_user_does():
+    def chosen(*settings):
+        config = compose("recipe=paper", *settings)
+        return config.domain, config.recipe.phase1.lr, config.recipe.frozen_share, config.recipe.lambda_m
+
+    inside, outside = ("in", 0.05, 0.0, 0.5), ("out", 0.005, 0.4444, 0.0)
+    assert chosen() == chosen("edit=nada_sketch", "domain=in") == chosen("edit=nada_elf", "people=[smile]") == inside
+    assert chosen("edit=nada_sketch") == chosen("domain=out") == chosen("edit=[smile,nada_elf]") == outside
+    assert chosen("edit=[smile,nada_elf]", "domain=in") == inside
+    assert chosen("edit=[smile,nada_elf]", "domain.paper.phase1.lr=0.7")[:2] == ("out", 0.7)
+    people = compose("people=[smile,nada_elf]")
+    assert (people.domain, people.others[0].domain, people.others[0].recipe.phase2.steps) == ("in", "out", 80)
+
+
+def test_the_domain_selects_the_inversion_of_the_official_networks():
+    assert compose("family=ffhq", "edit=nada_sketch", "phase=both").inversion == Encoder("restyle_psp")
+    assert compose("family=ffhq", "edit=nada_sketch", "inversion=e4e").inversion == Encoder("e4e")
+    assert isinstance(compose("family=ffhq").inversion, PTI)
+    assert compose("edit=nada_sketch").inversion == compose().inversion
 
 
 def test_composed_settings_are_resolved_for_the_edit():

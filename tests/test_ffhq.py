@@ -25,13 +25,15 @@ from torchvision.models.optical_flow import raft_small
 from tempcons import pipeline
 from tempcons.editing.edit import edit
 from tempcons.errors import WeightsError
-from tempcons.inversion.settings import SOURCES, steps_for
+from tempcons.inversion.methods import PTI
+from tempcons.inversion.settings import steps_for
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
 from tempcons.networks.latent_transformer import LatentTransformer
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
 from tempcons.results import Edited
 from tempcons.weights import registry
+from tempcons.weights.settings import ENCODERS
 from tempcons.weights.stored import saved_codes
 
 SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
@@ -39,18 +41,21 @@ SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
 
 def test_the_papers_settings():
     config = parsed("family=ffhq", "edit=eyeglasses", "phase=both")
-    assert (config.recipe.recipe, config.recipe.alpha, config.family.size) == ("paper", 0.12, 1024)
-    assert (config.inversion.name, config.inversion.source) == ("pti", "e4e")
+    assert (config.recipe.recipe, config.recipe.alpha) == ("paper", 0.12)
+    assert isinstance(config.inversion, PTI) and config.inversion.encoder == "e4e"
     pivotal = config.inversion.pivotal
     assert pivotal is not None and steps_for(150, pivotal.steps, growth=1) == 200 * 150
     needed = ["alexnet", "raft-large", "raft-small", "stylegan2-ada-ffhq", "e4e-ffhq", "styleclip-eyeglasses"]
     assert config.official_weights() == [*needed, "face-mesh"]
 
 
-@pytest.mark.parametrize("inversion", ["pti", "joint", *SOURCES])
-def test_in_domain_edits_accept_every_inversion(inversion):
+@pytest.mark.parametrize(
+    ("inversion", "encoder"),
+    [("pti", "e4e"), ("joint", "encoder"), ("optimization", None), *((name, name) for name in ("encoder", *ENCODERS))],
+)
+def test_in_domain_edits_accept_every_inversion(inversion, encoder):
     config = parsed("family=ffhq", "edit=smile", f"inversion={inversion}")
-    assert inversion.startswith(config.inversion.name) and set(config.official_weights()) <= set(registry.entries())
+    assert config.inversion.encoder == encoder and set(config.official_weights()) <= set(registry.entries())
 
 
 def test_all_missing_weights_are_listed_before_any_stage(tmp_path, monkeypatch):

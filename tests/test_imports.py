@@ -12,7 +12,7 @@ from tiny import ROOT
 ORDER = """
     errors runtime settings cache warp frames networks weights training family results context
     video faces compositing filters painting metrics consistency inversion styles editing planning baselines config
-    person report preflight stages pipeline deflicker comparison sweep api app commands doctor __main__
+    person report preflight stages pipeline deflicker comparison sweep method api old_api app commands doctor __main__
 """.split()  # noqa: SIM905
 PACKAGE = ROOT / "tempcons"
 MODULES = {

@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 import pytorch_lightning as pl
 import torch
+from composed import parsed
 from packaging.requirements import Requirement
 from pytorch_lightning.accelerators import CPUAccelerator, MPSAccelerator
 from tiny import CPU, ROOT
@@ -77,7 +78,7 @@ def machine_with(patch: pytest.MonkeyPatch, card: str | None, capability: str = 
 def test_an_unsupported_gpu_falls_back_to_the_cpu(monkeypatch, caplog, card, capability, works):
     machine_with(monkeypatch, card, capability)
     with caplog.at_level("INFO"):
-        device = pick_device(replace(CPU, accelerator="auto"), "mobile")
+        device = pick_device(replace(CPU, accelerator="auto"), parsed().family)
     assert device.type == ("cuda" if works else "cpu")
     assert (
         f"computing on the CPU, without a GPU: PyTorch {torch.__version__} has no code for {card}" in caplog.text
@@ -100,7 +101,7 @@ def test_a_driver_that_is_too_old_is_named(monkeypatch):
 def test_the_error_names_the_setting_that_needs_a_gpu(monkeypatch, trainer, family, message):
     machine_with(monkeypatch, None)
     with pytest.raises(ConfigError, match=message):
-        pick_device(replace(CPU, name=trainer, accelerator="gpu"), family)
+        pick_device(replace(CPU, name=trainer, accelerator="gpu"), parsed(f"family={family}").family)
 
 
 @pytest.mark.parametrize("limit", [1 << 30, 32 << 20])

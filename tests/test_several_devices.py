@@ -16,7 +16,7 @@ from tiny_family import face_frames
 from videos import encode
 
 from tempcons import pipeline
-from tempcons.consistency.generator_phase import tune_generator
+from tempcons.consistency.cached import run_phases
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.frames import PACKED, PACKED_LONGER
@@ -59,4 +59,4 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
 def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
-        tune_generator(edited, edited.codes, None, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2)))
+        run_phases("generator", edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2)))

@@ -4,5 +4,5 @@ description: lowered brows and a tight mouth
 layer: surface
 surface: {keep_tone: true}
 retouch: [{kind: angry}]
-mobile: {kind: direction, weights: angry, strength: 1.3}
-ffhq: {kind: mapper, weights: styleclip-angry, strength: 0.1}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: angry, strength: 1.3}
+ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-angry, strength: 0.1}

@@ -5,5 +5,5 @@ description: a full beard
 layer: surface
 reversed_layer: replacement
 surface: {displacement: 0.0, keep_tone: true}
-mobile: {kind: direction, weights: beard, strength: 0.9}
-ffhq: {kind: mapper, weights: styleclip-beard, strength: 0.1}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: beard, strength: 0.9}
+ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-beard, strength: 0.1}

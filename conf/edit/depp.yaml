@@ -4,5 +4,5 @@ description: a likeness of Johnny Depp
 layer: replacement
 source: a man
 target: Johnny Depp
-mobile: {kind: words, part: head}
-ffhq: {kind: mapper, weights: styleclip-depp, strength: 0.1}
+mobile: {_target_: tempcons.editing.editors.Prompt, part: head}
+ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-depp, strength: 0.1}

@@ -1,9 +1,10 @@
 # A style that is learned from portraits, once for all clips (docs/styles.md). The run leaves it as style.safetensors.
+defaults:
+  - override /domain@_global_.domain: out
 name: examples
 description: a style of your own, from portraits in edit.examples=FOLDER, or from the style file edit.file=PATH
 layer: replacement
 examples: null
 file: null
 steps: 400
-mobile: {kind: generator_examples}
-ffhq: {kind: generator_examples}
+_target_: tempcons.editing.editors.ExampleStyle

@@ -3,5 +3,9 @@ name: eyeglasses
 description: a pair of glasses
 layer: accessory
 reversed_layer: replacement
-mobile: {kind: direction, weights: eyeglasses, strength: 1.2, part: eyes}
-ffhq: {kind: mapper, weights: styleclip-eyeglasses, strength: 0.15, part: eyes}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: eyeglasses, strength: 1.2, part: eyes}
+ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-eyeglasses, strength: 0.15, part: eyes}
+recipes:  # glasses need longer steps in phase 1 (Section 4.3)
+  paper: {alpha: 0.12}
+  released_code: {alpha: 0.05}
+  tempcons: {alpha: 0.12, target_anchor: 4.0, phase1_lr: 3.5}

@@ -3,5 +3,5 @@ name: feminine
 description: a more feminine face
 layer: surface
 surface: {keep_tone: true}
-mobile: {kind: direction, weights: feminine, strength: 0.65}
-ffhq: {kind: direction, weights: feminine}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: feminine, strength: 0.65}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: feminine}

@@ -4,4 +4,4 @@ description: along a principal direction of the codes, edit.component=0, 1, ...
 layer: replacement
 component: 0
 rows: null  # rows of the codes to move; the published edits name them
-ffhq: {kind: ganspace, weights: ganspace-ffhq, strength: 2.0}
+ffhq: {_target_: tempcons.editing.editors.GANSpace, weights: ganspace-ffhq, strength: 2.0}

@@ -3,4 +3,4 @@ name: latent_transformer_eyeglasses
 description: a pair of glasses, by the Latent Transformer
 layer: accessory
 reversed_layer: replacement
-ffhq: {kind: transformer, weights: latent-transformer-eyeglasses, part: eyes}
+ffhq: {_target_: tempcons.editing.editors.LatentTransformer, weights: latent-transformer-eyeglasses, part: eyes}

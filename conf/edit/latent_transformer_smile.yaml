@@ -3,4 +3,4 @@ name: latent_transformer_smile
 description: a smile, by the Latent Transformer
 layer: surface
 surface: {keep_tone: true}
-ffhq: {kind: transformer, weights: latent-transformer-smiling}
+ffhq: {_target_: tempcons.editing.editors.LatentTransformer, weights: latent-transformer-smiling}

@@ -12,4 +12,4 @@ training:
   lambda_global: 1.0
   lambda_l2: 0.8
   clip: {clip-vit-b-32: 1.0}
-ffhq: {kind: mapper_text, strength: 0.1}
+ffhq: {_target_: tempcons.editing.editors.TextMapper, strength: 0.1}

@@ -2,5 +2,5 @@ name: masculine
 description: a more masculine face
 layer: surface
 surface: {keep_tone: true}
-mobile: {kind: direction, weights: masculine}
-ffhq: {kind: direction, weights: masculine}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: masculine}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: masculine}

@@ -1,6 +1,8 @@
 # StyleGAN-NADA (Gal 2022): the generator is trained until its images change as a text does; the result is kept
 # for all clips. Needs the extra "clip", and for family=ffhq a GPU. StyleGAN-NADA's own values, for family=ffhq:
 # edit.training.steps=300 edit.training.lr=1.6e-3 edit.training.schedule=constant
+defaults:
+  - override /domain@_global_.domain: out
 name: nada_text
 description: a look of your own, from a text such as edit.target="oil painting", by StyleGAN-NADA
 layer: replacement
@@ -14,5 +16,5 @@ training:
   lambda_direction: 1.0
   lambda_global: 0.0
   clip: {clip-vit-b-32: 1.0, clip-vit-b-16: 1.0}
-mobile: {kind: generator_text, part: head, first_layer: 5}  # shapes below 32 px are the person's
-ffhq: {kind: generator_text}
+mobile: {_target_: tempcons.editing.editors.TextStyle, part: head, first_layer: 5}  # shapes below 32 px are the person's
+ffhq: {_target_: tempcons.editing.editors.TextStyle}

@@ -1,6 +1,8 @@
-# family=ffhq: a StyleGAN-NADA generator on ReStyle codes, inversion=restyle_psp (Sections 4.1 and 4.2, Table 1).
+# family=ffhq: a StyleGAN-NADA generator on ReStyle codes (Sections 4.1 and 4.2, Table 1).
+defaults:
+  - override /domain@_global_.domain: out
 name: nada_zombie
 description: a zombie
 layer: replacement
-mobile: {kind: generator, weights: nada_zombie}  # docs/styles.md
-ffhq: {kind: checkpoint, weights: nada-zombie}
+mobile: {_target_: tempcons.editing.editors.Style, weights: nada_zombie}  # docs/styles.md
+ffhq: {_target_: tempcons.editing.editors.AdaptedGenerator, weights: nada-zombie}

@@ -2,4 +2,4 @@
 name: pose
 description: the head turned; edit.strength=-1 turns it the other way
 layer: replacement
-ffhq: {kind: direction, weights: interfacegan-pose, strength: 3.0}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: interfacegan-pose, strength: 3.0}

@@ -3,5 +3,5 @@ name: smile
 description: a smile
 layer: surface
 surface: {keep_tone: true}
-mobile: {kind: direction, weights: smile, strength: 1.0}
-ffhq: {kind: direction, weights: interfacegan-smile, strength: 3.0}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: smile, strength: 1.0}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: interfacegan-smile, strength: 3.0}

@@ -4,5 +4,4 @@ name: style
 description: along your own direction in style space, edit.file=PATH of a .npy, .npz or .pt file
 layer: replacement
 file: ???
-mobile: {kind: style}
-ffhq: {kind: style}
+_target_: tempcons.editing.editors.StyleSpaceDirection

@@ -6,4 +6,4 @@ layer: auto
 source: a face
 target: a smiling face
 threshold: 0.1  # beta; more channels move the lower it is (STIT takes 0.2)
-ffhq: {kind: style_text, weights: styleclip-global-directions, strength: 4.0}
+ffhq: {_target_: tempcons.editing.editors.GlobalDirection, weights: styleclip-global-directions, strength: 4.0}

@@ -3,5 +3,5 @@ description: dark glasses
 layer: accessory
 reversed_layer: replacement
 tinted: true
-mobile: {kind: direction, weights: sunglasses, strength: 1.0, part: eyes}
-ffhq: {kind: direction, weights: sunglasses, part: eyes}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: sunglasses, strength: 1.0, part: eyes}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: sunglasses, part: eyes}

@@ -4,5 +4,5 @@ description: wide eyes and an open mouth
 layer: replacement  # it opens a closed mouth, whose inside the source lacks
 protected_region: upper_face  # brows and lids move on the mesh, and stay the person's own
 retouch: [{kind: surprised}]
-mobile: {kind: direction, weights: surprised, strength: 0.8}
-ffhq: {kind: mapper, weights: styleclip-surprised, strength: 0.1}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: surprised, strength: 0.8}
+ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-surprised, strength: 0.1}

@@ -5,5 +5,5 @@ layer: auto
 check_result: true  # test on one frame whether it shows, and adapt the strength
 source: a person  # what edit.target is compared with
 target: a man with a mustache
-mobile: {kind: words, part: head}
-ffhq: {kind: words, part: head}
+mobile: {_target_: tempcons.editing.editors.Prompt, part: head}
+ffhq: {_target_: tempcons.editing.editors.Prompt, part: head}

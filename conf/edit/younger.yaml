@@ -4,5 +4,5 @@ description: a younger face
 layer: surface
 surface: {displacement: 0.0, keep_tone: true}
 retouch: [{kind: cover_grey}, {kind: wrinkles}, {kind: lift}]
-mobile: {kind: direction, weights: younger}
-ffhq: {kind: direction, weights: interfacegan-age, strength: -3.0}
+mobile: {_target_: tempcons.editing.editors.Direction, weights: younger}
+ffhq: {_target_: tempcons.editing.editors.Direction, weights: interfacegan-age, strength: -3.0}

@@ -6,7 +6,7 @@ defaults:
   - override /compare: paper
 phase: both
 family:
-  second_flow: {kind: farneback}
+  second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}
 metrics:
   controls: true
 sweep:

@@ -3,13 +3,13 @@
 #   python train.py -m experiment=table1
 #   python -m tempcons.sweep paper outputs/sweeps/table1 --table 1
 # Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks:
-#   python train.py -m 'experiment=[table1,ravdess]' inversion=restyle_psp
+#   python train.py -m 'experiment=[table1,ravdess]'
 defaults:
   - override /compare: paper
   - override /baselines: [dvp]
 phase: both
 family:
-  second_flow: {kind: farneback}
+  second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}
 metrics:
   controls: true
 sweep:

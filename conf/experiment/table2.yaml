@@ -9,7 +9,7 @@ defaults:
   - override /baselines: [dvp]
 phase: both
 family:
-  second_flow: {kind: farneback}
+  second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}
 metrics:
   controls: true
 sweep:

@@ -3,9 +3,9 @@
 name: mobile
 generator: mobilestylegan-ffhq
 size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU
-flow: {kind: raft_small, weights: flow, size: null, updates: 2}
-measuring_flow: {kind: dis}  # of the target and the tables
-second_flow: null  # {kind: farneback} measures along a second flow too
+flow: {_target_: tempcons.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
+measuring_flow: {_target_: tempcons.networks.flow.DISFlow}  # of the target and the tables
+second_flow: null  # {_target_: tempcons.networks.flow.FarnebackFlow} measures along a second flow too
 # What recipe=paper takes in place of the paper's values (docs/method.md says why); null: the paper's.
 calibration:
   lambda_photo: 10.0  # frames of this inversion differ so little that L_r would outweigh L_photo

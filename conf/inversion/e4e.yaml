@@ -1,2 +1,3 @@
 # Codes from e4e alone (Tov et al. 2021): easy to edit, but a less faithful reconstruction. For family=ffhq.
-name: e4e
+_target_: tempcons.inversion.methods.Encoder
+network: e4e

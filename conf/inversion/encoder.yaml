@@ -1,2 +1,2 @@
 # Codes from the encoder alone.
-name: encoder
+_target_: tempcons.inversion.methods.Encoder

@@ -1,2 +1,3 @@
 # Codes from ReStyle on e4e (Alaluf et al. 2021). For family=ffhq.
-name: restyle_e4e
+_target_: tempcons.inversion.methods.Encoder
+network: restyle_e4e

@@ -1,14 +1,14 @@
 # @package _global_
-# Xu, AlBahar, Huang, ECCV 2022: Eq. 3, 5 and 8 with the paper's weights. Values may differ by edit, family or
-# domain (in, out). ${oc.select:family.calibration.NAME,VALUE} is the paper's VALUE unless the family has its own.
+# Xu, AlBahar, Huang, ECCV 2022: Eq. 3, 5 and 8 with the paper's weights. conf/domain has those that differ by
+# domain. ${oc.select:family.calibration.NAME,VALUE} is the paper's VALUE unless the family has its own.
 recipe: paper
 every_frame: true         # no keyframes
-alpha: {in: 0.04, out: 0.04, eyeglasses: 0.12}  # Sections 4.2, 4.3
+alpha: ${oc.select:edit.recipes.paper.alpha,0.04}  # Sections 4.2, 4.3
 lambda_photo: ${oc.select:family.calibration.lambda_photo,1.0}
 lambda_eps: ${oc.select:family.calibration.lambda_eps,10.0}  # Section 3.3
 lambda_rf: 0.1            # Section 3.3
 lambda_r: 200.0           # Sections 4.2, 4.3
-lambda_m: ${oc.select:family.calibration.lambda_m,7.5}  # not given; the released code's
+lambda_m: ${domain.paper.lambda_m}
 lambda_target: 0.0
 lambda_sharp: 0.0
 target_anchor: 0.0
@@ -19,7 +19,7 @@ pairs_per_step: 1         # not given; all that the released code can do
 regularise_every: 1
 first_layer: 0
 last_layer: ${oc.select:family.calibration.last_layer,null}
-frozen_share: 0.4444      # out-of-domain the last 8 of 18 layers stay (Section 3.3)
+frozen_share: ${domain.paper.frozen_share}
 visibility: 10.0          # Section 3.2
 outside_power: 1.0        # Eq. 6
 detach_masks: true        # not given
@@ -27,14 +27,12 @@ mapper: levels
 thumbnails: false
 mapper_init: zero         # not given
 phase1:
-  lr: {in: 0.05, out: 0.005}
-  epochs: {in: 10, out: 5}
+  lr: ${domain.paper.phase1.lr}
+  epochs: ${domain.paper.phase1.epochs}
   schedule: constant
   kernel_lr: null
 phase2:
-  lr:
-    in: ${oc.select:family.calibration.phase2_lr,1.0e-4}
-    out: ${oc.select:family.calibration.phase2_lr,8.0e-4}
-  epochs: 5
+  lr: ${oc.select:family.calibration.phase2_lr,${domain.paper.phase2.lr}}
+  epochs: ${domain.paper.phase2.epochs}
   schedule: ${oc.select:family.calibration.phase2_schedule,constant}
   kernel_lr: null

@@ -1,14 +1,13 @@
 # @package _global_
-# Settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41). Out-of-domain it can't run as released; those
-# values are the ones that its script names.
+# Settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41). conf/domain has those that differ by domain.
 recipe: released_code
 every_frame: true
-alpha: {in: 0.04, out: 0.04, eyeglasses: 0.05}
+alpha: ${oc.select:edit.recipes.released_code.alpha,0.04}
 lambda_photo: 1.0
 lambda_eps: 10.0
 lambda_rf: 0.2
-lambda_r: {in: 100.0, out: 200.0}
-lambda_m: 7.5
+lambda_r: ${domain.released_code.lambda_r}
+lambda_m: ${domain.released_code.lambda_m}
 lambda_target: 0.0
 lambda_sharp: 0.0
 target_anchor: 0.0
@@ -27,12 +26,12 @@ mapper: levels
 thumbnails: false
 mapper_init: random
 phase1:
-  lr: {in: 1.0e-3, out: 1.0e-5}
-  epochs: {in: 10, out: 5}
+  lr: ${domain.released_code.phase1.lr}
+  epochs: ${domain.released_code.phase1.epochs}
   schedule: constant
   kernel_lr: null
 phase2:
-  lr: {in: 1.0e-4, out: 2.0e-4}
-  epochs: {in: 3, out: 10}
+  lr: ${domain.released_code.phase2.lr}
+  epochs: ${domain.released_code.phase2.epochs}
   schedule: constant
   kernel_lr: null

@@ -1,4 +1,5 @@
 # Use a GPU if there is one. trainer=8gb, 12gb and 24gb suit GPUs with that much memory; trainer=cpu uses none.
+# Any other argument of Lightning's Trainer reaches both phases: +trainer.gradient_clip_val=1
 name: default
 accelerator: auto
 devices: 1  # the frame pairs of a clip are split across these; in a sweep, each job uses one

@@ -1,6 +1,6 @@
 """The generator's edits for the preview: the stages of a run, for one keyframe."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from math import ceil, copysign
@@ -14,16 +14,16 @@ from torch import Tensor
 from tempcons.cache import Cache, make_key
 from tempcons.compositing.baking.keyframes import select_keyframes
 from tempcons.compositing.settings import StitchConfig
-from tempcons.config import Config, build_dataclass
+from tempcons.config import Config
 from tempcons.context import Context
-from tempcons.editing.config import EditConfig, parse_edit
+from tempcons.editing.config import EditConfig
 from tempcons.editing.kept_noise import change_at_strength_1, generator_for_edit
 from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.family import Family, load_family
 from tempcons.filters.filter import Filter
 from tempcons.frames import Frames, to_frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person
 from tempcons.planning.plan import PlannedLayer, plan_layers
 from tempcons.preflight import fetch_files, pick_device
@@ -33,11 +33,6 @@ from tempcons.weights import registry
 
 NOISE_STEP = 0.25  # strengths are rounded up to this for the generator's noise, so that a slider can reuse it
 CACHED = 8  # intermediate results of each kind; more than a stack has layers
-
-
-def parse_stack(stack: Sequence[str]) -> EditConfig:
-    """Parse edits as ``edit.stack`` does."""
-    return parse_edit({"name": "stack", "description": "", "stack": list(stack)}, build_dataclass)
 
 
 @dataclass(frozen=True, eq=False)
@@ -122,11 +117,11 @@ class FrameEditor:
 
     def _clip_change(self, part: EditConfig, codes: Tensor, family: Family) -> Tensor:
         """Return what an edit changes in the whole clip, computed once."""
-        kind = f"change {part.strength < 0} {part.cache_key(family.name) | {'strength': 0}}"
+        kind = f"change {part.strength < 0} {part.cache_key() | {'strength': 0}}"
         return self._cached(kind, None, lambda: change_at_strength_1(part, codes, family))
 
 
-def _render(generator: FaceGenerator, codes: Tensor, device: torch.device) -> Frames:
+def _render(generator: ImageGenerator, codes: Tensor, device: torch.device) -> Frames:
     """Render frames (T, S, S, 3) from codes (T, L, D). The generator ends on the CPU, where edits expect it."""
     if device.type == "cpu":
         return Frames(to_frames(generator.synthesis(codes)))  # even a no-op ``to`` visits every module
@@ -144,7 +139,7 @@ def open_editor(config: Config) -> FrameEditor:
     fetch_files(config)
     cache = Cache(Path(config.output.cache))
     clip = read_clip(config.clip, cache)
-    device = pick_device(config.trainer, config.family.name)
+    device = pick_device(config.trainer, config.family)
     family = load_family(config.family, device, config.inversion.encoder)
     context = Context(family, cache, config.trainer, config.seed)
     licences = {name: registry.entry(name).licence for name in config.official_weights()}

@@ -49,35 +49,36 @@ def open_clip(arguments: Arguments) -> tuple[list[int], set[str]]:
 
 def bake(arguments: Arguments, edit: str) -> tuple[Filter | None, list[str]]:
     """Call :meth:`FrameEditor.bake`, and return its warnings too."""
-    from tempcons.app.editor import parse_stack
+    from tempcons.editing.parse import parse_stack
 
     editor, notes = _editor(arguments), list[str]()
     with forward_warnings(notes.append):
-        return editor.bake(parse_stack([edit])), notes
+        return editor.bake(parse_stack([edit], editor.context.family.name)), notes
 
 
 def draw(frame_id: int, people: Sequence[tuple[Arguments, list[str]]], span: Span) -> np.ndarray | None:
     """Return a frame (H, W, 3) at full size, with the edits of one person after the other."""
-    from tempcons.app.editor import parse_stack
+    from tempcons.editing.parse import parse_stack
 
     image = None
     for arguments, edits in people:
-        image = _editor(arguments).draw(frame_id, replace(parse_stack(edits), span=span), image)
+        editor = _editor(arguments)
+        image = editor.draw(frame_id, replace(parse_stack(edits, editor.context.family.name), span=span), image)
     return image
 
 
 def files_for_text(texts: Sequence[str], family: str) -> list[str]:
     """Check that texts can be read, and return the names of the weights that they need."""
-    from tempcons.app.editor import parse_stack
-    from tempcons.editing.words import check_texts
+    from tempcons.editing.parse import parse_stack
+    from tempcons.editing.prompts import check_texts
 
-    check_texts(edit := parse_stack(texts), family)
-    return edit.official_weights(family)
+    check_texts(edit := parse_stack(texts, family))
+    return edit.official_weights()
 
 
-def is_renderable_text(texts: Sequence[str]) -> bool:
+def is_renderable_text(texts: Sequence[str], family: str) -> bool:
     """Return whether the generator's faces can show what the texts say."""
-    from tempcons.app.editor import parse_stack
-    from tempcons.editing.words import is_renderable
+    from tempcons.editing.parse import parse_stack
+    from tempcons.editing.prompts import is_renderable
 
-    return all(map(is_renderable, parse_stack(texts).parts))
+    return all(map(is_renderable, parse_stack(texts, family).parts))

@@ -9,8 +9,11 @@ from tempcons.app.library import Choice
 from tempcons.app.pictures import Edits
 from tempcons.app.preview import combine
 from tempcons.app.session import Session
-from tempcons.errors import InputError
+from tempcons.errors import ConfigError, InputError
 from tempcons.results import Span
+
+# A target, an interpolation that could spell one, a flag, or a setting of Hydra's, which may name other config files.
+NAMES_CODE = re.compile(r"_target_|\$\{|^\s*(-|[+~]*hydra\b)")
 
 
 async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool) -> Plan:
@@ -48,7 +51,14 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
 
 
 def plan_run(session: Session, settings: Sequence[str]) -> Plan:
-    """Plan a run from settings as on the command line, such as ``edit.stack=[smile:1]``."""
+    """Plan a run from settings as on the command line, such as ``edit.stack=[smile:1]``.
+
+    Raises:
+        ConfigError: a setting could name code to run, which only the server's own command line may.
+    """
+    for setting in filter(NAMES_CODE.search, settings):
+        finding = f"{setting[:80]} could name code to run"
+        raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
     values = dict(setting.partition("=")[::2] for setting in settings)
     names = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
     people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")

@@ -128,7 +128,7 @@ class Server:
         if "ask" in request.query and (size := sum(entry.first_bytes or 0 for entry in missing)):
             return web.json_response({"download_mb": round(size / 1e6)})
         await asyncio.to_thread(fetch_packaged, names)
-        is_shown = await self.workspace.generate(generator_process.is_renderable_text, prompts)
+        is_shown = await self.workspace.generate(generator_process.is_renderable_text, prompts, family)
         return web.json_response(answer | {"shown": is_shown})
 
     async def add_filter(self, request: web.Request) -> web.Response:

@@ -3,9 +3,10 @@
 from dataclasses import dataclass
 from functools import cache
 
-import yaml
-
-from tempcons.settings.help import CONF
+from tempcons.editing.editors import AdaptedGenerator, Direction, Mapper, Style
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.components import TARGET
+from tempcons.settings.migration import migrate_edit
 
 # Title, and the lowest and highest strength at which three test faces still looked real, in the page's order.
 # An edit that is missing here comes last, with strengths from 0 to 1.
@@ -26,7 +27,7 @@ KNOWN = {
     "nada_sketch": ("Sketch", 0.0, 1.0),
 }
 OPPOSITES = {"older": "younger", "masculine": "feminine"}  # each pair shares a slider
-IN_DOMAIN, STYLES = ("direction", "mapper"), ("generator", "checkpoint")  # kinds of edits
+EDITORS = {f"tempcons.editing.editors.{kind.__name__}": kind for kind in (Direction, Mapper, Style, AdaptedGenerator)}
 
 
 @dataclass(frozen=True)
@@ -45,11 +46,10 @@ class Slider:
 def sliders(family: str) -> list[Slider]:
     """List the edits that a family has without further settings, styles last."""
     is_style = {}
-    for path in sorted((CONF / "edit").glob("*.yaml")):
-        values = yaml.safe_load(path.read_text(encoding="utf-8"))
+    for values in map(migrate_edit, Catalogue().listing("edit").values()):
         source = values.get(family) or {}
-        if source.get("weights") and source["kind"] in IN_DOMAIN + STYLES and "component" not in values:
-            is_style[values["name"]] = source["kind"] in STYLES
+        if source.get("weights") and source.get(TARGET) in EDITORS:
+            is_style[values["name"]] = EDITORS[source[TARGET]].domain == "out"
     opposites = {plus: minus for plus, minus in OPPOSITES.items() if is_style.keys() >= {minus, plus}}
     order, result = [*KNOWN, *is_style], []
     for name in sorted(is_style.keys() - opposites.values(), key=lambda name: (is_style[name], order.index(name))):
@@ -62,8 +62,7 @@ def sliders(family: str) -> list[Slider]:
 @cache
 def baked_edits() -> list[str]:
     """List the edits that become layers on the mesh, and so play without an inversion of the whole clip."""
-    edits = (yaml.safe_load(path.read_text(encoding="utf-8")) for path in sorted((CONF / "edit").glob("*.yaml")))
-    return [edit["name"] for edit in edits if edit.get("layer") in ("surface", "accessory")]
+    return [name for name, edit in Catalogue().listing("edit").items() if edit.get("layer") in ("surface", "accessory")]
 
 
 def title_and_range(edit: str) -> tuple[str, float, float]:

@@ -6,12 +6,7 @@ from pathlib import Path
 import torch
 from torch import Tensor, nn
 
-from tempcons.consistency.fit import fit_phase
-from tempcons.consistency.latent_phase import LatentMLPPhase
-from tempcons.consistency.settings import Recipe
-from tempcons.context import Context
-from tempcons.frames import Frames
-from tempcons.results import Edited
+from tempcons.consistency.driver import Phases
 
 
 class FreeResiduals(nn.Module):
@@ -30,11 +25,10 @@ class FreeResiduals(nn.Module):
         return self.residuals[distances.argmin(dim=1)]
 
 
-def optimise_codes(
-    edited: Edited, target: Frames | None, recipe: Recipe, context: Context, lr: float, folder: Path
-) -> Tensor:
+def optimise_codes(phases: Phases, lr: float, folder: Path) -> Tensor:
     """Minimise L_I (Eq. 3) over the codes (T, L, D), starting from the direct edit, and return them."""
-    recipe = replace(recipe, alpha=1.0, phase1=replace(recipe.phase1, lr=lr))
-    module = LatentMLPPhase(edited.generator, FreeResiduals(edited.codes), context.family.perceptual, recipe)
-    fit_phase("phase1", module, edited, edited.codes, target, context, folder)
-    return module.refine(edited.codes)
+    recipe, codes = phases.recipe, phases.video.codes
+    free = replace(phases, recipe=replace(recipe, alpha=1.0, thumbnails=False, phase1=replace(recipe.phase1, lr=lr)))
+    module = free.latent_phase(FreeResiduals(codes))
+    free.fit(module, codes, folder)
+    return module.refine(codes)

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 class Baseline(ABC):
     """Another method that makes the same edit."""
 
-    def official_weights(self, family: str) -> list[str]:
+    def official_weights(self) -> list[str]:
         """Return the names of the weights that this baseline needs to download."""
         return []
 

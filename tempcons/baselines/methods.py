@@ -1,7 +1,6 @@
 """Baselines: other methods, shown in the same table as a run's result. A baseline's fields are its settings."""
 
 import re
-from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -15,9 +14,13 @@ from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
+from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.frames import Frames
 from tempcons.results import Edited, Latents
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.components import Component, is_component
+from tempcons.settings.typed import build_dataclass
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.render import render_frames
 
@@ -54,16 +57,15 @@ class ExplicitBaseline(Baseline):
 
     def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         from tempcons.baselines.explicit import optimise_codes
-        from tempcons.consistency.fit import phase_key
-        from tempcons.consistency.target import solve_target
+        from tempcons.consistency.cached import CachedPhases
 
-        target = solve_target(edited, recipe, context)
+        phases = CachedPhases.of(edited, recipe, context)
 
         def make(folder: Path) -> None:
-            codes = optimise_codes(edited, target, recipe, context, self.lr, folder)
+            codes = optimise_codes(phases, self.lr, folder)
             render_frames(edited.generator, codes, folder / "frames.npy", context.family.device)
 
-        depends = {"edited": edited.key, "settings": asdict(self), **phase_key("phase1", recipe, context)}
+        depends = {"settings": asdict(self), **phases.key("phase1")}
         return Frames.open(context.cache.get("wplus", depends, make, resumable=True) / "frames.npy")
 
 
@@ -73,8 +75,8 @@ class EditBaseline(Baseline):
 
     edit: EditConfig
 
-    def official_weights(self, family: str) -> list[str]:
-        return self.edit.official_weights(family)
+    def official_weights(self) -> list[str]:
+        return self.edit.official_weights()
 
     def frames(self, edited: Edited, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         family = context.family
@@ -86,7 +88,7 @@ class EditBaseline(Baseline):
             render_frames(generator, codes, folder / "frames.npy", family.device)
             return {"weights": edit.files}
 
-        depends = {"latents": latents.key, "edit": self.edit.cache_key(family.name), "files": edit.files}
+        depends = {"latents": latents.key, "edit": self.edit.cache_key(), "files": edit.files}
         return Frames.open(context.cache.get("other_edit", depends, make) / "frames.npy")
 
 
@@ -111,8 +113,8 @@ class ExternalBaseline(Baseline):
 KINDS = {"dvp": DeepVideoPriorBaseline, "wplus": ExplicitBaseline, "latent_transformer": EditBaseline}
 
 
-def parse_baselines(values: Any, build: Callable[[type, dict[str, Any], str], Any]) -> dict[str, Baseline]:
-    """Build the baselines by name. An entry whose value is a path is the output of another tool.
+def parse_baselines(values: Any, family: str, catalogue: Catalogue) -> dict[str, Baseline]:
+    """Build the baselines by name. An entry is the path of another tool's output, a component, or one of KINDS.
 
     Raises:
         TempconsError: an unknown baseline, wrong settings, or a path that doesn't exist.
@@ -121,10 +123,14 @@ def parse_baselines(values: Any, build: Callable[[type, dict[str, Any], str], An
     for name, value in values.items():
         if name in RESERVED_NAMES or not re.fullmatch(r"[A-Za-z]\w*", name):
             raise ConfigError("config", f"a baseline can't be called {name!r}", "choose another name, such as dvp2")
+        where = f"baselines.{name}"
         if isinstance(value, str):
             baselines[name] = ExternalBaseline(value)
+        elif is_component(value):
+            baselines[name] = Component.from_setting(value, where).build(Baseline)
         elif name in KINDS:
-            baselines[name] = build(KINDS[name], value, f"baselines.{name}")
+            edits = {"edit": parse_edit(value["edit"], family, catalogue, f"{where}.edit")} if "edit" in value else {}
+            baselines[name] = build_dataclass(KINDS[name], value | edits, where)
         else:
             hint = f"{near_names(name, KINDS)}; results of another tool: +baselines.NAME=PATH"
             raise ConfigError("config", f"no baseline {name!r}", hint)

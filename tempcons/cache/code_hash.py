@@ -2,9 +2,11 @@
 
 import ast
 import hashlib
-from collections.abc import Iterator
+import secrets
+import sys
+from collections.abc import Callable, Iterator
 from functools import cache
-from importlib.util import resolve_name
+from importlib.util import find_spec, resolve_name
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -12,9 +14,12 @@ PACKAGE = "tempcons"
 # Modules that no result depends on: argument handling, messages and the cache itself.
 IGNORED = {
     PACKAGE,
-    *(f"{PACKAGE}.{name}" for name in ("cache", "errors", "settings.cli", "settings.help", "settings.old_names")),
-    *(f"{PACKAGE}.runtime.{name}" for name in ("events", "progress")),
+    *(f"{PACKAGE}.{name}" for name in ("cache", "errors", "runtime.events", "runtime.progress")),
+    *(f"{PACKAGE}.settings.{name}" for name in ("catalogue", "cli", "help", "migration", "old_names")),
 }
+INSTALL_FOLDERS = {"site-packages", "dist-packages"}
+
+_of_imported: dict[str, tuple[object, str]] = {}  # by a user's module: the spec that it was imported with, its hash
 
 
 def hash_code(module: str) -> str:
@@ -23,45 +28,84 @@ def hash_code(module: str) -> str:
     Imports inside functions count. So do imports for type annotations, because stages receive networks as arguments.
     Comments, docstrings and blank lines don't count.
     """
+    return _hash_imports(ROOT, module, _read_once)
+
+
+def hash_target(target: str) -> str:
+    """Return the SHA-256 of the code of a class, given its dotted name. Nothing is imported.
+
+    For a user's class, that is its module and the modules in the same folder that it imports; for an installed one,
+    its entire package. A module that changes after it was imported keeps its hash, as its old code still runs.
+    """
+    package = target.partition(".")[0]
+    if package == "__main__":  # a notebook has no file, so nothing is reused in another session
+        script = getattr(sys.modules[package], "__file__", None)
+        return _hash(Path(script).read_text(encoding="utf-8") if script else secrets.token_hex())
+    spec = find_spec(package) if package.isidentifier() else None
+    locations = spec and (spec.submodule_search_locations or (spec.has_location and [str(spec.origin)]))
+    if not locations:
+        return ""
+    location = Path(next(iter(locations)))
+    module = target
+    while "." in module and not _path(location.parent, module).is_file():
+        module = module.rpartition(".")[0]
+    if package == PACKAGE:
+        return hash_code(module)
+    imported = getattr(sys.modules.get(module), "__spec__", None)
+    if imported is None or _of_imported.get(module, [None])[0] is not imported:
+        _of_imported[module] = imported, _hash_foreign(location, module)
+    return _of_imported[module][1]
+
+
+def _hash_foreign(location: Path, module: str) -> str:
+    if location.parent.name not in INSTALL_FOLDERS and _path(location.parent, module).is_file():
+        return _hash_imports(location.parent, module, _read)
+    files = sorted(location.rglob("*.py")) if location.is_dir() else [location]
+    return hashlib.sha256(b"".join(path.read_bytes() for path in files)).hexdigest()
+
+
+def _hash_imports(root: Path, module: str, read: Callable[[Path, str], tuple[str, list[str]]]) -> str:
     hashes: dict[str, str] = {}
-    pending = [module]
+    pending, is_ours = [module], module.partition(".")[0] == PACKAGE
     while pending:
         name = pending.pop()
         if name not in hashes:
-            hashes[name], imported = _read(name)
-            pending += imported
+            hashes[name], imported = read(root, name)
+            pending += [other for other in imported if (other.partition(".")[0] == PACKAGE) == is_ours]
     return _hash(repr(sorted(hashes.items())))
 
 
-@cache
-def _read(name: str) -> tuple[str, list[str]]:
-    """Return the SHA-256 of a module's syntax tree, and the package modules that it imports."""
-    path = _path(name)
-    tree = _StripDocstrings().visit(ast.parse(path.read_bytes()))
+def _read(root: Path, name: str) -> tuple[str, list[str]]:
+    """Return the SHA-256 of a module's syntax tree, and the modules in ``root`` that it imports."""
+    path = _path(root, name)
+    try:
+        tree = _StripDocstrings().visit(ast.parse(path.read_bytes()))
+    except SyntaxError:  # importing it reports that
+        return "", []
     package = name if path.stem == "__init__" else name.rpartition(".")[0]
-    return _hash(ast.dump(tree)), [candidate for candidate in _imported(tree, package) if candidate not in IGNORED]
+    imported = [other for other in _imported(tree, package) if other not in IGNORED and _path(root, other).is_file()]
+    return _hash(ast.dump(tree)), imported
+
+
+_read_once = cache(_read)
 
 
 def _hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()
 
 
-def _path(name: str) -> Path:
-    path = ROOT.joinpath(*name.split("."))
-    return path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
+def _path(root: Path, name: str) -> Path:
+    path = root.joinpath(*name.split("."))
+    return path / "__init__.py" if (path / "__init__.py").is_file() else path.with_suffix(".py")
 
 
 def _imported(tree: ast.AST, package: str) -> Iterator[str]:
     for node in ast.walk(tree):
-        names: list[str] = []
         if isinstance(node, ast.Import):
-            names = [alias.name for alias in node.names]
-        elif isinstance(node, ast.ImportFrom):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and (package or not node.level):
             module = resolve_name("." * node.level + (node.module or ""), package)
-            names = [module, *(f"{module}.{alias.name}" for alias in node.names)]
-        yield from (
-            candidate for candidate in names if candidate.split(".")[0] == PACKAGE and _path(candidate).is_file()
-        )
+            yield from (module, *(f"{module}.{alias.name}" for alias in node.names))
 
 
 class _StripDocstrings(ast.NodeTransformer):

@@ -69,6 +69,8 @@ def main(arguments: Sequence[str]) -> None:
 def one_step(settings: Mapping[str, Any], prefix: str = "") -> Iterator[str]:
     """Yield overrides that end each fit of the composed settings after its first step."""
     for name, value in settings.items():
+        if name in ("domain", "trainer", "callbacks", "losses") and not prefix:
+            continue
         if name in LENGTHS:
             yield f"++{prefix}{name}=1"
         elif isinstance(value, Mapping):

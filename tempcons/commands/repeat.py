@@ -7,6 +7,7 @@ from pathlib import Path
 from tempcons.commands import train
 from tempcons.settings.cli import report_errors
 from tempcons.sweep.repeat import repeat_arguments
+from tempcons.sweep.saved_code import ALLOW_FLAG
 
 DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
 
@@ -20,6 +21,8 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser("tempcons repeat", description=DESCRIPTION, formatter_class=formatter)
     parser.add_argument("folder", type=Path, metavar="FOLDER", help="of a run or a sweep")
     parser.add_argument("changes", nargs=argparse.REMAINDER, metavar="SETTING", help="settings and flags of a run")
+    parser.add_argument("--allow-code", action="store_true", help="run the classes of others that the settings name")
     options = parser.parse_args(arguments)
+    changes = [*options.changes, *([ALLOW_FLAG] if options.allow_code else [])]
     with report_errors():
-        train.main(repeat_arguments(options.folder.expanduser(), options.changes))
+        train.main(repeat_arguments(options.folder.expanduser(), changes))

@@ -11,10 +11,12 @@ import hydra
 from hydra._internal.hydra import Hydra
 from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
-from omegaconf import DictConfig
+from omegaconf import DictConfig, flag_override
 
-from tempcons.settings.cli import CONF, SWEEP_FLAGS, expand_arguments, report_errors
+from tempcons.errors import ConfigError
+from tempcons.settings.cli import SWEEP_FLAGS, expand_arguments, report_errors
 from tempcons.settings.files import register_file_source
+from tempcons.settings.folders import CONF, folders_in
 from tempcons.settings.hydra_parser import patch_hydra_parser
 from tempcons.sweep.job import Objectives, name_after_settings, run, run_job
 from tempcons.sweep.repeat import resolve_config_folders
@@ -37,12 +39,14 @@ def train(config: DictConfig) -> Objectives | None:
 
 
 def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
-    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the edit as in a run."""
+    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the editor's domain as in a run."""
     sanitized = _get_sanitized_cfg(hydra, config, part)
     if part == "job" and not {"-h", "--help"} & set(sys.argv):  # the help shows no values
-        from tempcons.config import choose_values  # slow to import
+        from tempcons.config import RECIPE, parse  # slow to import
 
-        choose_values(sanitized)
+        with suppress(ConfigError), flag_override(sanitized, ["struct", "readonly"], [False, False]):
+            used = parse(sanitized, folders_in(sys.argv)).composed  # settings that are missing or wrong are still shown
+            sanitized.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
     return sanitized
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from tempcons.api import compose
 from tempcons.errors import WeightsError
 from tempcons.settings.cli import report_errors
-from tempcons.settings.old_names import renew
+from tempcons.settings.migration import without_gone
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch
 
@@ -64,7 +64,8 @@ def main(arguments: Sequence[str] | None = None) -> None:
         if options.command == "list":
             list_weights()
         elif options.command == "fetch":
-            fetch([*renew(options.names), *(compose(*options.settings).official_weights() if options.settings else [])])
+            names = without_gone(dict.fromkeys(options.names))
+            fetch([*names, *(compose(*options.settings).official_weights() if options.settings else [])])
         elif options.command == "verify":
             sys.exit(min(1, verify_weights(options.names)))
         else:

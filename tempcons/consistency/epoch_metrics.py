@@ -7,10 +7,10 @@ import torch
 from torch import Tensor
 
 from tempcons.consistency.pairs import neighbour_pairs
-from tempcons.family import Family
 from tempcons.metrics.ewarp import WarpError
 from tempcons.metrics.quality import sharpness
-from tempcons.results import Edited
+from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.results import EditedVideo
 from tempcons.warp import downscale, visible_xu
 
 MEASURED_PAIRS = 2  # frame pairs measured after an epoch; the final table covers all pairs
@@ -22,12 +22,12 @@ class EpochMetrics(pl.Callback):
     Args:
         edited: the direct edit; no pair across a cut is measured.
         codes: (T, L, D) codes that the phase renders.
-        family: flow and perceptual networks.
+        networks: flow and perceptual networks.
         every: epochs between two measurements; 0 disables them.
     """
 
-    def __init__(self, edited: Edited, codes: Tensor, family: Family, every: int) -> None:
-        self.edited, self.codes, self.family, self.every = edited, codes, family, every
+    def __init__(self, edited: EditedVideo, codes: Tensor, networks: PhaseNetworks, every: int) -> None:
+        self.edited, self.codes, self.networks, self.every = edited, codes, networks, every
         self.measured_step: int | None = None
         self.values: dict[str, Tensor] = {}
 
@@ -44,7 +44,7 @@ class EpochMetrics(pl.Callback):
 
     def measure(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:
         """Render a few evenly spaced neighbour pairs with the current weights, and average their metrics."""
-        family, size = self.family, self.family.flow_size
+        networks, size = self.networks, self.networks.flow_size
         errors, distances, sharpnesses, direct_sharpnesses = WarpError(), [], [], []
         pairs = neighbour_pairs(self.edited.scenes)
         for pair in map(list, pairs[:: math.ceil(len(pairs) / MEASURED_PAIRS)]):
@@ -53,10 +53,10 @@ class EpochMetrics(pl.Callback):
             # Quantise to 8 bits, like the frames that the final table measures.
             images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
             direct = downscale(self.edited.frames.images(pair).to(images), size)
-            distances.append(family.perceptual(images, direct))
+            distances.append(networks.perceptual(images, direct))
             sharpnesses.append(sharpness(images))
             direct_sharpnesses.append(sharpness(direct))
-            forward, backward = family.measuring_flow.pair(images[:1], images[1:])
+            forward, backward = networks.measuring_flow.pair(images[:1], images[1:])
             errors.update(images[:1].cpu(), images[1:].cpu(), forward.cpu(), visible_xu(forward, backward).cpu())
         return {
             "e_warp": errors.compute().float(),

@@ -2,27 +2,20 @@
 
 import copy
 from collections.abc import Callable
-from pathlib import Path
 
 import torch
 from torch import Tensor
 
-from tempcons.cache import hash_array
-from tempcons.consistency.fit import fit_phase, phase_key
 from tempcons.consistency.flow_masks import RenderedPair
 from tempcons.consistency.losses import cycle_loss, local_regularisation_loss, outside_mask_loss, photometric_loss
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
-from tempcons.context import Context
-from tempcons.frames import Frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.errors import ConfigError
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
-from tempcons.results import Edited, Rendering
 from tempcons.training.losses import nearby_codes
-from tempcons.video.render import render_frames
-from tempcons.weights.stored import save_generator, saved_generator
 
 
 class GeneratorTunePhase(ConsistencyPhase):
@@ -38,11 +31,11 @@ class GeneratorTunePhase(ConsistencyPhase):
         seed: seed of the sampled codes. It is combined with the step number, so a resumed run samples the same codes.
     """
 
-    trained = ("generator",)
+    phase_name, trained = "phase2", ("generator",)
 
     def __init__(
         self,
-        generator: FaceGenerator,
+        generator: ImageGenerator,
         sample_codes: Callable[[int, torch.Generator], Tensor],
         alpha_interp: float,
         lpips: FeatureDistance,
@@ -53,27 +46,20 @@ class GeneratorTunePhase(ConsistencyPhase):
         super().__init__(lpips, recipe)
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
-        for parameter in self.generator.layer_parameters(recipe.first_layer):
-            parameter.requires_grad_(True)
-        self.generator.input.requires_grad_(recipe.first_layer == 0)
-        if recipe.last_layer is not None:
-            for parameter in self.generator.layer_parameters(recipe.last_layer + 1):
-                parameter.requires_grad_(False)
-        if not in_domain:
-            freeze_last_layers(self.generator, recipe.frozen_share)
+        self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
         self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
         r = self.recipe
-        patch, batch = self.next_patch(batch, r.phase2)  # the entire crop in the paper
+        patch, batch = self.next_patch(batch)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W, fixed
         images = self.generator.render_window(codes, *patch.window(self.generator.size))  # G(W), as tuned so far
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
-            **self.added_losses(pair, batch),  # not in the paper
+            **self.added_losses(pair, batch, flow),  # not in the paper
         }
         if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
             losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
@@ -106,48 +92,14 @@ class GeneratorTunePhase(ConsistencyPhase):
         return self.generator.synthesis(codes)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        return self.build_optimiser([p for p in self.generator.parameters() if p.requires_grad], self.recipe.phase2)
+        if not any(parameter.requires_grad for parameter in self.generator.parameters()):
+            hint = "lower first_layer or frozen_share, or set phase=latent"
+            raise ConfigError("phase2", f"none of the generator's {self.generator.num_layers} layers is tuned", hint)
+        return self.build_optimiser(self.generator)
 
 
-def freeze_last_layers(generator: FaceGenerator, fraction: float) -> None:
-    """Freeze the last ``fraction`` of the synthesis layers; the paper freezes 8 of 18 (Section 3.3)."""
-    num_layers = generator.n_latent - 1
-    if num_frozen := round(fraction * num_layers):
-        for parameter in generator.layer_parameters(num_layers - num_frozen):
-            parameter.requires_grad_(False)
-
-
-def tune_generator(edited: Edited, codes: Tensor, target: Frames | None, recipe: Recipe, context: Context) -> Rendering:
-    """Run phase 2: tune the generator so that the frames are consistent along their flow. The result is cached.
-
-    Args:
-        edited: the direct edit.
-        codes: (T, L, D) codes of phase 1, or those of the direct edit if phase 1 is skipped.
-        target: frames for the target loss; None for the paper's recipe.
-        recipe: loss weights and optimiser settings.
-        context: networks, cache, trainer, seed and loggers.
-
-    Raises:
-        KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
-    """
-    family = context.family
-
-    def make(folder: Path) -> None:
-        module = GeneratorTunePhase(
-            edited.generator,
-            family.sample_codes,
-            family.alpha_interp,
-            family.perceptual,
-            recipe,
-            edited.domain == "in",
-            context.seed,
-        )
-        fit_phase("phase2", module, edited, codes, target, context, folder)
-        save_generator(folder / "generator.safetensors", module.generator, edited.generator)
-        render_frames(module.generator, codes, folder / "frames.npy", family.device)
-
-    depends = {"edited": edited.key, "codes": hash_array(codes.numpy()), **phase_key("phase2", recipe, context)}
-    folder = context.cache.get("phase2", depends, make, resumable=True)
-    generator = saved_generator(folder / "generator.safetensors", edited.generator)
-    frames = Frames.open(folder / "frames.npy")
-    return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
+def last_tuned_layer(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> int | None:
+    """Return the last layer that phase 2 tunes, or None for all. Out-of-domain, the paper freezes 8 of 18."""
+    frozen = 0 if in_domain else round(recipe.frozen_share * generator.num_layers)
+    limits = [recipe.last_layer, generator.num_layers - frozen - 1 if frozen else None]
+    return min((limit for limit in limits if limit is not None), default=None)

@@ -1,29 +1,23 @@
 """Phase 1: an MLP refines the W+ codes of the direct edit; the generator is frozen (Xu 2022, Section 3.3)."""
 
-from pathlib import Path
-
 import torch
 from torch import Tensor, nn
 
-from tempcons.consistency.fit import fit_phase, phase_key
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
-from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
+from tempcons.consistency.motion_mapper import UPDATED_ROWS, WARM_UP, MotionMapper
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
-from tempcons.context import Context
-from tempcons.frames import Frames
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.results import Edited, Rendering
+from tempcons.results import EditedVideo
 from tempcons.training.module import scheduled
 from tempcons.training.typical_codes import typical_codes
-from tempcons.video.render import render_frames
 from tempcons.warp import downscale
-from tempcons.weights.stored import save_codes, saved_codes
 
 
 class LatentMLPPhase(ConsistencyPhase):
@@ -35,21 +29,23 @@ class LatentMLPPhase(ConsistencyPhase):
         lpips: perceptual network of the losses.
         recipe: loss weights, optimiser settings and the step size alpha.
         proxy: low-resolution network that replaces the generator during training; None uses the generator.
+        thumbnails: the earlier name of ``proxy``.
     """
 
-    trained = ("mapper",)
+    phase_name, trained = "phase1", ("mapper",)
 
     def __init__(
         self,
-        generator: FaceGenerator,
+        generator: ImageGenerator,
         mapper: nn.Module,
         lpips: FeatureDistance,
         recipe: Recipe,
         proxy: Thumbnails | None = None,
+        thumbnails: Thumbnails | None = None,
     ) -> None:
         super().__init__(lpips, recipe)
         self.generator = generator.requires_grad_(False).eval()
-        self.mapper, self.proxy = mapper, proxy
+        self.mapper, self.proxy = mapper, proxy or thumbnails
         self.proxy_cache: dict[int, Tensor] = {}  # the proxy's rendering of the direct edit, by frame id
 
     def at_rendered_size(self, batch: Batch) -> Batch:
@@ -86,7 +82,7 @@ class LatentMLPPhase(ConsistencyPhase):
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
         r = self.recipe
-        patch, batch = self.next_patch(self.at_rendered_size(batch), r.phase1)  # the entire crop in the paper
+        patch, batch = self.next_patch(self.at_rendered_size(batch))  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W
         residual = self.mapper(codes)  # f(W)
         refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
@@ -95,7 +91,7 @@ class LatentMLPPhase(ConsistencyPhase):
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
             "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
-            **self.added_losses(pair, batch),  # not in the paper
+            **self.added_losses(pair, batch, flow),  # not in the paper
             "rf": r.lambda_rf * residual_loss(residual),  # Eq. 4
         }
         return self.sum_and_log(losses)
@@ -111,47 +107,16 @@ class LatentMLPPhase(ConsistencyPhase):
         return self.generator.synthesis(self.refine(codes))
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        settings, steps = self.recipe.phase1, int(self.trainer.estimated_stepping_batches)
+        settings, steps = self.settings, int(self.trainer.estimated_stepping_batches)
         if isinstance(self.mapper, MotionMapper):
             return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule, WARM_UP)
-        return self.build_optimiser(self.mapper.parameters(), settings)
+        return self.build_optimiser(self.mapper)
 
 
-def build_mapper(edited: Edited, recipe: Recipe) -> nn.Module:
+def build_mapper(edited: EditedVideo, recipe: Recipe) -> nn.Module:
     """Create the untrained MLP that the recipe selects."""
+    generator = edited.generator
     if recipe.mapper == "motion":
-        return MotionMapper(edited.codes, typical_codes(edited.generator), recipe.mapper_init)
-    return LevelsMapper(edited.generator.style_dim, edited.generator.n_latent, init=recipe.mapper_init)
-
-
-def refine_latents(
-    edited: Edited, target: Frames | None, recipe: Recipe, context: Context, shown: range | None = None
-) -> Rendering:
-    """Run phase 1: refine the direct edit's codes so that the frames are consistent along their flow. Cached.
-
-    Args:
-        edited: the direct edit.
-        target: frames for the target loss; None for the paper's recipe.
-        recipe: loss weights and optimiser settings.
-        context: networks, cache, trainer, seed and loggers.
-        shown: indices of the frames to render (phase 2 needs only the codes); None renders all.
-
-    Raises:
-        KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
-    """
-    family, shown = context.family, shown or range(len(edited.codes))
-
-    def make(folder: Path) -> None:
-        torch.manual_seed(context.seed)  # earlier stages may have been cached, which leaves another random state
-        use_proxy = recipe.thumbnails and edited.domain == "in" and family.flow_size <= Thumbnails.size
-        proxy = family.thumbnails(edited.generator) if use_proxy else None
-        module = LatentMLPPhase(edited.generator, build_mapper(edited, recipe), family.perceptual, recipe, proxy)
-        fit_phase("phase1", module, edited, edited.codes, target, context, folder)
-        save_codes(folder / "codes.safetensors", module.refine(edited.codes))
-        codes = saved_codes(folder / "codes.safetensors")
-        render_frames(edited.generator, codes[shown], folder / "frames.npy", family.device)
-
-    depends = {"edited": edited.key, "shown": shown, **phase_key("phase1", recipe, context)}
-    folder = context.cache.get("phase1", depends, make, resumable=True)
-    codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
-    return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)
+        rows = UPDATED_ROWS if isinstance(generator, FaceGenerator) else generator.n_latent
+        return MotionMapper(edited.codes, typical_codes(generator), recipe.mapper_init, rows)
+    return LevelsMapper(generator.style_dim, generator.n_latent, init=recipe.mapper_init)

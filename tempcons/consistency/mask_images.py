@@ -9,7 +9,7 @@ from torch import Tensor
 
 from tempcons.consistency.pairs import PairDataset
 from tempcons.frames import evenly_spaced
-from tempcons.results import Edited
+from tempcons.results import EditedVideo
 from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state
 
@@ -37,7 +37,7 @@ class MaskImages(pl.Callback):
         codes: (T, L, D) codes that the phase renders.
     """
 
-    def __init__(self, folder: Path, edited: Edited, codes: Tensor) -> None:
+    def __init__(self, folder: Path, edited: EditedVideo, codes: Tensor) -> None:
         self.path, self.edited, self.codes = folder / MASKS_FILE, edited, codes
 
     @torch.no_grad()

@@ -4,34 +4,19 @@ The forward-backward check misses it: across a blink, the flow is smooth and con
 would take the blink for flicker. The source's mesh tells where an eye or the mouth has opened or closed.
 """
 
-import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.faces import mesh
-from tempcons.faces.geometry import Geometry
-
-GRID = 256  # px of the crop in which the mesh is measured
 GAP_RAMP = 0.008, 0.02  # change of a gap in face heights: jitter of the mesh below, occlusion above
 OPENING_WEIGHT = 8.0  # of a released pixel in the target loss, relative to the others
 MARGIN = 0.02, 0.03  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
-
-
-def measure_openings(geometry: Geometry) -> Tensor:
-    """Return (T, 3, 5) for mouth and eyes: centre and radii (x, y) as fractions of the crop's side, and the gap."""
-    points = np.stack([geometry.in_crop(index, GRID) for index in range(len(geometry))]) / GRID
-    parts = [
-        (points[:, contour, :2].mean(1), np.ptp(points[:, contour, :2], axis=1) / 2, mesh.opening(points, contour))
-        for contour in mesh.OPENINGS
-    ]
-    return torch.from_numpy(np.stack([np.column_stack(part) for part in parts], axis=1)).float()
 
 
 def opening_visibility(own: Tensor, other: Tensor, size: int) -> Tensor:
     """Return a mask (B, 1, size, size) that is 0 at the eyes or the mouth if their gap differs in the other frame.
 
     Args:
-        own, other: (B, 3, 5) from :func:`measure_openings`; the mask is on the grid of ``own``.
+        own, other: (B, 3, 5) from :func:`~tempcons.faces.openings.measure_openings`; the mask is on ``own``'s grid.
     """
     changed = (((own - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
     radii = own[..., 2:4].maximum(other[..., 2:4]) + own.new_tensor(MARGIN)

@@ -10,7 +10,7 @@ from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
 from tempcons.consistency.openings import opening_visibility
 from tempcons.frames import Frames
-from tempcons.results import AnchorWindow, Edited
+from tempcons.results import AnchorWindow, EditedVideo
 from tempcons.training.gpu import gpu_problem
 
 Batch = dict[str, Tensor]
@@ -37,7 +37,7 @@ def neighbour_pairs(scenes: Sequence[range]) -> list[Pair]:
 class PairDataset(Dataset):
     """The codes and images of frame pairs, which :class:`AnchorPairDataModule` batches."""
 
-    def __init__(self, edited: Edited, codes: Tensor, pairs: str, target: Frames | None) -> None:
+    def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
         self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
         self.codes, self.frame_ids, self.openings = codes, edited.frame_ids, edited.openings
@@ -81,7 +81,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
     def __init__(
         self,
-        edited: Edited,
+        edited: EditedVideo,
         codes: Tensor,
         pairs: str = "anchor",
         target: Frames | None = None,

@@ -1,19 +1,21 @@
 """Base class of both phases: flow and masks of a rendered pair, the total loss and the optimiser."""
 
-from collections.abc import Iterable
+from typing import ClassVar
 
 import torch
+from pytorch_lightning import Callback
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
+from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
-from tempcons.consistency.openings import opening_loss
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
+from tempcons.errors import ConfigError
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.runtime.threads import in_threads
-from tempcons.training.losses import sharpness_loss
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.muon import Muon, parameter_groups
 
@@ -26,12 +28,31 @@ class ConsistencyPhase(PartialCheckpointModule):
         recipe: loss weights and optimiser settings.
     """
 
-    flow_masks: FlowMaskCallback
+    phase_name: ClassVar[str]  # "phase1" or "phase2"
+    flow_masks: FlowMaskCallback  # set it, or give it to the Trainer as a callback
     loss_terms: dict[str, Tensor]  # the weighted losses of the current step, for the training curve
 
     def __init__(self, lpips: FeatureDistance, recipe: Recipe) -> None:
         super().__init__()
         self.lpips, self.recipe = lpips, recipe
+        losses = losses_of_phase(recipe, self.phase_name)
+        self.added_weights = {name: config.weight for name, config in losses.items()}
+        # The suffix keeps a name such as "train" from hiding a method of the container.
+        self.added = nn.ModuleDict({f"{name}_loss": config.loss.build(AddedLoss) for name, config in losses.items()})
+        self.added.requires_grad_(False).eval()
+
+    @property
+    def settings(self) -> PhaseSettings:
+        """The optimiser settings of this phase."""
+        return getattr(self.recipe, self.phase_name)
+
+    def configure_callbacks(self) -> list[Callback]:
+        """Add ``flow_masks`` to the Trainer's callbacks, unless they have one."""
+        if any(isinstance(callback, FlowMaskCallback) for callback in self.trainer.callbacks):  # type: ignore[attr-defined]
+            return []
+        if not hasattr(self, "flow_masks"):
+            raise ConfigError(self.phase_name, "the Trainer has no FlowMaskCallback", "add one to its callbacks")
+        return [self.flow_masks]
 
     def render(self, codes: Tensor) -> Tensor:
         """Render (B, L, D) codes of the phase's input as its result so far, without gradients."""
@@ -41,9 +62,9 @@ class ConsistencyPhase(PartialCheckpointModule):
         """Like :meth:`render`, with a thread for each frame, which is faster on a CPU."""
         return torch.cat(list(in_threads(self.render, codes.to(self.device).split(1), self.device)))
 
-    def next_patch(self, batch: Batch, settings: PhaseSettings) -> tuple[TrainingPatch, Batch]:
+    def next_patch(self, batch: Batch) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""
-        patch = TrainingPatch.at_step(self.global_step, settings.patch, self.flow_masks.size)
+        patch = TrainingPatch.at_step(self.global_step, self.settings.patch, self.flow_masks.size)
         return patch, {name: patch.crop(values) if values.ndim == 5 else values for name, values in batch.items()}
 
     def flow_and_masks(
@@ -54,18 +75,13 @@ class ConsistencyPhase(PartialCheckpointModule):
         inputs, openings = (stack_pair(batch[name]) if name in batch else None for name in ("input", "openings"))
         return pair, self.flow_masks(pair, inputs, openings)
 
-    def added_losses(self, pair: RenderedPair, batch: Batch) -> dict[str, Tensor]:
-        """Return the weighted losses that are not in the paper. Terms with weight 0 are skipped."""
-        r, losses = self.recipe, {}
-        if r.lambda_target:
-            target = stack_pair(batch["target"])
-            distance = pair.distance(target).mean()
-            if "openings" in batch:
-                distance = distance + opening_loss(pair.images, target, stack_pair(batch["openings"]))
-            losses["target"] = r.lambda_target * distance
-        if r.lambda_sharp:
-            losses["sharp"] = r.lambda_sharp * sharpness_loss(pair.images, stack_pair(batch["direct"]))
-        return losses
+    def added_losses(self, pair: RenderedPair, batch: Batch, flow: PairFlow | None = None) -> dict[str, Tensor]:
+        """Return the weighted losses that are not in the paper; ConfigError if one gives no scalar."""
+        losses = {name: self.added[f"{name}_loss"](pair, flow, batch) for name in self.added_weights}
+        for name, value in losses.items():
+            if not isinstance(value, Tensor) or value.ndim:
+                raise ConfigError(self.phase_name, f"the loss {name} gave no scalar tensor", "return its mean")
+        return {name: self.added_weights[name] * value for name, value in losses.items()}
 
     def sum_and_log(self, losses: dict[str, Tensor]) -> Tensor:
         """Sum the weighted losses, and log each as its mean over the epoch."""
@@ -75,7 +91,9 @@ class ConsistencyPhase(PartialCheckpointModule):
         self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
         return loss
 
-    def build_optimiser(self, parameters: Iterable[nn.Parameter], settings: PhaseSettings) -> OptimizerLRScheduler:
+    def build_optimiser(self, network: nn.Module) -> OptimizerLRScheduler:
         """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels."""
-        optimiser = Muon(parameter_groups(parameters, settings.lr, settings.kernel_lr), lr=settings.lr, fused=True)
+        settings, trained = self.settings, [parameter for parameter in network.parameters() if parameter.requires_grad]
+        scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
+        optimiser = Muon(parameter_groups(trained, settings.lr, settings.kernel_lr, *scale), lr=settings.lr, fused=True)
         return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)

@@ -1,10 +1,38 @@
 """Settings of the two phases. This module can be imported without Lightning."""
 
-from dataclasses import dataclass
-from typing import Literal
+from dataclasses import dataclass, field, replace
+from typing import Any, Literal
 
 from tempcons.errors import ConfigError, check_number
+from tempcons.settings.components import TARGET, Component
+from tempcons.settings.typed import convert_value
 from tempcons.training.settings import Schedule
+
+PHASE_NAMES = ("phase1", "phase2")
+OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
+
+
+@dataclass(frozen=True)
+class LossConfig:
+    """An :class:`~tempcons.consistency.added_losses.AddedLoss` with its weight."""
+
+    loss: Component
+    weight: float = 1.0
+    phases: list[str] | None = None  # None: those that its class names
+
+    @classmethod
+    def of(cls, loss: type, weight: float) -> "LossConfig":
+        """Name a class that has no arguments."""
+        return cls(Component({TARGET: f"{loss.__module__}.{loss.__name__}"}), weight)
+
+    @classmethod
+    def from_setting(cls, values: Any, where: str) -> "LossConfig":
+        """Split a setting into ``weight``, ``phases`` and the loss's own settings."""
+        component = Component.from_setting(values, where)
+        own = {name: value for name, value in values.items() if name not in ("weight", "phases")}
+        weight = convert_value(float, values.get("weight", 1.0), f"{where}.weight")
+        phases = convert_value(list[str] | None, values.get("phases"), f"{where}.phases")
+        return cls(replace(component, values=own), weight, phases)
 
 
 @dataclass(frozen=True)
@@ -53,11 +81,15 @@ class Recipe:
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
     phase2: PhaseSettings
+    losses: dict[str, LossConfig | None] = field(default_factory=dict)  # further terms by name; None removes one
 
     def __post_init__(self) -> None:
         for name, value in vars(self).items():
             if isinstance(value, float):
                 check_number(name, value, 0)
+        for name in self.losses:
+            if name in OWN_TERMS or not str(name).isidentifier():
+                raise ConfigError("config", f"a loss can't be called {name!r}", "choose another name, such as mine")
         check_number("pairs_per_step", self.pairs_per_step, 1)
         check_number("regularise_every", self.regularise_every, 1)
         check_number("first_layer", self.first_layer, 0)

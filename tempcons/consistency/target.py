@@ -12,14 +12,13 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.consistency.along_flow import CHANGE_THRESHOLD, PairsAlongFlow
+from tempcons.consistency.along_flow import PairsAlongFlow
 from tempcons.consistency.pairs import neighbour_pairs
 from tempcons.consistency.settings import Recipe
-from tempcons.context import Context
-from tempcons.family import Family
-from tempcons.frames import Frames, write_frames
+from tempcons.frames import Frames, store_frames
 from tempcons.networks.flow import FlowNetwork
-from tempcons.results import Edited
+from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.results import EditedVideo
 from tempcons.runtime.progress import track
 from tempcons.runtime.threads import in_threads
 from tempcons.warp import downscale
@@ -30,41 +29,29 @@ BATCH = 8
 FACE_RADII = 0.27, 0.38  # around eyes and mouth, horizontal and vertical, as fractions of the crop's side
 
 
-def solve_target(edited: Edited, recipe: Recipe, context: Context) -> Frames | None:
-    """Return the frames for the target loss, cached; None if ``lambda_target`` is 0."""
-    if not recipe.lambda_target:
-        return None
-    family = context.family
-
-    def make(folder: Path) -> None:
-        family.to_device()
-        change = solve_correction(edited, recipe, family)
-        write_frames(folder / "frames.npy", (len(change), *edited.frames.size), add_change(edited.frames, change))
-
-    depends = {
-        "edited": edited.key,
-        "weights": [recipe.target_anchor, recipe.target_data, CHANGE_THRESHOLD],
-        **family.cache_key("measuring_flow"),
-    }
-    return Frames.open(context.cache.get("target", depends, make) / "frames.npy")
+def target_frames(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks, path: Path | None = None) -> Frames:
+    """Solve for the frames of the target loss, and write them to a ``.npy`` file, or for None keep them in memory."""
+    networks.to_device()
+    change = solve_correction(edited, recipe, networks)
+    return store_frames(path, (len(change), *edited.frames.size), add_change(edited.frames, change))
 
 
-def solve_correction(edited: Edited, recipe: Recipe, family: Family) -> Tensor:
+def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Tensor:
     """Return the correction (T, 3, S, S), float16, that makes the direct edit consistent.
 
     Each window is solved separately at the flow's resolution. Overlapping windows are cross-faded.
     """
-    size, count = family.flow_size, len(edited.frames)
+    size, count = networks.flow_size, len(edited.frames)
     change, weights = torch.zeros(count, 3, size, size, dtype=torch.float16), torch.zeros(count, 1, 1, 1)
     for window in edited.windows:
         span = slice(window.frames.start, window.frames.stop)
         direct, source = (
-            downscale_video(frames, span, size).to(family.device) for frames in (edited.frames, edited.aligned)
+            downscale_video(frames, span, size).to(networks.device) for frames in (edited.frames, edited.aligned)
         )
         anchor = window.anchor - span.start
         loss_weights = recipe.target_anchor, recipe.target_data
         openings = None if edited.openings is None else edited.openings[span]
-        video = consistent_video(direct, source, anchor, family.measuring_flow, *loss_weights, openings)
+        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, openings)
         fade = torch.arange(1, len(direct) + 1).minimum(torch.arange(len(direct), 0, -1)).view(-1, 1, 1, 1)
         change[span] += (fade * (video - direct).cpu()).half()
         weights[span] += fade

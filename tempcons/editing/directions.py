@@ -11,12 +11,14 @@ from pathlib import Path
 import torch
 from torch import Tensor
 
-from tempcons.errors import WeightsError
-from tempcons.networks.generator import FaceGenerator
+from tempcons.errors import WeightsError, near_names
+from tempcons.networks.generator import require_stylegan
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.weights.assets import load_asset
 from tempcons.weights.load import load_state_dict
 
 
-def to_w_plus(direction: Tensor, generator: FaceGenerator, rows: Sequence[int] | None = None) -> Tensor:
+def to_w_plus(direction: Tensor, generator: ImageGenerator, rows: Sequence[int] | None = None) -> Tensor:
     """Expand a direction to (L, D). Those of InterFaceGAN and STIT are (D,), (1, D), (L, D) or (1, L, D).
 
     If ``rows`` is given, all other rows are set to zero.
@@ -35,7 +37,7 @@ def to_w_plus(direction: Tensor, generator: FaceGenerator, rows: Sequence[int] |
     return result
 
 
-def validate_rows(generator: FaceGenerator, rows: Sequence[int] | None) -> list[int]:
+def validate_rows(generator: ImageGenerator, rows: Sequence[int] | None) -> list[int]:
     """Return ``rows`` as a list of W+ rows, or all rows for None.
 
     Raises:
@@ -45,6 +47,14 @@ def validate_rows(generator: FaceGenerator, rows: Sequence[int] | None) -> list[
     if not chosen or min(chosen) < 0 or max(chosen) >= generator.n_latent:
         raise WeightsError("edit", f"edit.rows = {rows}", f"from 0 to {generator.n_latent - 1}")
     return chosen
+
+
+def bundled_direction(name: str) -> tuple[Tensor, list[dict[str, str]]]:
+    """Return a direction (L, D) that ships with the package, and the record of its file; WeightsError if it doesn't."""
+    asset = load_asset("directions", "directions")
+    if name not in asset.tensors:
+        raise WeightsError("edit", f"no direction {name!r}", near_names(name, asset.tensors))
+    return asset.tensors[name], [asset.record]
 
 
 def ganspace_direction(path: Path, component: int) -> Tensor:
@@ -68,7 +78,7 @@ def ganspace_direction(path: Path, component: int) -> Tensor:
 
 
 @torch.no_grad()
-def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int] | None = None) -> Tensor:
+def sefa_direction(generator: ImageGenerator, component: int, rows: Sequence[int] | None = None) -> Tensor:
     """Compute a unit direction (1, D) of W that changes the styles most, from the affine layers' weights alone.
 
     It is an eigenvector of the sum of A^T A over ``rows``, where A is the weight of the affine layer that a row feeds,
@@ -86,7 +96,7 @@ def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int]
     """
     if component >= generator.style_dim:
         raise WeightsError("edit", f"edit.component = {component}", f"0 to {generator.style_dim - 1}")
-    styles = generator.row_styles()
+    styles = require_stylegan(generator, "SeFa").row_styles()
     layers = [styles[row] for row in validate_rows(generator, rows) if row < len(styles)]
     weights = torch.cat([torch.nn.functional.normalize(layer.weight.double().cpu()) for layer in layers])
     vector = torch.linalg.eigh(weights.T @ weights).eigenvectors[:, -1 - component]
@@ -94,7 +104,7 @@ def sefa_direction(generator: FaceGenerator, component: int, rows: Sequence[int]
 
 
 @torch.no_grad()
-def shift_styles(generator: FaceGenerator, direction: Tensor, strength: float) -> FaceGenerator:
+def shift_styles(generator: ImageGenerator, direction: Tensor, strength: float) -> ImageGenerator:
     """Return a copy of the generator whose styles are shifted by ``strength * direction``, via the affine biases.
 
     The direction is (S,) over the convolutions (6048 at 1024 px), or over these and the RGB outputs (9088).
@@ -104,7 +114,7 @@ def shift_styles(generator: FaceGenerator, direction: Tensor, strength: float) -
 
     Source: Wu et al., "StyleSpace Analysis", CVPR 2021.
     """
-    edited = copy.deepcopy(generator)
+    edited = copy.deepcopy(require_stylegan(generator, "a direction in style space"))
     spaces = [[layer.bias for layer in edited.style_space(with_rgb)] for with_rgb in (False, True)]
     biases_by_length = {sum(map(len, biases)): biases for biases in spaces}
     if direction.ndim != 1 or len(direction) not in biases_by_length:
@@ -117,11 +127,12 @@ def shift_styles(generator: FaceGenerator, direction: Tensor, strength: float) -
 
 
 @torch.no_grad()
-def style_std(generator: FaceGenerator, count: int = 2048, seed: int = 0) -> Tensor:
+def style_std(generator: ImageGenerator, count: int = 2048, seed: int = 0) -> Tensor:
     """Estimate the standard deviation (S,) of the convolutions' style channels from ``count`` sampled codes."""
     random = torch.Generator().manual_seed(seed)
     codes = generator.sample_codes(count, random)[:, 0]
-    return torch.cat([layer(codes).std(dim=0) for layer in generator.style_space(with_rgb=False)]).cpu()
+    layers = require_stylegan(generator, "a direction in style space").style_space(with_rgb=False)
+    return torch.cat([layer(codes).std(dim=0) for layer in layers]).cpu()
 
 
 def global_direction(relevance: Tensor, text: Tensor, threshold: float, std: Tensor) -> Tensor:

@@ -11,10 +11,9 @@ from tempcons.context import Context
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
-from tempcons.editing.text import train_towards_text
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.results import Aligned, Edited, Latents, Rendering, anchor_windows
 from tempcons.video.render import render_frames
 from tempcons.weights.assets import load_state, save_state
@@ -34,6 +33,7 @@ def edit(
     """Apply the direct edit to an inverted clip; return the codes, generator and frames that the phases start from.
 
     Args:
+        config: an edit whose editors are prepared.
         anchor: frame id of the anchor; None uses the middle frame of each scene.
         anchor_window: number of frames that share an anchor; None for a whole scene.
         with_unedited: also render the frames without the edit.
@@ -47,14 +47,11 @@ def edit(
         finding = f"anchor = {anchor} is not a frame of the clip"
         raise ConfigError("edit", finding, f"its frames are {ids[0]} to {ids[-1]}")
     windows = anchor_windows(aligned.scenes, anchor_window, None if anchor is None else ids.index(anchor))
-    edits = []
-    for part in config.parts:
-        trained = train_towards_text(part, context) if part.training else None
-        edits.append(load_edit(part, family, trained))
+    edits = [load_edit(part, family) for part in config.parts]
     files = [record for part_edit in edits for record in part_edit.files]
 
     @torch.no_grad()
-    def apply_edits(folder: Path) -> tuple[FaceGenerator, Tensor, FaceGenerator]:
+    def apply_edits(folder: Path) -> tuple[ImageGenerator, Tensor, ImageGenerator]:
         """Return the unedited generator, and the edited codes and generator.
 
         They aren't cached, because computing them is as fast as reading them.
@@ -74,7 +71,7 @@ def edit(
 
     depends = {
         "latents": latents.key,
-        "edits": [part.cache_key(family.name) for part in config.parts],
+        "edits": [part.cache_key() for part in config.parts],
         "sha256": [record["sha256"] for record in files],
         **family.cache_key("networks"),
     }
@@ -87,7 +84,7 @@ def edit(
     )
 
 
-def _render_unedited(generator: FaceGenerator, codes: Tensor, edit_key: str, context: Context) -> Rendering:
+def _render_unedited(generator: ImageGenerator, codes: Tensor, edit_key: str, context: Context) -> Rendering:
     def make(folder: Path) -> None:
         render_frames(generator, codes, folder / "frames.npy", context.family.device)
 

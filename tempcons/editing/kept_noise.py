@@ -18,6 +18,7 @@ from tempcons.editing.load import load_edit
 from tempcons.family import Family
 from tempcons.frames import evenly_spaced
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.results import Latents
 
 SAMPLED_FRAMES, GRID = 4, 64  # number of frames that are compared; side in px at which they are compared
@@ -31,7 +32,7 @@ ChangeFunction = Callable[[EditConfig, Tensor, Family], Tensor]
 
 def generator_for_edit(
     config: EditConfig, latents: Latents, family: Family, change_of: ChangeFunction | None = None
-) -> FaceGenerator:
+) -> ImageGenerator:
     """Return the clip's generator with its learned noise attenuated for an edit."""
     return attenuate_noise(latents.generator, family.generator, noise_weight(config, latents, family, change_of))
 
@@ -40,7 +41,8 @@ def noise_weight(
     config: EditConfig, latents: Latents, family: Family, change_of: ChangeFunction | None = None
 ) -> Tensor:
     """Return the weight (1, 1, N, N) in [0, 1] that the learned noise keeps under an edit."""
-    if all(noise.shape[1] == 1 for noise in latents.generator.const_noises()):
+    generator = latents.generator
+    if not isinstance(generator, FaceGenerator) or all(noise.shape[1] == 1 for noise in generator.const_noises()):
         return torch.ones(1, 1, 1, 1)
     if config.domain == "out":
         strength = sum(abs(part.strength) for part in config.parts if part.domain == "out")
@@ -64,17 +66,19 @@ def change_at_strength_1(part: EditConfig, codes: Tensor, family: Family) -> Ten
     before = _render(sampled, family.generator, family.device)
     after = _render(*edit.apply(sampled, family.generator), family.device)
     change = F.interpolate((after - before).abs().mean((0, 1), keepdim=True), (GRID, GRID), mode="area")
-    if part.strength * part.source_for(family.name).strength < 0:
+    if part.total_strength < 0:
         change = F.max_pool2d(change, 2 * REMOVAL_DILATION + 1, 1, REMOVAL_DILATION)
     return F.avg_pool2d(change, 5, 1, 2, count_include_pad=False)
 
 
 @torch.no_grad()
-def attenuate_noise(generator: FaceGenerator, base: FaceGenerator, kept: Tensor) -> FaceGenerator:
+def attenuate_noise(generator: ImageGenerator, base: ImageGenerator, kept: Tensor) -> ImageGenerator:
     """Return the clip's generator with its learned noise faded to the base's noise where ``kept`` (1, 1, N, N) is 0.
 
     The result shares all its weights with the clip's generator.
     """
+    if not isinstance(generator, FaceGenerator) or not isinstance(base, FaceGenerator):
+        return generator
     result = copy.copy(generator)
     result._modules = dict(generator._modules)
     result.noises = nn.Module()
@@ -89,7 +93,7 @@ def attenuate_noise(generator: FaceGenerator, base: FaceGenerator, kept: Tensor)
     return result
 
 
-def _render(codes: Tensor, generator: FaceGenerator, device: torch.device) -> Tensor:
+def _render(codes: Tensor, generator: ImageGenerator, device: torch.device) -> Tensor:
     generator.to(device)
     images = torch.cat([generator.synthesis(code[None].to(device)).clamp(-1, 1).cpu() for code in codes])
     generator.to("cpu")

@@ -5,8 +5,11 @@ Sources: Gal et al., "StyleGAN-NADA", SIGGRAPH 2022 (generators); Patashnik et a
 """
 
 import copy
+from abc import abstractmethod
+from collections.abc import Callable
 from dataclasses import asdict, replace
 from pathlib import Path
+from typing import Any
 
 import torch
 import torch.nn.functional as F
@@ -15,7 +18,7 @@ from torch import Tensor, nn
 from torch.utils.data import DataLoader, TensorDataset
 
 from tempcons.context import Context
-from tempcons.editing.config import EditConfig
+from tempcons.editing.editors.inputs import TrainedEditor
 from tempcons.family import Family
 from tempcons.networks.clip import TextImageModel
 from tempcons.networks.generator import FaceGenerator
@@ -49,32 +52,27 @@ def directional_loss(before: Tensor, after: Tensor, direction: Tensor) -> Tensor
 
 
 class TextTraining(PartialCheckpointModule):
-    """Trains a mapper, or a copy of the generator, so that images change in the direction from one prompt to another.
+    """Trains ``network``, so that images change in the direction from one prompt to another.
 
     Codes and noise depend only on the seed and the step, so a resumed run sees the same data.
     """
 
     trained = ("network",)
+    network: nn.Module
 
-    def __init__(self, family: Family, clip: list[TextImageModel], config: EditConfig, seed: int) -> None:
+    def __init__(self, family: Family, clip: list[TextImageModel], editor: TrainedEditor, seed: int) -> None:
         super().__init__()
-        assert config.training is not None
-        source, generator = config.source_for(family.name), family.generator
-        self.generator, self.strength = generator, source.strength
+        self.generator = family.stylegan("training towards a text")
         self.clip, self.on_device = clip, nn.ModuleList(clip)
-        self.edit, self.settings, self.seed = config, config.training, seed
-        self.network: LevelsMapper | FaceGenerator
-        if source.kind == "mapper_text":
-            self.network = LevelsMapper(generator.style_dim, generator.n_latent, init="zero")
-        else:
-            self.network = copy.deepcopy(generator).requires_grad_(False)
-            for parameter in self.network.layer_parameters(source.first_layer):
-                parameter.requires_grad_(True)
-            self.network.input.requires_grad_(source.first_layer == 0)
-            for name, parameter in self.network.named_parameters():
-                # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
-                if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
-                    parameter.requires_grad_(False)
+        self.edit, self.settings, self.seed = editor, editor.training, seed
+
+    @abstractmethod
+    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
+        """Return the loss of a batch, given the base generator's images (B, 3, S, S) of its codes and noise."""
+
+    @abstractmethod
+    def result(self) -> dict[str, Tensor]:
+        """Return the tensors that the editor needs."""
 
     def on_fit_start(self) -> None:
         self.directions = [model.direction(self.edit.source, self.edit.target) for model in self.clip]
@@ -86,13 +84,7 @@ class TextTraining(PartialCheckpointModule):
         codes = self.generator.sample_codes(self.settings.batch, random)
         shapes = [(len(codes), *noise.shape[1:]) for noise in self.generator.const_noises()]
         noise = [torch.randn(shape, generator=random).to(codes) for shape in shapes]
-        before = self.generator.synthesis(codes, noise).clamp(-1, 1)
-        if isinstance(self.network, FaceGenerator):
-            loss = self.text_loss(before, self.network.synthesis(codes, noise).clamp(-1, 1))
-        else:
-            change = self.strength * self.network(codes)
-            after = self.generator.synthesis(codes + change, noise).clamp(-1, 1)
-            loss = self.text_loss(before, after) + self.settings.lambda_l2 * change.square().mean()
+        loss = self.loss(self.generator.synthesis(codes, noise).clamp(-1, 1), codes, noise)
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=len(codes))
         return loss
 
@@ -113,29 +105,63 @@ class TextTraining(PartialCheckpointModule):
         optimiser = torch.optim.Adam(trained, lr=self.settings.lr, betas=(0.0, 0.992))
         return scheduled(optimiser, self.settings.steps, self.settings.schedule)
 
+
+class MapperTraining(TextTraining):
+    """Trains a mapper, whose change is added to the codes at ``strength``."""
+
+    def __init__(self, *arguments: Any, strength: float) -> None:
+        super().__init__(*arguments)
+        self.network = LevelsMapper(self.generator.style_dim, self.generator.n_latent, init="zero")
+        self.strength = strength
+
+    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
+        change = self.strength * self.network(codes)
+        after = self.generator.synthesis(codes + change, noise).clamp(-1, 1)
+        return self.text_loss(before, after) + self.settings.lambda_l2 * change.square().mean()
+
     def result(self) -> dict[str, Tensor]:
-        """Return the mapper's weights, or the generator's changed weights as trained minus base."""
+        """Return the mapper's weights."""
+        return self.network.state_dict()
+
+
+class GeneratorTraining(TextTraining):
+    """Trains the layers of a copy of the generator, from row ``first_layer`` of W+ on."""
+
+    network: FaceGenerator
+
+    def __init__(self, *arguments: Any, first_layer: int) -> None:
+        super().__init__(*arguments)
+        self.network = copy.deepcopy(self.generator)
+        self.network.unfreeze(first_layer)
+        for name, parameter in self.network.named_parameters():
+            # Freeze the colour layers, and the affine layers, which hardly change (Wu et al., "StyleAlign", 2022).
+            if name.startswith(("to_rgb", "output.")) or ".modulation." in name:
+                parameter.requires_grad_(False)
+
+    def loss(self, before: Tensor, codes: Tensor, noise: list[Tensor]) -> Tensor:
+        return self.text_loss(before, self.network.synthesis(codes, noise).clamp(-1, 1))
+
+    def result(self) -> dict[str, Tensor]:
+        """Return the generator's changed weights, as trained minus base."""
         state, base = self.network.state_dict(), self.generator.state_dict()
-        if not isinstance(self.network, FaceGenerator):
-            return state
         return {name: value - base[name] for name, value in state.items() if not torch.equal(value, base[name])}
 
 
-def train_towards_text(config: EditConfig, context: Context) -> Asset:
-    """Train the mapper or the generator's weight differences for ``edit.target``. The result is cached for all clips.
+def train_towards_text(
+    editor: TrainedEditor, module_type: Callable[..., TextTraining], context: Context, **options: float
+) -> Asset:
+    """Train a module with these ``options`` towards an editor's prompts. The result is cached for all clips.
 
     Raises:
         WeightsError: the CLIP package or weights are missing, or CLIP finds no difference between the prompts.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, trainer, seed = context.family, context.trainer.alone(), context.seed
-    training, source = config.training, config.source_for(family.name)
-    assert training is not None
-    paths = registry.require(training.clip)
+    family, trainer, seed, training = context.family, context.trainer.alone(), context.seed, editor.training
+    paths, kind = registry.require(training.clip), type(editor).__name__
     depends = {
-        "texts": [config.source, config.target],
+        "texts": [editor.source, editor.target],
         "training": asdict(training),
-        "network": [source.kind, source.first_layer, source.strength],
+        "network": [kind, options],
         "clip": [registry.record(name)["sha256"] for name in training.clip],
         "trainer": trainer.cache_key(),
         "seed": seed,
@@ -144,14 +170,12 @@ def train_towards_text(config: EditConfig, context: Context) -> Asset:
 
     def make(folder: Path) -> None:
         torch.manual_seed(seed)
-        clip = [load_clip(paths[name]) for name in training.clip]
-        module = TextTraining(family, clip, config, seed)
+        module = module_type(family, [load_clip(paths[name]) for name in training.clip], editor, seed, **options)
         steps = DataLoader(TensorDataset(torch.arange(min(EPOCH_STEPS, training.steps))))
-        name = f"training towards {config.target!r}"
-        fit(module, steps, folder, trainer, name, steps=training.steps)
+        fit(module, steps, folder, trainer, f"training towards {editor.target!r}", steps=training.steps)
         licence = "as the generator and the CLIP networks it was trained with"
-        save_asset(folder / "trained.safetensors", module.result(), source.kind, {}, licence, half=False)
+        save_asset(folder / "trained.safetensors", module.result(), kind, {}, licence, half=False)
 
-    asset = read_asset(context.cache.get("text", depends, make, resumable=True) / "trained.safetensors", source.kind)
-    description = {"name": config.name, "card": f"trained from {config.source!r} to {config.target!r}"}
+    asset = read_asset(context.cache.get("text", depends, make, resumable=True) / "trained.safetensors", kind)
+    description = {"name": editor.target, "card": f"trained from {editor.source!r} to {editor.target!r}"}
     return replace(asset, record=asset.record | description)

@@ -10,8 +10,6 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-import yaml
-
 from tempcons.compositing.effects import is_openly_licensed, mesh_layer_for
 from tempcons.compositing.layers.facial_hair import FacialHair
 from tempcons.compositing.stack import in_stack_order
@@ -19,9 +17,9 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
+from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import DYES, effect_table
-from tempcons.settings.help import CONF
 from tempcons.settings.retouch import retouches_named
 from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, describe, parse_text
 from tempcons.weights.arrays import asset_licence
@@ -60,7 +58,8 @@ def is_filter_name(text: str) -> bool:
     if difflib.get_close_matches(name.lower(), [*filter_names(), *ALIASES], cutoff=MISSPELLING_CUTOFF):
         return True
     with suppress(ConfigError):  # then it is reported as a missing clip
-        return all(request.filter or request.edit in _edit_files() for request in parse_text(name, _edit_files()))
+        edits = Catalogue().names("edit")
+        return all(request.filter or request.edit in edits for request in parse_text(name, edits))
     return False
 
 
@@ -85,9 +84,9 @@ def find_filter(text: str) -> Filter:
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    requests = parse_text(text, _edit_files())
+    requests = parse_text(text, edits := Catalogue().names("edit"))
     for request in (request for request in requests if not request.filter):
-        if request.edit in _edit_files():
+        if request.edit in edits:
             raise _needs_run_error(text, request)
         raise ConfigError("filter", f"no filter or file called {request.text!r}", near_names(name, filter_names()))
     log.info("filter: %s", describe(text, requests))
@@ -116,13 +115,9 @@ def _load_ready_made(name: str, colour: str | None) -> Filter:
     return Filter(title, in_stack_order(map(mesh_layer_for, retouches)), licences, is_open)
 
 
-def _edit_files() -> dict[str, Path]:
-    return {path.stem: path for path in (CONF / "edit").glob("*.yaml")}
-
-
 def _needs_run_error(text: str, edit: Request) -> ConfigError:
     """Build the error for an edit that has no ready-made filter."""
-    settings = yaml.safe_load(_edit_files()[edit.edit].read_text(encoding="utf-8"))
+    settings = Catalogue().listing("edit")[edit.edit]
     layer = settings.get("layer", "replacement")
     run = f"tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
     if (layer if edit.strength > 0 else settings.get("reversed_layer", layer)) == "replacement":

@@ -1,7 +1,8 @@
-"""Invert aligned frames to W+ codes, and tune the generator to the clip (Xu 2022, Section 3.1)."""
+"""The cached stages of an inversion: W+ codes, and a generator that is fitted to the clip (Xu 2022, Section 3.1)."""
 
 import copy
 import logging
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict, replace
 from pathlib import Path
@@ -18,9 +19,8 @@ from tempcons.inversion.frame_data import frame_loader
 from tempcons.inversion.joint_codes import Pass, project_clip, resume_draft
 from tempcons.inversion.learned_noise import fit_noise
 from tempcons.inversion.pivotal import PivotalTuning
-from tempcons.inversion.projection import project
-from tempcons.inversion.settings import OPTIMISATION, InversionConfig, PivotalConfig, steps_for
-from tempcons.networks.generator import FaceGenerator
+from tempcons.inversion.settings import JointConfig, NoiseConfig, PivotalConfig, steps_for
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.results import Aligned, Latents
 from tempcons.training.fit import fit
 from tempcons.weights.stored import save_codes, save_generator, saved_codes, saved_generator
@@ -29,95 +29,106 @@ log = logging.getLogger(__name__)
 
 BATCH = 8
 PSNR_FRAMES = 4  # frames on which the reconstruction is measured
+CODES_FILE = "codes.safetensors"
+
+Encode = Callable[[Frames], Tensor]  # aligned frames to codes (T, L, D)
 
 
-def invert(aligned: Aligned, config: InversionConfig, context: Context, draft: bool = False) -> Latents:
-    """Return the codes of all aligned frames and the generator that renders them.
-
-    A ``draft`` stops early in the optimisation of the codes, and leaves the generator untuned.
+def cached_codes(aligned: Aligned, encode: Encode, key: Any, context: Context) -> Latents:
+    """Return the codes that ``encode`` gives for the family's generator; ``key`` is all that this depends on.
 
     Raises:
-        KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
+        ConfigError: they have the wrong shape.
     """
     family = context.family
-    has_coarse_pass = config.codes is not None and config.codes.rough_ratio and family.thumbnail_head is not None
-    if not has_coarse_pass:
-        codes_folder = cached_codes(aligned, config, context, "codes")
-    elif draft:
-        codes_folder = cached_codes(aligned, config, context, "draft_codes")
-    else:
-        coarse_folder = cached_codes(aligned, config, context, "rough_codes")
-        codes_folder = cached_codes(aligned, config, context, "codes", coarse_folder)
-    codes, codes_key = saved_codes(codes_folder / "codes.safetensors"), codes_folder.name
-    if draft or (config.noise is None and config.pivotal is None):
-        return Latents(codes, aligned.frame_ids, family.generator, codes_key)
-
-    def make(folder: Path) -> dict[str, Any]:
-        family.to_device()
-        generator, fitted_codes = family.generator, codes
-        if config.noise is not None:
-            generator = copy.deepcopy(generator)
-            fitted_codes = fit_noise(generator, fitted_codes, aligned.frames, config.noise, context, folder)
-        if config.pivotal is not None:
-            generator = tune(fitted_codes, aligned.frames, config.pivotal, context, folder)
-        save_codes(folder / "last_row.safetensors", fitted_codes[:, -1:])  # the other rows are unchanged
-        save_generator(folder / "generator.safetensors", generator, family.generator)
-        psnr = reconstruction_psnr(generator, fitted_codes, aligned.frames, family.device)
-        log.info("invert: %s reconstructs the clip at %.2f dB PSNR", config.name, psnr)
-        return {"psnr_db": psnr}
-
-    depends = {
-        "codes": codes_key,
-        "noise": config.noise and asdict(config.noise),
-        "pivotal": config.pivotal and asdict(config.pivotal),
-        "trainer": context.trainer.alone().cache_key(),
-        "seed": context.seed,
-        **family.cache_key("perceptual"),
-    }
-    folder = context.cache.get("invert", depends, make, resumable=True)
-    codes[:, -1:] = saved_codes(folder / "last_row.safetensors")
-    generator = saved_generator(folder / "generator.safetensors", family.generator)
-    return Latents(codes, aligned.frame_ids, generator, folder.name)
-
-
-def cached_codes(
-    aligned: Aligned, config: InversionConfig, context: Context, stage: Pass, coarse_folder: Path | None = None
-) -> Path:
-    """Compute codes (T, L, D) for the family's untuned generator, and return their cache folder.
-
-    Args:
-        stage: "rough_codes" is the coarse pass on the low-resolution proxy; it resumes from "draft_codes" if cached.
-        coarse_folder: the result of the coarse pass to continue from.
-    """
-    family, trainer = context.family, context.trainer
-
-    def initial_codes(frames: Frames) -> Tensor:
-        if config.source == OPTIMISATION:
-            return project(frames, family, config.projection, trainer.checkpointing)
-        return encode(frames, family)
 
     def make(folder: Path) -> None:
         family.to_device()
-        if config.codes is None:
-            codes = initial_codes(aligned.frames)
-        else:
-            if stage == "rough_codes":
+        codes, shape = encode(aligned.frames), (len(aligned.frames), *family.mean_code.shape)
+        if codes.shape != shape:
+            finding = f"the inversion gave codes of shape {tuple(codes.shape)}"
+            raise ConfigError("invert", finding, f"the generator needs {shape}; choose another inversion")
+        save_codes(folder / CODES_FILE, codes.detach().cpu())
+
+    return _latents(context.cache.get("codes", _depends(aligned, key, context), make), aligned, family)
+
+
+def joint_codes(
+    aligned: Aligned, encode: Encode, key: Any, config: JointConfig, context: Context, draft: bool
+) -> Latents:
+    """Optimise all codes jointly, starting from those of ``encode``. A ``draft`` stops early in the coarse pass."""
+    family, depends = context.family, _depends(aligned, [key, asdict(config)], context)
+
+    def run(stage: Pass, start: Encode | Path) -> Path:
+        def make(folder: Path) -> None:
+            family.to_device()
+            if stage == "rough_codes":  # it resumes from a draft's, if there is one
                 with suppress(NotCachedError):
                     resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
-            codes = project_clip(coarse_folder or initial_codes, aligned.frames, config.codes, context, folder, stage)
-        if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
-            save_codes(folder / "codes.safetensors", codes)
+            codes = project_clip(start, aligned.frames, config, context, folder, stage)
+            if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
+                save_codes(folder / CODES_FILE, codes)
 
-    depends = {
-        "aligned": aligned.key,
-        "source": config.source,
-        "projection": asdict(config.projection) if config.source == OPTIMISATION else None,
-        "codes": config.codes and asdict(config.codes),
-        "trainer": trainer.alone().cache_key(),
-        "seed": context.seed,
-        **family.cache_key("networks", "perceptual"),
-    }
-    return context.cache.get(stage, depends, make, resumable=True)
+        return context.cache.get(stage, depends, make, resumable=True)
+
+    if not config.rough_ratio or family.thumbnail_head is None:
+        return _latents(run("codes", encode), aligned, family)
+    return _latents(run("draft_codes", encode) if draft else run("codes", run("rough_codes", encode)), aligned, family)
+
+
+def _depends(aligned: Aligned, key: Any, context: Context) -> dict[str, Any]:
+    networks = context.family.cache_key("networks", "perceptual")
+    trainer = context.trainer.alone().cache_key()
+    return {"aligned": aligned.key, "method": key, "trainer": trainer, "seed": context.seed, **networks}
+
+
+def _latents(folder: Path, aligned: Aligned, family: Family) -> Latents:
+    return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator, folder.name)
+
+
+def with_learned_noise(latents: Latents, frames: Frames, config: NoiseConfig, context: Context) -> Latents:
+    """Fit the noise maps of a copy of the generator, and the last row of the codes, which drives them."""
+
+    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
+        generator = copy.deepcopy(context.family.stylegan("inversion.noise"))
+        return fit_noise(generator, latents.codes, frames, config, context, folder), generator
+
+    return _fitted(latents, frames, fit_copy, {"noise": asdict(config)}, context)
+
+
+def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig, context: Context) -> Latents:
+    """Tune the weights of a copy of the generator."""
+
+    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
+        return latents.codes, tune(latents.codes, frames, config, context, folder)
+
+    return _fitted(latents, frames, fit_copy, {"pivotal": asdict(config)}, context)
+
+
+def _fitted(
+    latents: Latents,
+    frames: Frames,
+    fit_copy: Callable[[Path], tuple[Tensor, ImageGenerator]],
+    settings: dict[str, Any],
+    context: Context,
+) -> Latents:
+    """Cache a generator that is fitted to the frames, and the last row of its codes; the other rows don't change."""
+    family = context.family
+
+    def make(folder: Path) -> dict[str, Any]:
+        family.to_device()
+        codes, generator = fit_copy(folder)
+        save_codes(folder / "last_row.safetensors", codes[:, -1:])
+        save_generator(folder / "generator.safetensors", generator, family.generator)
+        psnr = reconstruction_psnr(generator, codes, frames, family.device)
+        log.info("invert: the clip is reconstructed at %.2f dB PSNR", psnr)
+        return {"psnr_db": psnr}
+
+    depends = {"codes": latents.key, "trainer": context.trainer.alone().cache_key(), "seed": context.seed, **settings}
+    folder = context.cache.get("invert", depends | family.cache_key("perceptual"), make, resumable=True)
+    codes = torch.cat([latents.codes[:, :-1], saved_codes(folder / "last_row.safetensors")], 1)
+    generator = saved_generator(folder / "generator.safetensors", family.generator)
+    return Latents(codes, latents.frame_ids, generator, folder.name)
 
 
 @torch.no_grad()
@@ -136,7 +147,7 @@ def encode(frames: Frames, family: Family) -> Tensor:
     return torch.cat(codes)
 
 
-def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> FaceGenerator:
+def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> ImageGenerator:
     """Return a copy of the family's generator that is tuned to render the frames from their codes (T, L, D)."""
     family, seed, steps = context.family, context.seed, steps_for(len(frames), config.steps, growth=1)
     networks = (family.generator, family.sample_codes, family.alpha_interp, family.perceptual)
@@ -147,7 +158,7 @@ def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context,
 
 
 @torch.no_grad()
-def reconstruction_psnr(generator: FaceGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
+def reconstruction_psnr(generator: ImageGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
     """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
     generator.to(device)
     indices = evenly_spaced(len(codes), PSNR_FRAMES)

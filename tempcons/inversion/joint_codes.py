@@ -81,9 +81,10 @@ def project_clip(
         step_ratio = fine_ratio
     else:  # without a coarse pass, the fine pass takes over its steps
         step_ratio = fine_ratio + config.rough_ratio
-    steps, typical = steps_for(len(selected), step_ratio * config.steps), typical_codes(family.generator)
+    generator = family.stylegan("inversion=joint")
+    steps, typical = steps_for(len(selected), step_ratio * config.steps), typical_codes(generator)
     glasses, constraint = glasses_prior(frames, family.encoder)
-    renderer = (is_coarse and family.thumbnails(family.generator)) or family.generator
+    renderer = (is_coarse and family.thumbnails(generator)) or generator
     module = JointCodes(renderer, family.perceptual, typical, constraint, scores[selected], config, steps)
     if isinstance(start, Path):
         module.continue_from(start / STATE)

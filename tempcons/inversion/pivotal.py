@@ -8,10 +8,11 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor
 
 from tempcons.inversion.settings import PivotalConfig
-from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.training.losses import local_regularisation_loss, nearby_codes
 from tempcons.training.module import PartialCheckpointModule, scheduled
+from tempcons.training.muon import parameter_groups
 
 
 class PivotalTuning(PartialCheckpointModule):
@@ -34,7 +35,7 @@ class PivotalTuning(PartialCheckpointModule):
 
     def __init__(
         self,
-        generator: FaceGenerator,
+        generator: ImageGenerator,
         sample_codes: Callable[[int, torch.Generator], Tensor],
         alpha_interp: float,
         lpips: FeatureDistance,
@@ -45,9 +46,7 @@ class PivotalTuning(PartialCheckpointModule):
         super().__init__()
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
-        self.tuned = [*self.generator.input.parameters(), *self.generator.layer_parameters(0)]
-        for parameter in self.tuned:
-            parameter.requires_grad_(True)
+        self.generator.unfreeze()
         self.sample_codes, self.alpha_interp, self.lpips = sample_codes, alpha_interp, lpips
         self.config, self.steps, self.seed = config, steps, seed
 
@@ -75,4 +74,6 @@ class PivotalTuning(PartialCheckpointModule):
         return local_regularisation_loss(self.lpips(old.clamp(-1, 1), new.clamp(-1, 1)), old, new)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        return scheduled(torch.optim.Adam(self.tuned, self.config.lr, fused=True), self.steps, "constant")
+        tuned = [parameter for parameter in self.generator.parameters() if parameter.requires_grad]
+        groups = parameter_groups(tuned, self.config.lr, None, self.generator.lr_scale)
+        return scheduled(torch.optim.Adam(groups, fused=True), self.steps, "constant")

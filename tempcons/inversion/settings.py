@@ -1,14 +1,8 @@
 """Settings of the inversion methods, in a module that loads without Lightning."""
 
-import math
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass
 
-from tempcons.errors import ConfigError, check_number, near_names
-
-OPTIMISATION = "optimization"
-# Sources of initial codes; "encoder" is the one that ships with the package.
-SOURCES = ("encoder", "e4e", "restyle_psp", "restyle_e4e", OPTIMISATION)
-PIVOT_METHODS = ("joint", "pti")  # methods that start from the codes of ``pivot``
+from tempcons.errors import check_number
 
 
 def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
@@ -89,42 +83,6 @@ class ProjectionConfig:
     def __post_init__(self) -> None:
         for name in ("steps", "batch", "size"):
             check_number(f"inversion.projection.{name}", getattr(self, name), 1)
-
-
-@dataclass(frozen=True)
-class InversionConfig:
-    """How frames are inverted to codes."""
-
-    # "encoder" or an encoder's name: its codes alone; "optimization": per-frame optimisation; "joint": jointly
-    # optimised codes and fitted noise; "pti": codes, then pivotal tuning
-    name: str
-    pivot: str = "encoder"  # source of the initial codes of "joint" and "pti"
-    # settings of "joint"; without ``noise``, the noise maps are not fitted
-    codes: JointConfig | None = None
-    noise: NoiseConfig | None = None
-    pivotal: PivotalConfig | None = None  # settings of "pti"
-    projection: ProjectionConfig = field(default_factory=ProjectionConfig)  # settings of "optimization"
-
-    @property
-    def source(self) -> str:
-        """The source of the initial codes, one of SOURCES."""
-        return self.pivot if self.name in PIVOT_METHODS else self.name
-
-    @property
-    def encoder(self) -> str | None:
-        """The name of the encoder, or None if the method needs none."""
-        return None if self.source == OPTIMISATION else self.source
-
-    def for_keyframes(self) -> "InversionConfig":
-        """Return shorter settings for layers on the mesh. These are ratios of two renders, in which detail cancels."""
-        codes = self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2))
-        noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
-        return replace(self, codes=codes, noise=noise)
-
-    def __post_init__(self) -> None:
-        if self.source not in SOURCES:
-            setting = "inversion.pivot" if self.name in PIVOT_METHODS else "inversion.name"
-            raise ConfigError("config", f"{setting} = {self.source!r}", near_names(self.source, SOURCES))
 
 
 def _check_numbers(setting: str, config: object, at_least_one: tuple[str, ...]) -> None:

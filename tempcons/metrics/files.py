@@ -11,14 +11,15 @@ from scipy import stats
 
 from tempcons.cache import Cache, write_json
 from tempcons.errors import ConfigError, InputError, check_number
-from tempcons.family import FlowConfig, load_flow, load_lpips
+from tempcons.family import load_lpips
 from tempcons.frames import Frames
 from tempcons.metrics.evaluate import Evaluator, VideoMetrics
 from tempcons.metrics.quality import Distance
 from tempcons.metrics.table import COLUMNS, print_table, write_per_frame
-from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
 from tempcons.video.clip import ClipConfig, read_clip
 
+FLOWS: dict[str, type[FlowNetwork]] = {"dis": DISFlow, "farneback": FarnebackFlow}
 NO_REFERENCE_COLUMNS = ("e_warp", "e_long", "sharpness_abs", "motion_px")
 
 
@@ -38,7 +39,7 @@ def run(arguments: argparse.Namespace) -> None:
         check_number("--size", arguments.size, 12)  # the smallest size that DIS accepts
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
-    flows = [load_flow(FlowConfig(kind))[0] for kind in arguments.flow]
+    flows = [FLOWS[name]() for name in arguments.flow]
     lpips = load_lpips() if arguments.reference else None
     names = [Path(video).name for video in arguments.videos]
     if len(set(names)) < count:

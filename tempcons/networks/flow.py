@@ -7,7 +7,6 @@ factor of two.
 
 from abc import ABC, abstractmethod
 from concurrent.futures import ThreadPoolExecutor
-from typing import Protocol
 
 import cv2
 import numpy as np
@@ -19,17 +18,24 @@ from tempcons.frames import to_frames
 from tempcons.runtime.streams import opencv_in_one_thread
 
 
-class FlowNetwork(Protocol):
-    """Estimates forward and backward flow between two batches of images."""
+class FlowNetwork(ABC):
+    """Estimates forward and backward flow between two batches of images. One with weights is an ``nn.Module`` too.
 
-    name: str
+    L_eps has a gradient only if the flow has one.
+    """
 
+    name: str  # for reports; by default that of the class
+
+    def __init_subclass__(cls, **options: object) -> None:
+        super().__init_subclass__(**options)
+        cls.name = vars(cls).get("name", cls.__name__)
+
+    @abstractmethod
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
-        ...
 
 
-class OpenCVFlow(ABC):
+class OpenCVFlow(FlowNetwork):
     """Base class of OpenCV's estimators, which take one grayscale pair at a time and are not differentiable."""
 
     @abstractmethod

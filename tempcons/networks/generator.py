@@ -1,27 +1,27 @@
-"""The common interface of face generators, and the layers that they have in common.
+"""The common interface of the StyleGAN generators, and the layers that they have in common.
 
 Images are (B, 3, S, S), nominally in [-1, 1], not clamped. W+ codes are (B, L, D): row r drives the r-th layer.
 """
 
 import math
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from inspect import signature
 from itertools import pairwise
-from typing import Any, Literal
+from typing import Any
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 from torch.utils.checkpoint import checkpoint
 
-from tempcons.errors import check_shape
+from tempcons.errors import ConfigError, check_shape
+from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
 
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
 
 MAX_MOTION_NOISE_SIZE = 32  # px; motion components in finer noise maps gain too little for their cost
 
-Noise = Literal["const", "none"] | Sequence[Tensor]
 # The activations (B, C, H, W) of a layer; in some networks followed by the RGB skip image.
 Features = tuple[Tensor, ...]
 
@@ -64,13 +64,11 @@ class ConstantInput(nn.Module):
         return self.input.expand(batch, -1, -1, -1)
 
 
-class FaceGenerator(nn.Module, ABC):
+class FaceGenerator(ImageGenerator):
     """A mapping network, and a synthesis network that renders images from its codes.
 
     Args:
-        size: S, side of the images in px.
-        n_latent: L, rows of a code.
-        style_dim: D, length of a row.
+        size, n_latent, style_dim: see the base class.
         n_mlp: layers of the mapping network.
         z_dim: length of its input; None: ``style_dim``.
 
@@ -78,20 +76,15 @@ class FaceGenerator(nn.Module, ABC):
         input, conv1: the first layers of the synthesis network.
         channels: number of feature channels by resolution in px.
         noises: holds the noise maps.
-        checkpointing: enables gradient checkpointing, which saves memory and takes a third more time.
-        spare_row: whether the network ignores the last row of the codes, which can then drive fitted noise maps.
     """
 
-    spare_row = False
     input: ConstantInput
     conv1: Any
     channels: dict[int, int]
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
-        super().__init__()
-        self.size, self.n_latent, self.style_dim, self.n_mlp = size, n_latent, style_dim, n_mlp
-        self.z_dim = z_dim or style_dim
-        self.checkpointing = False
+        super().__init__(size, n_latent, style_dim)
+        self.n_mlp, self.z_dim = n_mlp, z_dim or style_dim
         widths = [self.z_dim] + [style_dim] * n_mlp
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
@@ -112,9 +105,13 @@ class FaceGenerator(nn.Module, ABC):
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
         return self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
 
-    def render_window(self, w: Tensor, rows: slice, columns: slice, *, noise: Noise = "const") -> Tensor:
-        """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
-        return self.synthesis(w, noise)[..., rows, columns]
+    @property
+    def num_layers(self) -> int:
+        return self.n_latent - 1
+
+    def unfreeze(self, first: int = 0, last: int | None = None) -> None:
+        super().unfreeze(first, last)
+        self.input.requires_grad_(first == 0)
 
     def features(self, w: Tensor, size: int, start: Features | None = None) -> Features:
         """Compute the features at ``size`` px of codes (B, L, D) with the stored noise, optionally from ``start``."""
@@ -144,10 +141,6 @@ class FaceGenerator(nn.Module, ABC):
     @abstractmethod
     def convolutions(self) -> list[Any]:
         """Return the noisy layers: one at 4 px, then two per resolution. Each has its noise weight in ``noise``."""
-
-    @abstractmethod
-    def layer_parameters(self, first: int) -> list[nn.Parameter]:
-        """Return the parameters of the layers driven by row ``first`` and later, and of their RGB outputs."""
 
     @abstractmethod
     def row_styles(self) -> list[EqualLinear]:
@@ -205,9 +198,22 @@ class FaceGenerator(nn.Module, ABC):
         noise = torch.randn(count, self.z_dim, generator=random).to(self.input.input)
         return self.mapping(noise, truncation, mean)
 
+    @torch.no_grad()
+    def mean_code(self) -> Tensor:
+        """Estimate the mean code (D,)."""
+        return self.style(torch.randn(MEAN_SAMPLES, self.z_dim, generator=torch.Generator().manual_seed(0))).mean(0)
+
     def run(self, block: Callable[..., Any], *inputs: Any) -> Any:
         """Run a block, with gradient checkpointing if ``checkpointing`` is on."""
         return checkpoint(block, *inputs, use_reentrant=False) if self.checkpointing else block(*inputs)
+
+
+def require_stylegan(generator: ImageGenerator, purpose: str) -> FaceGenerator:
+    """Return a generator as a StyleGAN, or raise a ConfigError that names what needs its layers."""
+    if not isinstance(generator, FaceGenerator):
+        hint = "with a generator of your own, take inversion=optimization and an editor of the codes"
+        raise ConfigError("family", f"{purpose} needs the layers of a StyleGAN", hint)
+    return generator
 
 
 def noise_at(maps: Tensor, row: Tensor) -> Tensor:

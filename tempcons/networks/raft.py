@@ -15,6 +15,7 @@ from torchvision.models.optical_flow import RAFT
 from torchvision.models.optical_flow._utils import upsample_flow
 
 from tempcons.errors import check_images
+from tempcons.networks.flow import FlowNetwork
 from tempcons.warp import pixel_grid, warp
 
 # The network computes flow for cells of 8 x 8 px; its correlation pyramid needs 16 cells on a side.
@@ -29,7 +30,7 @@ OUTLIER = 0.02
 DAMPING = 5e-5
 
 
-class RaftFlow(nn.Module):
+class RaftFlow(nn.Module, FlowNetwork):
     """RAFT with its weights frozen; gradients reach the images.
 
     Args:

@@ -22,8 +22,8 @@ MAX_PROBED_STRENGTH = 2.0  # above this strength, the effect at strength 1 is a 
 
 @torch.no_grad()
 def leaves_eyes_unchanged(part: EditConfig, family: Family) -> bool:
-    """Return whether a single edit at its default strength hardly changes the eyes; False for trained edits."""
-    if part.domain == "out" or part.training or abs(part.strength) > MAX_PROBED_STRENGTH:
+    """Return whether a single edit at its default strength hardly changes the eyes; False for a style."""
+    if part.domain == "out" or abs(part.strength) > MAX_PROBED_STRENGTH:
         return False
     before = family.mean_code[None].cpu(), family.generator.to("cpu")
     after = load_edit(replace(part, strength=copysign(1, part.strength)), family).apply(*before)

@@ -5,10 +5,10 @@ from dataclasses import astuple, dataclass, field, replace
 from math import ceil, copysign
 from typing import Any, NamedTuple, get_args
 
-import yaml
-
 from tempcons.compositing.settings import LayerKind, LayerSpec, StitchConfig
-from tempcons.editing.config import EDIT_CONF_DIR, EditConfig, EditSource
+from tempcons.consistency.settings import Recipe
+from tempcons.editing.config import EditConfig
+from tempcons.editing.parse import parse_stack
 from tempcons.faces.attributes import TAKE_OFF
 from tempcons.faces.geometry import Geometry
 from tempcons.family import Family
@@ -55,20 +55,18 @@ class EditProbe:
 
 def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> list[PlannedLayer]:
     """Plan the layers of an edit on one person. Compatible edits of a stack share a layer."""
-    geometry, family = probe.geometry, probe.family.name
+    geometry = probe.geometry
     if edit.domain == "out" or not stitch.detail:  # the generator's image is pasted whole, with all edits in it
-        return [
-            _merge_layers([PlannedLayer(part, _layer_spec(part, "replacement", family)) for part in edit.parts], edit)
-        ]
+        return [_merge_layers([PlannedLayer(part, _layer_spec(part, "replacement")) for part in edit.parts], edit)]
     layers = []
     for part in (part for part in edit.parts if part.strength):
         if retouches := part.prompt_retouches:
             layers += [_plan_retouch(part, retouch) for retouch in retouches]
             continue
         layers += [_plan_retouch(part, retouch) for retouch in part.retouch if part.strength > 0]
-        kind = _layer_kind(part, family)
+        kind = _layer_kind(part)
         has_region = kind == "surface" and stitch.region != "face"  # the user wants the generator's pixels there
-        spec = _layer_spec(part, "replacement" if has_region else kind, family)
+        spec = _layer_spec(part, "replacement" if has_region else kind)
         if spec.kind == "replacement" and not spec.removes_glasses:
             scope = scope_of(part.target if part.layer == "auto" else "")
             spec = replace(
@@ -88,7 +86,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     if wears_glasses and adds and not removes:
         layers.append(
             PlannedLayer(
-                _load_glasses_off(),
+                parse_stack(["glasses_off"], probe.family.name).parts[0],
                 LayerSpec("replacement", part="eyes", removes_glasses=True, precedes_new_glasses=True),
             )
         )
@@ -99,6 +97,11 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
         compatible.setdefault(key, []).append(layer)
     merged = [_merge_layers(group, edit) for group in compatible.values()]
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
+
+
+def choose_recipe(spec: LayerSpec, on_keyframes: bool, recipe: Recipe, mesh_recipe: Recipe) -> Recipe:
+    """Return the recipe of a layer's phases. A layer on the mesh averages its keyframes, so it needs fewer steps."""
+    return mesh_recipe if on_keyframes and spec.kind in ("surface", "accessory") else recipe
 
 
 def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
@@ -115,25 +118,25 @@ def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
     return PlannedLayer(part, LayerSpec("retouch", retouch=replace(retouch, strength=strength)))
 
 
-def _layer_kind(part: EditConfig, family: str) -> LayerKind:
-    source = part.source_for(family)
+def _layer_kind(part: EditConfig) -> LayerKind:
+    source = part.single
     requested = (part.reversed_layer if part.strength < 0 else None) or part.layer
     if requested is None:
-        adds_glasses = source.part == "eyes" and part.strength * source.strength > 0
+        adds_glasses = source.part == "eyes" and part.total_strength > 0
         return "accessory" if adds_glasses else "surface" if source.is_surface else "replacement"
     if requested != "auto":
         return requested
     return "replacement" if scope_of(part.target).needs_replacement else "surface"
 
 
-def _layer_spec(part: EditConfig, kind: LayerKind, family: str) -> LayerSpec:
+def _layer_spec(part: EditConfig, kind: LayerKind) -> LayerSpec:
     if kind != "replacement":
         surface = scope_of(part.target).confine(part.surface) if part.layer == "auto" else part.surface
         return LayerSpec(kind, surface=surface, tinted=part.tinted)
-    source = part.source_for(family)
-    removes_glasses = source.part == "eyes" and part.strength * source.strength < 0  # only glasses use this part
+    source = part.single
+    removes_glasses = source.part == "eyes" and part.total_strength < 0  # only glasses use this part
     spec = LayerSpec(kind, part.domain, part=source.part, removes_glasses=removes_glasses)
-    return replace(spec, strength=part.strength * source.strength) if part.domain == "out" else spec
+    return replace(spec, strength=part.total_strength) if part.domain == "out" else spec
 
 
 def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLayer:
@@ -148,10 +151,6 @@ def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLaye
         removes_glasses=all(spec.removes_glasses for spec in specs),
     )
     return PlannedLayer(
-        replace(parent, name="+".join(edit.name for edit in edits), strength=1.0, stack=list(edits)), spec
+        replace(parent, name="+".join(edit.name for edit in edits), definition=None, strength=1.0, stack=list(edits)),
+        spec,
     )
-
-
-def _load_glasses_off() -> EditConfig:
-    values = yaml.safe_load((EDIT_CONF_DIR / "glasses_off.yaml").read_text(encoding="utf-8"))
-    return EditConfig(**values | {family: EditSource(**values[family]) for family in ("mobile", "ffhq")})

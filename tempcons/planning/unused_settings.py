@@ -1,35 +1,26 @@
 """Warnings about settings of an edit that were given, but have no effect in this run."""
 
+import inspect
 import logging
 from collections.abc import Iterator
-from dataclasses import asdict
+from dataclasses import asdict, is_dataclass, replace
 from typing import Any
 
 import yaml
 
-from tempcons.editing.config import EDIT_CONF_DIR, TIMES, EditConfig
-from tempcons.settings.help import CONF
+from tempcons.editing.config import TIMES, EditConfig
+from tempcons.editing.editors import TextStyle
+from tempcons.editing.editors.inputs import FileEditor
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.folders import CONF
+from tempcons.settings.old_names import EDITOR_SETTINGS
 from tempcons.settings.people import SHARED
 
 log = logging.getLogger(__name__)
 
 FAMILIES = ("mobile", "ffhq")
-TRAINED_KINDS = ("mapper_text", "generator_text")
-TEXT_KINDS = ("words", "style_text", *TRAINED_KINDS)
-# Settings that only some kinds of edits read.
-READ_BY = {
-    "component": ("ganspace", "sefa"),
-    "rows": ("direction", "ganspace", "sefa"),
-    "threshold": ("style_text",),
-    "examples": ("generator_examples",),
-    "steps": ("generator_examples",),
-    "source": TEXT_KINDS,
-    "target": TEXT_KINDS,
-    "check_result": TEXT_KINDS,
-    "training": TRAINED_KINDS,
-    "training.lambda_l2": ("mapper_text",),
-    **{f"{family}.first_layer": ("generator_text",) for family in FAMILIES},
-}
+# Settings that an editor reads only if it has the argument of this name.
+ARGUMENT_OF = {name: name for name in (*EDITOR_SETTINGS, "source", "target")} | {"check_result": "target"}
 # Settings that only one kind of layer reads.
 LAYER_OF = {"surface": "surface", "tinted": "accessory", "protected_region": "replacement"}
 LAYER_SETTINGS = ("layer", "reversed_layer", "retouch", *LAYER_OF)
@@ -53,7 +44,7 @@ def warn_of_edit_with_people(composed: dict[str, Any]) -> None:
     if composed.get("people") is None:
         return
     edit = composed["edit"]
-    unused = [] if {"edit": edit["name"]} in _primary_config()["defaults"] else [f"edit={edit['name']}"]
+    unused = [] if {"edit": edit.get("name")} in _primary_config()["defaults"] else [f"edit={edit.get('name')}"]
     for name in (*unused, *(f"edit.{name}" for name in given_settings(edit) if name not in SHARED)):
         log.warning("%s has no effect: people names each person's edit", name)
 
@@ -63,10 +54,9 @@ def given_settings(values: dict[str, Any]) -> list[str]:
 
     A user's own file may define the edit for several families, so those definitions don't count.
     """
-    files = {path.stem: path for path in EDIT_CONF_DIR.glob("*.yaml")}
-    path = files.get("words" if values["name"] == values.get("target") else values["name"])
-    own = yaml.safe_load(path.read_bytes()) if path else {family: values.get(family) for family in FAMILIES}
-    defaults = dict(_leaves(asdict(EditConfig("", "")) | _primary_config()["edit"] | own))
+    option = "words" if values.get("name") == values.get("target", "") else values.get("name", "")
+    own = Catalogue().listing("edit").get(option) or {family: values.get(family) for family in FAMILIES}
+    defaults = dict(_leaves(asdict(EditConfig("")) | _primary_config()["edit"] | own))
     labels = ("name", "description", "stack")
     return [name for name, value in _leaves(values) if name not in labels and value != defaults.get(name)]
 
@@ -74,18 +64,19 @@ def given_settings(values: dict[str, Any]) -> list[str]:
 def _why_unused(name: str, part: EditConfig, composed: dict[str, Any], composites: bool) -> str:
     """Return why a single edit doesn't read a setting, or an empty string if it does."""
     values, family, field = composed["edit"], composed["family"]["name"], name.partition(".")[0]
-    source = part.source_for(family)
     if field in (*TIMES, *LAYER_SETTINGS, "check_result") and not composites:
         return f"phase={composed['phase']} ends before compositing"
     if field == "fade" and values.get("from") is None and values.get("to") is None:
         return "neither edit.from nor edit.to is set"
     if field in FAMILIES and field != family:
         return f"the family is {family}"
-    if field == "file" and not _reads_file(part, family):
+    editor = type(part.editor)
+    argument = ARGUMENT_OF.get(name.removeprefix(f"{family}.").partition(".")[0])
+    is_read = argument in inspect.signature(editor).parameters or (field == "target" and part.layer == "auto")
+    if (argument and not is_read) or (name == "training.lambda_l2" and editor is TextStyle):
+        return f"the editor of {part.name}, {editor.__name__}, doesn't read it"
+    if field == "file" and isinstance(part.editor, FileEditor) and not part.editor.uses_file:
         return f"{part.name} has its own weights; edit=direction follows a file"
-    kinds = READ_BY.get(name) or READ_BY.get(field)
-    if kinds and source.kind not in kinds and not (field == "target" and part.layer == "auto"):
-        return f"{part.name} is of the kind {source.kind}, and it is read by {', '.join(kinds)}"
     if "stack" in values and field not in SHARED and not _has_value(part, name, dict(_leaves(values))[name]):
         return "a stack passes a setting only to the edits whose files have it"
     return _why_unused_by_layers(field, part, composed["stitch"]["detail"]) if field in LAYER_SETTINGS else ""
@@ -106,14 +97,12 @@ def _why_unused_by_layers(field: str, part: EditConfig, has_layers: bool) -> str
     return ""
 
 
-def _reads_file(part: EditConfig, family: str) -> bool:
-    source = part.source_for(family)
-    return source.kind not in ("sefa", "words", *TRAINED_KINDS) and (part.domain == "out" or not source.weights)
-
-
 def _has_value(part: EditConfig, name: str, value: Any) -> bool:
-    actual = dict(_leaves(asdict(part))).get(name)
-    return bool(actual) == bool(value) if name == "retouch" else actual == value  # retouches are filled with defaults
+    of_editor = asdict(part.editor) if is_dataclass(part.editor) else vars(part.editor)
+    definition = of_editor | vars(part.single)
+    actual = dict(_leaves(of_editor | asdict(replace(part, definition=None)) | dict.fromkeys(FAMILIES, definition)))
+    # Retouches are filled with defaults.
+    return bool(actual.get(name)) == bool(value) if name == "retouch" else actual.get(name) == value
 
 
 def _primary_config() -> dict[str, Any]:

@@ -62,6 +62,16 @@ class CurvePoint(Event):
     values: dict[str, float]  # with the "step" within the phase
 
 
+@dataclass(frozen=True)
+class EpochPoint(Event):
+    """Values that a phase's module or a callback has given to Lightning's logger, usually after an epoch."""
+
+    run: str
+    phase: str
+    step: int  # within the phase
+    values: dict[str, float]
+
+
 WRITE_VIDEO = "video"  # the only stage that isn't cached
 
 Listener = Callable[[Event], object]

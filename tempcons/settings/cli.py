@@ -6,16 +6,16 @@ import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
-import hydra
 from hydra.errors import HydraException, MissingConfigException, OverrideParseException
 from omegaconf import DictConfig
 from omegaconf.errors import ConfigAttributeError, ConfigKeyError
 
 from tempcons.errors import ConfigError, near_names
 from tempcons.runtime.exit_codes import exit_on_error
-from tempcons.settings.help import CONF
-from tempcons.settings.hydra_state import private_hydra
-from tempcons.settings.old_names import renew
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.folders import CONF, DIRECTORY_FLAGS, folders_in
+from tempcons.settings.hydra_state import compose_privately
+from tempcons.settings.migration import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument, texts_in
 from tempcons.settings.text.parser import describe, parse_text
@@ -23,7 +23,7 @@ from tempcons.settings.text.parser import describe, parse_text
 SWEEP_FLAGS = ("-m", "--multirun")
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
-DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout", "logger.wandb=disabled")
+DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout")
 # A setting as a W&B agent passes it. Hydra's other flags with values have a hyphen in their names.
 AGENT_ARGUMENT = re.compile(r"--(?!(?:cfg|package|info)=)(?P<name>\+*[\w./@]+)=(?P<value>.*)", re.DOTALL)
 
@@ -59,7 +59,7 @@ def _explain(error: HydraException) -> ConfigError:
         file_hint = f"; for your own file, use clip.path={name}" if group == "clip" else ""
         return ConfigError("config", f"no {group} named {name!r}", near_names(name, error.options) + file_hint)
     if isinstance(cause, ConfigAttributeError | ConfigKeyError) and cause.parent_node is not None:
-        options = [path.stem for path in (CONF / str(cause.key)).glob("*.yaml")]
+        options = Catalogue().names(str(cause.key))
         # "recipe" is a plain value without children, so for recipe.lambda_r suggest the top-level lambda_r.
         node = cause.parent_node or cause.parent_node._get_root()
         suggestion = near_names(str(cause.key), map(str, node))
@@ -83,8 +83,14 @@ def compose(settings: Sequence[str]) -> DictConfig:
 
 def compose_overrides(overrides: Sequence[str], with_hydra: bool = False) -> DictConfig:
     """Like :func:`compose`, for the result of :func:`expand_arguments`; ``with_hydra`` keeps Hydra's own section."""
-    with explain_settings(), private_hydra(CONF):
-        return hydra.compose("config", overrides=list(overrides), return_hydra_config=with_hydra)
+    with explain_settings():
+        return compose_privately("config", _without_directory_flags(overrides), with_hydra)
+
+
+def _without_directory_flags(arguments: Sequence[str]) -> list[str]:
+    """Replace ``--config-dir=FOLDER``, which only Hydra's command line has, by the override with the same effect."""
+    overrides = [argument for argument in arguments if argument.partition("=")[0] not in DIRECTORY_FLAGS]
+    return overrides if overrides == list(arguments) else [*overrides, *Catalogue(folders_in(arguments)).search_path]
 
 
 def expand_arguments(arguments: Sequence[str]) -> list[str]:
@@ -109,7 +115,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         if argument.endswith("=") or (value == "null" and (CONF / name).is_dir()):
             raise ConfigError("config", f"{argument} has no value", "write NAME=VALUE without spaces, or leave it out")
     sweep = [a for a in arguments if a in SWEEP_FLAGS]
-    edits = [path.stem for path in (CONF / "edit").glob("*.yaml")]
+    edits = Catalogue(folders_in(arguments)).names("edit")
     has_source = any(a.startswith("edit.source=") for a in arguments)
     expanded = [edit_argument(a, edits, bool(sweep), has_source) for a in arguments if a not in sweep]
     expanded = [quote_argument(a, bool(sweep)) for a in expanded]
@@ -122,6 +128,8 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         re.match("(edit|experiment)=", a) for a in expanded
     ):
         expanded += ["edit=words"]
+    if {"edit", "people"} <= (names := {a.partition("=")[0] for a in expanded}) and "domain" not in names:
+        expanded += [] if "people=null" in expanded else ["domain=auto"]  # the unused edit may select another
     if "edit=words" in expanded:  # fail early: the run repeats this check, but only after importing torch
         for argument in (a for a in expanded if a.startswith("edit.target=") and not a.isascii()):
             check_characters(argument.partition("=")[2].strip("\"'"))

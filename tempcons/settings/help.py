@@ -6,17 +6,14 @@ from pathlib import Path
 
 import yaml
 
-# conf/ is inside an installed package, and next to the package in a checkout.
-PACKAGE = Path(__file__).parents[1]
-CONF = next(parent / "conf" for parent in (PACKAGE, PACKAGE.parent) if (parent / "conf").is_dir())
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.folders import CONF
 
 
-@cache
+@cache  # Hydra resolves the help at every start
 def edits() -> str:
     """List the name and description of every edit, one per line."""
-    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # Hydra resolves the help at every start
-    files = {path.stem: yaml.load(path.read_bytes(), loader) for path in sorted((CONF / "edit").glob("*.yaml"))}
-    return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in files.items())
+    return "\n".join(f"{name:31}{edit.get('description', '')}" for name, edit in Catalogue().listing("edit").items())
 
 
 def program() -> str:
@@ -27,7 +24,8 @@ def program() -> str:
 def help_text() -> str:
     """Fill in the template of ``conf/hydra/help``."""
     parts = yaml.safe_load((CONF / "hydra" / "help" / "tempcons.yaml").read_bytes())
-    options = {group.name: sorted(path.stem for path in group.glob("*.yaml")) for group in sorted(CONF.glob("*/"))}
+    paths = sorted(path.relative_to(CONF).as_posix() for path in CONF.glob("**/"))
+    options = {group: Catalogue().names(group) for group in paths if not group.startswith((".", "hydra"))}
     groups = "".join(f"{group}: {', '.join(names)}\n" for group, names in options.items() if names)
     text: str = parts["template"].replace("$APP_CONFIG_GROUPS", groups)
     for name in ("header", "footer"):

@@ -1,6 +1,6 @@
 """Composing with Hydra inside a program that may be a Hydra application itself."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from threading import RLock
@@ -12,8 +12,10 @@ from hydra.core.config_store import ConfigStore
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.plugins import Plugins
 from hydra.core.singleton import Singleton
+from omegaconf import DictConfig
 
 from tempcons.settings.files import register_file_source
+from tempcons.settings.folders import CONF
 
 HYDRA_OWN_CONFIGS = ("hydra", "_dummy_empty_config_.yaml")  # the entries of Hydra's store that no program made
 _lock = RLock()  # Hydra's state is global, and the app has several threads
@@ -34,3 +36,9 @@ def private_hydra(folder: Path) -> Iterator[ConfigLoader]:
             yield GlobalHydra.instance().config_loader()
         finally:
             Singleton._instances = previous
+
+
+def compose_privately(name: str | None, overrides: Sequence[str], with_hydra: bool = False) -> DictConfig:
+    """Compose a primary config of ``conf/``, or for None only the overrides; ``with_hydra`` keeps Hydra's section."""
+    with private_hydra(CONF):
+        return hydra.compose(name, overrides=list(overrides), return_hydra_config=with_hydra)

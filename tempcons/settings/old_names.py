@@ -1,68 +1,106 @@
-"""Backward compatibility: the names of earlier releases, mapped to the current ones."""
+"""Backward compatibility: the names of earlier releases, mapped to the current ones.
 
-import re
-import sys
-from collections.abc import Iterable, Sequence
-from importlib import import_module
-from importlib.abc import Loader
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
-from pathlib import Path
-from types import CodeType, ModuleType
-from typing import Any
+:mod:`~tempcons.settings.migration` applies the tables of settings, and :mod:`~tempcons.settings.old_imports` those of
+modules. A setting's key matches only itself and the settings within it.
+"""
 
-import yaml
 
-# Renamed settings. The keys are patterns that match the start of an argument.
+def _within(groups: str, names: str) -> set[str]:
+    return {f"{group}.{name}" for group in groups.split() for name in names.split()}
+
+
+# Renamed settings of the command line, in the order in which they are applied.
 SETTINGS = {
-    r"anchors\.window": "anchor_window",
-    "compare=false": "~compare",
-    r"edit\.embedded\.strength": "edit.strength",
-    r"edit\.embedded\.": "edit.mobile.",
-    r"(?<!\+)edit\.mobile\.own_lips": "++edit.mobile.own_lips",  # no file in conf/edit defines it now
-    r"(?<!\+)edit\.spares": "++edit.spares",
-    r"family\.flow\.asset": "family.flow.weights",
+    "anchors.window": "anchor_window",
+    "edit.embedded.strength": "edit.strength",
+    "edit.embedded": "edit.mobile",
+    "family.flow.asset": "family.flow.weights",
     "hardware": "trainer",
-    r"inversion\.pivotal\.lambda_perceptual": "inversion.pivotal.lambda_lpips",
+    "inversion.pivotal.lambda_perceptual": "inversion.pivotal.lambda_lpips",
 }
+ARGUMENTS = {"compare=false": "~compare"}
 # Renamed keys, which users' YAML files may have too.
 KEYS = {"edit.spares": "protected_region", "edit.mobile.own_lips": "is_surface", "edit.ffhq.own_lips": "is_surface"}
 # Removed settings, and one removed download. They are accepted and ignored.
-GONE = re.compile(
-    r"""align\.(detector|min_face_px)
-    |edit\.(refine|embedded\.(draws|teach)|(embedded|mobile|ffhq)\.(expression|finish|moves|tuning))
-    |face-parsing
-    |family\.(alpha_interp|crop_|encoders|flow\.(preset|upscale)|truncation)
-    |inversion\.(growth|codes\.(batch|growth|schedule)|noise\.(beta|growth|schedule))
-    |inversion\.pivotal\.(beta|first_layer|growth|kernel_lr|lambda_sharp|modulation_rate|schedule)
-    |speed
-    |trainer\.(compile|side_process|strategy)""",
-    re.VERBOSE,
-)
+GONE = {
+    "face-parsing",
+    "speed",
+    *_within("align", "detector min_face_px"),
+    *_within("edit", "refine refine_as refine_generator refine_generators refines"),
+    *_within("edit.embedded edit.mobile edit.ffhq", "draws expression finish moves teach tuning"),
+    *_within("family", "alpha_interp crop_centre crop_fade crop_rule crop_scale encoders truncation"),
+    *_within("family.flow", "preset upscale"),
+    *_within("inversion", "growth codes.batch codes.growth codes.schedule"),
+    *_within("inversion.noise", "beta1 beta2 growth schedule"),
+    *_within("inversion.pivotal", "beta2 codes_first codes_lr finest_ratio finest_size first_layer growth kernel_lr"),
+    *_within(
+        "inversion.pivotal", "lambda_sharp modulation_rate noise_beta1 noise_changes noise_lr noise_sizes schedule"
+    ),
+    *_within("trainer", "compile side_process strategy"),
+}
 # Renamed values, by setting. They are also replaced in lists, as in edit=happy,angry or edit.stack=[happy:0.5,beard].
 CHOICES = {
     "compare": {"true": "paper"},
     "edit": {"age": "older", "happy": "smile", "latent_transformer_smiling": "latent_transformer_smile"},
     "family": {"embedded": "mobile", "embedded_raft": "mobile", "mobile_raft": "mobile"},
-    "inversion": {"refined": "encoder"},
+    "inversion": {"pti_ffhq": "pti", "refined": "encoder"},
     "inversion.pivot": {"refined": "encoder"},
     "phase": {"stitch": "full"},
     "trainer": {"80gb": "24gb", "auto": "default"},
 }
-ONE_CHOICE = r"(?<![\w -])\w+(?![\w -])|(?<=, )\w+(?![\w -])"  # a whole value, not a word of a text prompt
-# The default family's noise fitting used to be called pivotal tuning, a name that only family=ffhq keeps.
-LEARNED_NOISE = {
-    "inversion=pti(_ffhq)?": "inversion=joint",
-    r"inversion\.pivotal\.(noise_|(?=finest_|lambda_l2|lambda_lpips|steps))": "inversion.noise.",
-    r"inversion\.pivotal\.": "",
+# On family=mobile, inversion=joint used to be called pti. These of its ``pivotal`` settings are ``noise`` settings now.
+LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_l2", "lambda_lpips", "steps")}
+LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}
+# The ``kind`` of an edit, and the class that it stands for.
+EDITORS = {
+    kind: f"tempcons.editing.editors.{name}"
+    for kind, name in {
+        "checkpoint": "AdaptedGenerator",
+        "direction": "Direction",
+        "ganspace": "GANSpace",
+        "generator": "Style",
+        "generator_examples": "ExampleStyle",
+        "generator_text": "TextStyle",
+        "mapper": "Mapper",
+        "mapper_text": "TextMapper",
+        "sefa": "SeFa",
+        "style": "StyleSpaceDirection",
+        "style_text": "GlobalDirection",
+        "transformer": "LatentTransformer",
+        "words": "Prompt",
+    }.items()
 }
-PIVOTAL_TUNING = {"inversion=pti_ffhq": "inversion=pti", r"inversion\.pivotal\.(codes|finest|noise)_": ""}
-OFFICIAL = re.compile("family=.*ffhq|experiment=.*ravdess")  # arguments that choose family=ffhq
+OUT_OF_DOMAIN_KINDS = {"checkpoint", "generator", "generator_examples", "generator_text"}
+# Settings that every kind of edit accepted. They are dropped, with a warning, for an editor that lacks them.
+EDITOR_SETTINGS = ("component", "examples", "file", "first_layer", "rows", "steps", "threshold", "training", "weights")
+# The ``name`` of an inversion, and the ``kind`` of a flow.
+INVERSIONS = {
+    name: f"tempcons.inversion.methods.{target}"
+    for name, target in {"encoder": "Encoder", "joint": "Joint", "optimization": "Projection", "pti": "PTI"}.items()
+}
+FLOWS = {
+    "dis": "tempcons.networks.flow.DISFlow",
+    "farneback": "tempcons.networks.flow.FarnebackFlow",
+    **dict.fromkeys(("raft_small", "raft_large"), "tempcons.weights.flow.pretrained_raft"),
+}
+# Keys that the bundled files no longer have, and that need no plus sign all the same.
+FORMER_KEYS = {
+    "inversion.name",
+    *_within("edit.mobile edit.ffhq family.flow family.measuring_flow family.second_flow", "kind"),
+}
+# Values of a recipe that were tables by edit, family and domain, such as {in: 0.04, out: 0.04, eyeglasses: 0.12}.
+TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 phase2", "epochs lr patch steps")}
 # Arguments of python -m tempcons.sweep.
 SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
 # Files that recorded how a sweep's job ended, replaced by status.json.
 ENDS = {"done.json": "done", "failed.json": "failed"}
-# Modules that old notebooks import; sweep/old_notebooks.py implements them.
-MODULES = ("tempcons.schema", "tempcons.sweep.folder", "tempcons.sweep.pareto", "tempcons.sweep.table")
+# Modules whose functions took other arguments, and the file in old_api/ that implements them.
+MODULES = {
+    **dict.fromkeys(("schema", "sweep.folder", "sweep.pareto", "sweep.table"), "notebooks.py"),
+    **dict.fromkeys(("training.generator_phase", "training.latent_phase"), "phases.py"),
+    "media": "__init__.py",
+    "media.write": "media.py",
+}
 # Moved or replaced modules, without the prefix "tempcons.".
 MOVED = {
     "allocator": "runtime.allocator",
@@ -133,7 +171,11 @@ RENAMED = {
         "share_left": "noise_weight",
         "with_less_noise": "attenuate_noise",
     },
-    "editing.load": {"from_bare_face": "replace_attribute"},
+    "editing.config": {"KINDS": "old_api.editing.KINDS"},
+    "editing.load": {
+        "from_bare_face": "editing.attributes.replace_attribute",
+        "load_change": "old_api.editing.load_change",
+    },
     "faces.crop": {"outside_share": "outside_fraction"},
     "faces.steady": {"head_path": "solve_head_path"},
     "faces.tracking.tracker": {"Follower": "Tracker"},
@@ -157,7 +199,6 @@ RENAMED = {
     "pipeline": {
         "leads_to_run": "runtime.latest.leads_to_run",
         "run_baselines": "stages.evaluation.run_baselines",
-        "run_phases": "stages.keyframes.run_phases",
     },
     "results": {"key_of_some": "subset_key", "seconds_of": "parse_seconds"},
     "runtime.threads": {
@@ -176,100 +217,3 @@ SUCCESSORS = {
     "tempcons.compositing.styles.finish": "tempcons.styles.learn",
     "tempcons.editing.teach": "tempcons.editing.kept_noise",
 }
-
-
-class _Alias(Loader):
-    """A loader that makes an old name in ``MOVED`` an alias of the current module."""
-
-    def exec_module(self, module: ModuleType) -> None:
-        sys.modules[module.__name__] = import_module(f"tempcons.{MOVED[module.__name__.removeprefix('tempcons.')]}")
-
-    def get_code(self, name: str) -> CodeType:
-        """Return the code that ``python -m`` runs: the ``main`` of the current module."""
-        return compile(f"from tempcons.{MOVED[name.removeprefix('tempcons.')]} import main; main()", name, "exec")
-
-
-class _WithOldNames(SourceFileLoader):
-    """A loader that lets a module of ``RENAMED`` resolve its old names through a module-level ``__getattr__``."""
-
-    def exec_module(self, module: ModuleType) -> None:
-        renamed = RENAMED[self.name.removeprefix("tempcons.")]
-
-        def resolve(name: str) -> Any:
-            if name not in renamed:
-                raise AttributeError(f"module {self.name!r} has no attribute {name!r}", name=name, obj=module)
-            other_module, _, current = renamed[name].rpartition(".")
-            return getattr(import_module(f"tempcons.{other_module}") if other_module else module, current)
-
-        super().exec_module(module)
-        vars(module)["__getattr__"] = resolve
-
-
-def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
-    """Find a module that is in one of the tables. tempcons/__init__.py adds this module to ``sys.meta_path``."""
-    package, _, module = name.partition(".")
-    if package != "tempcons":
-        return None
-    if name in SUCCESSORS:
-        raise ModuleNotFoundError(f"{name} was replaced by {SUCCESSORS[name]}", name=name)
-    if module in MOVED:
-        return ModuleSpec(name, _Alias())
-    if module in RENAMED:
-        spec = PathFinder.find_spec(name, path)
-        if spec is not None and isinstance(spec.loader, SourceFileLoader):
-            spec.loader = _WithOldNames(name, spec.loader.path)
-        return spec
-    code = str(Path(__file__).parents[1] / "sweep" / "old_notebooks.py")
-    return ModuleSpec(name, SourceFileLoader(name, code)) if name in MODULES else None
-
-
-def is_gone(argument: str) -> bool:
-    """Whether a setting, or ``setting=value``, no longer has an effect."""
-    return GONE.match(argument.lstrip("+")) is not None
-
-
-def without_gone(settings: dict[str, Any], group: str = "") -> dict[str, Any]:
-    """Drop removed settings, which old YAML files may still contain, and name each on stderr; rename ``KEYS``."""
-    kept = {}
-    for name, value in settings.items():
-        if is_gone(f"{group}{name}"):
-            print(f"{group}{name} is ignored now", file=sys.stderr)
-        else:
-            name = KEYS.get(f"{group}{name}", name)
-            kept[name] = without_gone(value, f"{group}{name}.") if isinstance(value, dict) else value
-    return kept
-
-
-def renew(arguments: Iterable[str]) -> list[str]:
-    """Translate ``setting=value`` arguments to the current names, and report each change on stderr."""
-    renewed, arguments = [], list(arguments)
-    renamed = SETTINGS | (PIVOTAL_TUNING if any(map(OFFICIAL.match, arguments)) else LEARNED_NOISE)
-    for typed in arguments:
-        argument = _renew(typed, renamed)
-        if argument != typed:
-            print(f"{typed} is {argument} now" if argument else f"{typed} is ignored now", file=sys.stderr)
-        renewed += [argument] if argument else []
-    return renewed
-
-
-def _renew(argument: str, renamed: dict[str, str]) -> str:
-    """Translate one argument to its current name. Return an empty string if the setting was removed."""
-    if is_gone(argument):
-        return ""
-    for old, new in renamed.items():
-        if match := re.match(rf"(\+*){old}", argument):
-            prefix = "++" if match[1] else ""  # a setting that needed "+" may exist now
-            argument = prefix + new + argument[match.end() :] if new else ""
-    name, equals, value = argument.partition("=")
-    choices = CHOICES.get(name.removesuffix(".stack"), {})
-    value = re.sub(ONE_CHOICE, lambda word: choices.get(word[0], word[0]), value)
-    return "" if is_gone(name) else name + equals + value
-
-
-def nearest_inversion(inversion: dict[str, Any], family: str, files: Path) -> dict[str, Any]:
-    """Replace pivotal tuning, which only family=ffhq supports, by the default inversion in the folder ``files``."""
-    if family == "ffhq" or inversion.get("name") != "pti":
-        return inversion
-    print("inversion=pti needs family=ffhq now; inversion=joint takes its place", file=sys.stderr)
-    default: dict[str, Any] = yaml.safe_load((files / "inversion" / "joint.yaml").read_text(encoding="utf-8"))
-    return default

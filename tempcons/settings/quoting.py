@@ -13,7 +13,7 @@ from hydra.errors import HydraException
 from tempcons.settings.text.parser import parse_text
 
 # Settings that name a user's file or folder.
-FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples")
+FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator")
 TEXTS = ("edit.source", "edit.target")
 STACKS = ("edit", "edit.stack")
 LISTS = (*STACKS, "people")

@@ -1,10 +1,17 @@
 """Build dataclasses from the plain values of a YAML file, with one clear error for a wrong name or type."""
 
 import dataclasses
+from functools import partial
+from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
 from tempcons.errors import ConfigError, check_number, near_names
+
+
+def settings_of(kind: Any) -> dict[str, dataclasses.Field]:
+    """Return the fields of a dataclass that are settings. Those with ``compare=False`` hold state instead."""
+    return {f.name: f for f in dataclasses.fields(kind) if f.init and f.compare}
 
 
 def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
@@ -15,23 +22,24 @@ def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
     """
     if not isinstance(values, dict):
         raise ConfigError("config", f"{where} = {values!r}", "a mapping of settings expected")
-    prefix, hints = where and f"{where}.", get_type_hints(kind)
+    prefix, hints, settings = where and f"{where}.", get_type_hints(kind), settings_of(kind)
     for name in values:
-        if name not in hints:
-            raise ConfigError("config", f"no setting {prefix}{name}", near_names(str(name), hints))
-    for f in dataclasses.fields(kind):
+        if name not in settings:
+            raise ConfigError("config", f"no setting {prefix}{name}", near_names(str(name), settings))
+    for f in settings.values():
         if f.name not in values and f.default is f.default_factory is dataclasses.MISSING:
             raise ConfigError("config", f"{prefix}{f.name} is not set", "set it on the command line")
     return kind(**{name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
 
 
 def convert_value(hint: Any, value: Any, where: str) -> Any:
-    """Convert a value to the type ``hint`` of a dataclass field, or raise ConfigError."""
+    """Convert a value to the type ``hint`` of a field, or raise ConfigError. A dataclass may have ``from_setting``."""
     if hint is Any:
         return value
     origin, arguments = get_origin(hint), get_args(hint)
     if dataclasses.is_dataclass(hint):
-        return value if isinstance(value, hint) else build_dataclass(hint, value, where)  # type: ignore[arg-type]
+        build = getattr(hint, "from_setting", partial(build_dataclass, hint))  # type: ignore[arg-type]
+        return value if isinstance(value, hint) else build(value, where)  # type: ignore[arg-type]
     if origin in (UnionType, Union):
         last = [kind for kind in arguments if kind is not NoneType][-1]
         return convert_value(next((kind for kind in arguments if type(value) is kind), last), value, where)
@@ -43,11 +51,14 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
         if not isinstance(value, list) or len(value) != len(arguments):
             raise ConfigError("config", f"{where} = {value!r}", f"a list of {len(arguments)} values expected")
         return tuple(convert_value(kind, part, where) for kind, part in zip(arguments, value, strict=True))
+    if origin is tuple and isinstance(value, list):
+        return tuple(convert_value(arguments[0], part, where) for part in value)
     if origin is Literal:
         if value not in arguments:
             raise ConfigError("config", f"{where} = {value!r}", f"known: {', '.join(map(str, arguments))}")
         return value
-    if hint in (float, str) and type(value) is int:  # str too, since a folder may be called 2024
+    # str too, since a folder may be called 2024
+    if (hint in (float, str) and type(value) is int) or (hint is Path and isinstance(value, str)):
         return hint(value)
     if hint is float and isinstance(value, float):
         check_number(where, value)

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from tempcons.baselines.controls import controls
 from tempcons.config import Config
+from tempcons.consistency.cached import run_phases
 from tempcons.context import Context
 from tempcons.frames import Frames
 from tempcons.metrics.drift import generator_drift
@@ -16,7 +17,7 @@ from tempcons.report.full_frames import compare_composited
 from tempcons.report.report import Run, StepResults, collect_report
 from tempcons.results import Edited, Latents
 from tempcons.stages.job import Job
-from tempcons.stages.keyframes import measured_part, run_phases
+from tempcons.stages.keyframes import measured_part
 from tempcons.stages.people import PersonEdit, composited_clip
 
 

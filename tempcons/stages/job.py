@@ -9,7 +9,7 @@ from pathlib import Path
 from tempcons.cache import Cache
 from tempcons.config import Config
 from tempcons.context import Context
-from tempcons.editing.words import log_prompts
+from tempcons.editing.prompts import log_prompts
 from tempcons.family import load_family
 from tempcons.metrics.identity import FaceNetwork, load_face_network
 from tempcons.planning.unused_settings import warn_of_unused_settings
@@ -63,13 +63,14 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     is_photo = len(source.frames) == 1
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")
     # Without phases there is nothing to log, and W&B takes seconds to start.
-    logger = replace(config.logger, wandb="disabled") if is_photo or config.draft else config.logger
-    with explain_memory(config.trainer.name), RunLog(logger, folder, config.composed) as run_log:
-        context = Context(family, cache, config.trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
+    loggers = [] if is_photo or config.draft or config.dry_run else config.logger
+    trainer = replace(config.trainer, root_dir=str(folder))
+    with explain_memory(config.trainer.name), RunLog(loggers, folder, config.composed) as run_log:
+        context = Context(family, cache, trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
         context = replace(context, log_id=run_log.id, log_gradients=config.metrics.gradients)
         config.edit.span.check(source.timestamps_s)
         for person_config in (config, *config.others):
-            log_prompts(person_config.edit, family.name)
+            log_prompts(person_config.edit)
         if is_photo:
             log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
         with time_left(config, source):

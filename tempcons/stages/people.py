@@ -1,11 +1,9 @@
 """Editing the people of a clip one after the other, each on top of the result so far."""
 
 import logging
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import NamedTuple
-
-import numpy as np
 
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
@@ -15,11 +13,14 @@ from tempcons.person import EditedPerson, Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer, warn_if_nothing_to_remove
 from tempcons.results import Clip
 from tempcons.stages.job import Job
-from tempcons.stages.keyframes import keyframe_indices, render_keyframes
+from tempcons.stages.keyframes import direct_edit, keyframe_indices
 from tempcons.stages.prompt_check import check_prompts
 from tempcons.stages.retouch_only import retouched_keyframes
 
 log = logging.getLogger(__name__)
+
+# Renders the keyframes of a layer, or for None all crops: see :func:`tempcons.pipeline.edit_consistently`.
+Method = Callable[[Config, Person, PlannedLayer | None, Context], Rendered]
 
 
 class PersonEdit(NamedTuple):
@@ -51,19 +52,17 @@ def _all_faces(config: Config, job: Job) -> list[Config]:
     return [*people[:1], *(replace(person, stitch=stitch) for person in people[1:])]
 
 
-def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], job: Job) -> PersonEdit:
+def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], job: Job, method: Method) -> PersonEdit:
     """Edit an inverted person on top of the ``earlier`` people. Only the first person's phases are logged."""
     if not job.composites:
-        indices = np.arange(len(person.latents.codes))
-        crops = render_keyframes(person, config.edit, indices, config, job.context, for_layer=False)
-        return PersonEdit(config, person, crops, None)
+        return PersonEdit(config, person, method(config, person, None, job.context), None)
     context = job.context.without_logging() if earlier else job.context
     config = check_prompts(config, person, context.without_logging())
-    result = composite_person(config, person, composited_clip(earlier, job), context)
+    result = composite_person(config, person, composited_clip(earlier, job), context, method)
     keyframes = result.keyframes
     if keyframes is None and config.is_compared:  # the other methods work on the generator's version
         indices = keyframe_indices(person, LayerSpec("retouch"), config)
-        keyframes = render_keyframes(person, config.edit, indices, replace(config, phase="direct"), context)
+        keyframes = Rendered(direct_edit(person, config.edit, indices, replace(config, phase="direct"), context), {})
     elif keyframes is None:
         log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
         keyframes = retouched_keyframes(person, result.clip, context)
@@ -75,7 +74,9 @@ def composited_clip(edits: Sequence[PersonEdit], job: Job) -> Clip:
     return next((edit.composited.clip for edit in reversed(edits) if edit.composited), job.clip)
 
 
-def composite_person(config: Config, person: Person, background: Clip, context: Context) -> EditedPerson:
+def composite_person(
+    config: Config, person: Person, background: Clip, context: Context, method: Method
+) -> EditedPerson:
     """Render the keyframes of each layer, bake the layers, and composite them onto ``background``."""
     has_logged = False
 
@@ -83,10 +84,7 @@ def composite_person(config: Config, person: Person, background: Clip, context: 
         nonlocal has_logged
         is_logged = not has_logged and not layer.spec.precedes_new_glasses  # a run has one set of training curves
         has_logged |= is_logged
-        indices = keyframe_indices(person, layer.spec, config)
-        log.info("edit: %s, as %s layer from %d keyframes", layer.edit.name, layer.spec.kind, len(indices))
-        layer_context = context if is_logged else context.without_logging()
-        return render_keyframes(person, layer.edit, indices, config.for_layer(layer.spec.kind), layer_context)
+        return method(config, person, layer, context if is_logged else context.without_logging())
 
     warn_if_nothing_to_remove(config.edit, person.geometry)
     return edit_person(person, config.edit, config.stitch, render, background, context, config.draft)

@@ -24,7 +24,7 @@ from tempcons.person import Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer
 from tempcons.results import Span
 from tempcons.settings.text.scope import scope_of
-from tempcons.stages.keyframes import render_keyframes
+from tempcons.stages.keyframes import direct_edit
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged
@@ -109,7 +109,7 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     direct = replace(config, phase="direct", anchor=None)
 
     def render(layer: PlannedLayer) -> Rendered:
-        return render_keyframes(person, layer.edit, np.arange(1), direct, context)
+        return Rendered(direct_edit(person, layer.edit, np.arange(1), direct, context), {})
 
     background = person.clip.at(person.aligned.frame_ids)
     always = replace(part, span=Span())

@@ -95,7 +95,11 @@ def generate_people(count: int, context: Context) -> GeneratedPeople:
 
     @torch.no_grad()
     def make(folder: Path) -> None:
-        generator, encoder, codes = NoisyGenerator(family.generator).to(family.device), load_own_encoder()[0], []
+        generator, encoder, codes = (
+            NoisyGenerator(family.stylegan("a style")).to(family.device),
+            load_own_encoder()[0],
+            [],
+        )
         for number in track(range(count), "generating faces", count):
             random = np.random.default_rng([context.seed, number])
             generator.select(number)

@@ -56,7 +56,9 @@ def learn_style(
     targets, frame_filter = make_targets(examples, people, context.cache)
 
     def make(folder: Path) -> None:
-        module = StyleTraining(family.generator, people.codes, targets, family.perceptual, steps, context.seed)
+        module = StyleTraining(
+            family.stylegan("a style"), people.codes, targets, family.perceptual, steps, context.seed
+        )
         if start is not None:
             module.add_differences(start.differences)
         epoch = DataLoader(TensorDataset(torch.arange(min(EPOCH_STEPS, steps))))

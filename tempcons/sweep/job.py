@@ -9,13 +9,16 @@ from pathlib import Path
 from typing import Any
 
 from filelock import FileLock
+from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.cache import hash_file, make_key, write_json
+from tempcons.cache import component_key, hash_file, make_key, write_json
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.runtime.collector import uncollected_imports
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.components import components_in
 from tempcons.settings.effects import OWN_FILE_VARIABLE
-from tempcons.settings.help import CONF
+from tempcons.settings.folders import CONF, folder_of, make_importable
 from tempcons.settings.old_names import ENDS
 from tempcons.sweep.gpu import reserve_gpu
 from tempcons.sweep.names import hash_files, run_name
@@ -48,7 +51,7 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
     from tempcons.config import parse
     from tempcons.video.clip import DEMO, find_source
 
-    settings = parse(config)
+    settings = parse(config, user_folders())
     if settings.clip.path != DEMO:  # which may have to be downloaded first
         find_source(settings.clip)
     with uncollected_imports():
@@ -68,14 +71,14 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     if config.trainer.devices != 1:
         raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
     with FileLock(folder / ".lock"):
-        status, code = read_status(folder), code_key()
+        status, code = read_status(folder), code_key(config)
         if status["state"] == "done":
             if status.get("code") == code:
                 log.info("%s is already finished, skipping it", folder.name)
                 return status["metrics"]
             log.info("%s was finished by another version of the code, running it again", folder.name)
         (folder / STATUS).unlink(missing_ok=True)
-        if not config.logger.group:
+        if "project" in config.logger and not config.logger.get("group", "absent"):
             OmegaConf.update(config, "logger.group", folder.parent.name)
         name_after_settings(config, folder)
         with reserve_gpu(config.trainer.accelerator):
@@ -86,18 +89,32 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
 
 def name_after_settings(config: DictConfig, folder: Path) -> None:
     """Name the W&B run of the job in ``folder`` after its swept settings, unless it has a name."""
-    if not config.logger.name:
+    if "project" in config.logger and not config.logger.get("name", "absent"):
         config.logger.name = run_name(folder)
 
 
-def code_key() -> str:
-    """Hash the package's code and weights, the edit files (``edit.stack`` only names them) and the user's effects."""
+def user_folders() -> list[Path]:
+    """Return the config folders that Hydra searches in this job, apart from its own and the bundled one."""
+    sources = HydraConfig.get().runtime.config_sources if HydraConfig.initialized() else []
+    folders = [
+        folder_of(f"{item.schema}://{item.path}") for item in sources if item.provider not in ("hydra", "schema")
+    ]
+    return [folder for folder in folders if folder and folder != CONF.resolve()]
+
+
+def code_key(config: DictConfig) -> str:
+    """Hash the package's code and weights, the edit files (a stack only names them), and users' code and effects."""
     package = Path(__file__).parent.parent
     files = [
         path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(package.rglob(pattern))
     ]
-    files += sorted((CONF / "edit").glob("*.yaml"))
+    catalogue = Catalogue(tuple(user_folders()))
     hashes = {str(path.relative_to(package.parent)): hash_file(path) for path in files}
+    hashes |= {f"edit={name}": hash_file(path) for name, path in catalogue.files("edit").items()}
+    settings = [OmegaConf.to_container(config, resolve=True), catalogue.listing("edit")]
+    components = [component for component in components_in(settings) if not component.target.startswith("tempcons.")]
+    make_importable((component.target for component in components), catalogue.folders)
+    hashes |= {component.where: make_key("component", component_key(component)) for component in components}
     own_effects = os.environ.get(OWN_FILE_VARIABLE)
     return make_key("code", hashes | (hash_files(Path(own_effects)) if own_effects else {}))
 

@@ -13,7 +13,8 @@ from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key
 from tempcons.errors import TempconsError
-from tempcons.settings.help import CONF, edits, program
+from tempcons.settings.folders import CONF
+from tempcons.settings.help import edits, program
 from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.quoting import FILES
 from tempcons.settings.saved_run import find_saved_config, load_saved_run
@@ -27,7 +28,7 @@ def job_key(config: DictConfig) -> str:
     relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
     paths = [OmegaConf.select(config, name) for name in FILES]
     paths += [value for value in (config.get("baselines") or {}).values() if isinstance(value, str)]
-    files = [hash_files(Path(path)) for path in paths if path]
+    files = [hash_files(Path(path)) for path in paths if path and isinstance(path, str)]
     return make_key("job", {"settings": OmegaConf.to_container(relevant, resolve=True), "files": files})
 
 

@@ -16,12 +16,15 @@ from hydra.core.override_parser.types import Quote, QuotedString
 from omegaconf import OmegaConf
 
 from tempcons.errors import ConfigError
-from tempcons.settings.cli import CONF, SWEEP_FLAGS, compose_overrides, expand_arguments
-from tempcons.settings.old_names import is_gone, renew
+from tempcons.settings.cli import SWEEP_FLAGS, compose_overrides, expand_arguments
+from tempcons.settings.folders import CONF
+from tempcons.settings.migration import is_gone, renew
+from tempcons.settings.old_names import CHOICES
 from tempcons.settings.people import SHARED
 from tempcons.settings.quoting import FILES, quoted
 from tempcons.settings.saved_run import SavedRun, find_saved_config, load_saved_run
 from tempcons.sweep.names import NOT_IN_KEY, expand_jobs, setting_name, swept_settings
+from tempcons.sweep.saved_code import ALLOW_FLAG, check_saved_code
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
 # They suit any edit, so they stay when another one is chosen.
@@ -62,9 +65,12 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     """Return the arguments of a run with the settings in ``folder`` and these changes, and print them on stderr.
 
     Raises:
-        TempconsError: the folder has no settings, or a change is invalid.
+        TempconsError: the folder has no settings, they name code that isn't allowed, or a change is invalid.
     """
     saved = load_saved_run(folder)
+    if ALLOW_FLAG not in changes:
+        check_saved_code(saved, folder)
+    changes = [change for change in changes if change != ALLOW_FLAG]
     changes = ["-m", *changes] if saved.is_sweep and not set(changes) & set(SWEEP_FLAGS) else list(changes)
     typed = [argument for argument in expand_arguments(changes) if re.match(r"~|[^-].*=", argument)]
     if (
@@ -115,9 +121,9 @@ def _changed_choices(saved: SavedRun, overrides: Sequence[str]) -> list[str]:
 def _replaced_groups(saved: SavedRun) -> list[str]:
     """Return the settings of networks and methods that have been replaced; their values don't suit the successors."""
     family, inversion = (saved.values.get(group, {}).get("name") for group in ("family", "inversion"))
-    if not (CONF / "family" / f"{family}.yaml").exists():
+    if family in CHOICES["family"]:
         return ["family", "inversion", f"edit.{family}"]
-    return ["inversion"] if inversion == "pti" and family != "ffhq" else []
+    return ["inversion"] if inversion == "pti" and family == "mobile" else []
 
 
 def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
@@ -128,8 +134,6 @@ def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "
             continue
         if isinstance(value, dict) and isinstance(actual.get(key), dict):
             yield from _differences(value, actual[key], f"{name}.")
-            if value.keys() & {"in", "out"}:  # a value for one edit would take precedence over its domain's
-                yield from ((f"{name}.{edit}", f"~{name}.{edit}") for edit in actual[key] if edit not in value)
         elif key not in actual or value != actual[key]:
             yield name, f"{'' if key in actual else '++'}{name}={_format(value)}"
 

@@ -12,16 +12,15 @@ import yaml
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.errors import InputError
+from tempcons.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.settings.saved_run import load_saved_run
 from tempcons.sweep.job import METRICS, read_status
 from tempcons.sweep.names import NOT_IN_KEY, expand_jobs
-from tempcons.training.run_log import CURVES_FILE
+from tempcons.training.logger_settings import CURVES_FILE
 
 # change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
-# Kinds of edits that are out-of-domain, repeated from tempcons.editing.config.KINDS to avoid importing torch.
-OUT_OF_DOMAIN_KINDS = {"generator", "generator_examples", "generator_text", "checkpoint"}
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 
@@ -117,11 +116,10 @@ def read_metrics(folder: Path) -> pd.DataFrame:
 def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
     config: Any = OmegaConf.load(run / "config" / "config.yaml")
-    kinds = {source.get("kind") for source in config.edit.values() if isinstance(source, DictConfig)}
     job_info = {
         "job": run.name,
         "edit": config.edit.name,
-        "domain": "out" if kinds & OUT_OF_DOMAIN_KINDS else "in",
+        "domain": job_domain(run, config),
         "phase": config.phase,
         "clip": config.clip.path,
         "seed": config.seed,
@@ -138,6 +136,16 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
                 "lpips": values.get("distance"),
             }
             yield {**job_info, "method": name, "is_result": name == result, **measured}
+
+
+def job_domain(run: Path, config: DictConfig) -> str:
+    """Return the domain that a job ran in. Its manifest has it, or else the edit's ``kind`` tells it."""
+    manifest = run / "manifest.json"
+    settings = json.loads(manifest.read_text(encoding="utf-8")).get("settings", {}) if manifest.exists() else {}
+    if "domain" in settings or "domain" in config:
+        return "out" if settings.get("domain", config.get("domain"))["name"] == "out" else "in"
+    kinds = {source.get("kind") for source in config.edit.values() if isinstance(source, DictConfig)}
+    return "out" if kinds & OUT_OF_DOMAIN_KINDS else "in"
 
 
 def read_curves(folder: Path, jobs: pd.DataFrame) -> dict[str, pd.DataFrame]:

@@ -9,18 +9,21 @@ import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import pytorch_lightning as pl
 import torch
-from pytorch_lightning.callbacks import RichProgressBar
+from pytorch_lightning.callbacks import Checkpoint, ProgressBar, RichProgressBar
 from pytorch_lightning.loggers import Logger
+from pytorch_lightning.loggers.logger import DummyLogger
 from pytorch_lightning.plugins.environments import LightningEnvironment
 from pytorch_lightning.strategies import Strategy
 
 from tempcons.cache import CHECKPOINT
 from tempcons.errors import ConfigError
-from tempcons.networks.generator import FaceGenerator
-from tempcons.training.callbacks import EpochLog, SaveEpoch, StopAfter
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.settings.components import TARGET, Component
+from tempcons.training.callbacks import EpochLog, EpochRecord, SaveEpoch, StopAfter
 from tempcons.training.processes import SpawnedDDP, relay_messages
 from tempcons.training.settings import TrainerConfig
 
@@ -56,38 +59,59 @@ def fit(
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
     checkpoint = folder / LAST_CHECKPOINT
-    progress: list[pl.Callback] = [RichProgressBar(leave=False)] if sys.stderr.isatty() else []
     with warnings.catch_warnings():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
-        runner = pl.Trainer(
-            # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
-            accelerator="cuda" if trainer.uses_gpu else "cpu",
-            plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
-            devices=trainer.devices,
-            strategy=_strategy(trainer),
-            use_distributed_sampler=False,
-            precision=trainer.used_precision,
+        runner = build_trainer(
+            trainer,
+            # The checkpoint is saved before ``callbacks`` run, so a failed measurement doesn't lose the epoch.
+            [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks],
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
-            # The checkpoint is saved before ``callbacks`` run, so a failed measurement doesn't lose the epoch.
-            callbacks=[StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks, *progress],
             logger=logger,
-            log_every_n_steps=1,
-            enable_checkpointing=False,
-            enable_progress_bar=bool(progress),
-            enable_model_summary=False,
-            num_sanity_val_steps=0,
-            default_root_dir=folder,
+            default_root_dir=Path(trainer.root_dir, name.split()[0]) if trainer.root_dir else folder,
         )
         if checkpoint.exists():
             log.info("%s: resuming from %s", name, checkpoint)
         for network in module.modules():
-            if isinstance(network, FaceGenerator):
+            if isinstance(network, ImageGenerator):
                 network.checkpointing = trainer.checkpointing
         with relay_messages(runner.strategy), _raise_on_interrupt(runner):
             runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
     module.to("cpu")
+
+
+def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), **defaults: Any) -> pl.Trainer:
+    """Create a Trainer with the user's callbacks after these. The user's arguments win over ``defaults`` and ours.
+
+    Raises:
+        ConfigError: a callback or an argument is wrong.
+    """
+    callbacks = [*callbacks, *(callback.build(pl.Callback) for callback in config.callbacks.values())]
+    callbacks.sort(key=lambda callback: isinstance(callback, EpochRecord))  # it records what all others log
+    has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
+    if not has_bar and config.arguments.get("enable_progress_bar", sys.stderr.isatty()):
+        callbacks, has_bar = [*callbacks, RichProgressBar(leave=False)], True
+    if config.callbacks and not defaults.get("logger"):  # some callbacks refuse to run without one
+        defaults["logger"] = DummyLogger()
+    if "profiler" in config.arguments:  # its report is a log message
+        logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)
+    return Component({TARGET: "pytorch_lightning.Trainer", **config.arguments}, "trainer").build(
+        # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
+        accelerator="cuda" if config.uses_gpu else "cpu",
+        plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
+        devices=config.devices,
+        strategy=_strategy(config),
+        use_distributed_sampler=False,
+        precision=config.used_precision,
+        callbacks=callbacks,
+        log_every_n_steps=1,
+        enable_checkpointing=any(isinstance(callback, Checkpoint) for callback in callbacks),
+        enable_progress_bar=has_bar,
+        enable_model_summary=False,
+        num_sanity_val_steps=0,
+        **defaults,
+    )
 
 
 def _strategy(config: TrainerConfig) -> Strategy | str:

@@ -94,13 +94,22 @@ class Muon(torch.optim.Adam):
         parameter.sub_(update.reshape(parameter.shape), alpha=lr)
 
 
-def parameter_groups(parameters: Iterable[nn.Parameter], lr: float, kernel_lr: float | None) -> list[dict[str, Any]]:
-    """Split parameters for :class:`Muon`: kernels at ``kernel_lr``, and the rest (all, if it is None) for Adam."""
-    kernels: list[nn.Parameter] = []
-    others: list[nn.Parameter] = []
+def parameter_groups(
+    parameters: Iterable[nn.Parameter],
+    lr: float,
+    kernel_lr: float | None,
+    scale: Callable[[Tensor], float] = lambda parameter: 1.0,
+) -> list[dict[str, Any]]:
+    """Split parameters for :class:`Muon`: kernels at ``kernel_lr``, and the rest (all, if it is None) for Adam.
+
+    ``scale`` gives the factor of a parameter's learning rate.
+    """
+    groups: dict[tuple[bool, float], list[nn.Parameter]] = {}
     for parameter in parameters:
-        (kernels if kernel_lr is not None and is_kernel(parameter) else others).append(parameter)
-    groups: list[dict[str, Any]] = [{"params": others, "lr": lr}]
-    if kernels:
-        groups.append({"params": kernels, "lr": kernel_lr, "momentum": MOMENTUM})
-    return groups
+        groups.setdefault((kernel_lr is not None and is_kernel(parameter), scale(parameter)), []).append(parameter)
+    return [
+        {"params": group, "lr": factor * (kernel_lr or 0), "momentum": MOMENTUM}
+        if are_kernels
+        else {"params": group, "lr": factor * lr}
+        for (are_kernels, factor), group in sorted(groups.items(), key=lambda item: item[0])
+    ]

@@ -49,6 +49,7 @@ class SpawnedDDP(DDPStrategy):
             warnings.filterwarnings("ignore", message=message)
         for name in ("pytorch_lightning", "lightning_fabric"):
             logging.getLogger(name).setLevel(logging.WARNING)
+        logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)  # a report that the user asked for
         PACKAGE_LOG.setLevel(logging.INFO)
         PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
         super().setup_environment()

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Literal
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Any, Literal
 
-from tempcons.errors import check_number
+from tempcons.cache import component_key
+from tempcons.errors import ConfigError, check_number
+from tempcons.settings.components import Component
+from tempcons.settings.typed import build_dataclass, settings_of
 
 if TYPE_CHECKING:
     import torch
@@ -32,6 +35,25 @@ class TrainerConfig:
     num_threads: int | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
     checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
     workers: int  # data loader processes; 0 loads in the main process
+    # For the two phases only:
+    arguments: dict[str, Any] = field(default_factory=dict)  # any others of Lightning's Trainer
+    callbacks: dict[str, Component] = field(default_factory=dict)
+    root_dir: str | None = field(default=None, compare=False)  # where these write their files; a run's folder
+
+    @classmethod
+    def from_settings(cls, trainer: dict[str, Any], callbacks: dict[str, Any]) -> TrainerConfig:
+        """Build the settings ``trainer`` and ``callbacks``. A callback that is null is left out."""
+        for name in {"logger", "callbacks"} & trainer.keys():
+            raise ConfigError("config", f"no setting trainer.{name}", f"add one as +{name}.NAME._target_=CLASS")
+        names = settings_of(cls).keys() - {"arguments"}
+        own = {name: value for name, value in trainer.items() if name in names}
+        own["arguments"] = {name: value for name, value in trainer.items() if name not in names}
+        own["callbacks"] = {
+            name: Component.from_setting(value, f"callbacks.{name}")
+            for name, value in callbacks.items()
+            if value is not None
+        }
+        return build_dataclass(cls, own, "trainer")
 
     def __post_init__(self) -> None:
         check_number("trainer.devices", self.devices, 1)
@@ -55,9 +77,10 @@ class TrainerConfig:
         return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"
 
     def alone(self) -> TrainerConfig:
-        """Return these settings with one device, for fits that can't be distributed."""
-        return replace(self, devices=1)
+        """Return these settings for other fits than the phases: one device, and none of the user's additions."""
+        return replace(self, devices=1, arguments={}, callbacks={}, root_dir=None)
 
-    def cache_key(self) -> dict[str, str | int]:
-        """Return the settings that change results by more than rounding."""
-        return {"precision": self.used_precision, "devices": self.devices}
+    def cache_key(self) -> dict[str, Any]:
+        """Return the settings that may change results by more than rounding."""
+        additions = component_key({"arguments": self.arguments, "callbacks": self.callbacks})
+        return {"precision": self.used_precision, "devices": self.devices, **additions}

@@ -1,4 +1,4 @@
-"""Render latent codes with a generator into frames on disk."""
+"""Render latent codes with a generator into frames."""
 
 from pathlib import Path
 
@@ -6,8 +6,8 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.frames import Frames, to_frames, write_frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.frames import Frames, store_frames, to_frames
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.runtime.threads import in_threads
 
 MAX_BATCH_SIZE, BYTES_PER_PX = 32, 2048  # images per GPU batch; twice the memory that a generator needs per pixel
@@ -18,8 +18,8 @@ def render_batch(memory: int, size: int) -> int:
     return max(1, min(memory // (BYTES_PER_PX * size**2), MAX_BATCH_SIZE))
 
 
-def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: torch.device) -> Frames:
-    """Render (T, L, D) codes in batches into a ``.npy`` file of frames. The generator is left on the CPU."""
+def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, device: torch.device) -> Frames:
+    """Render (T, L, D) codes in batches into a ``.npy`` file, or for None in memory. The generator ends on the CPU."""
     generator.to(device)
 
     @torch.no_grad()
@@ -30,6 +30,6 @@ def render_frames(generator: FaceGenerator, codes: Tensor, path: Path, device: t
     if device.type == "cuda":
         batch_size = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
     batches = in_threads(synthesise, codes.split(batch_size), device)
-    write_frames(path, (len(codes), generator.size, generator.size), batches)
+    frames = store_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
-    return Frames.open(path)
+    return frames

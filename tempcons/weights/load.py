@@ -23,6 +23,7 @@ from tempcons.errors import WeightsError
 from tempcons.networks.clip import TextImageModel, require_package
 from tempcons.networks.encoders import ITERATIONS, E4EEncoder, Inversion, ReStyleEncoder
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.latent_transformer import LatentTransformer
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
@@ -35,7 +36,6 @@ from tempcons.weights.pickles import as_tensor, read_pickle
 if TYPE_CHECKING:  # torchvision takes seconds to load
     from torchvision.models.optical_flow import RAFT
 
-MEAN_SAMPLES = 4096  # codes that are averaged if the file has no mean code
 MAX_NPZ_BYTES = 2 << 30  # unpacked; the largest supported network has about half of that
 
 Network = TypeVar("Network", bound=nn.Module)
@@ -138,8 +138,7 @@ def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:
         generator = generator_from_package(path, size)
     head = load_asset("head", "head")
     generator.head.load_state_dict(head.tensors)
-    z = torch.randn(MEAN_SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))
-    return LoadedGenerator(generator, generator.style(z).mean(0), [head.record])
+    return LoadedGenerator(generator, generator.mean_code(), [head.record])
 
 
 def load_encoder(path: Path, size: int | None = None) -> Inversion:
@@ -217,3 +216,12 @@ def load_tensor(path: Path) -> Tensor:
         if not tensor.isfinite().all():
             raise WeightsError("weights", "numbers that are not finite")
         return tensor
+
+
+def check_code_shape(
+    network: ImageGenerator | LevelsMapper | LatentTransformer, base: ImageGenerator, path: Path
+) -> None:
+    """Raise WeightsError unless a network takes codes of the same shape as the family's generator."""
+    if (network.n_latent, network.style_dim) != (base.n_latent, base.style_dim):
+        finding = f"{path} is for codes of {network.n_latent}x{network.style_dim}"
+        raise WeightsError("edit", finding, f"the generator reads {base.n_latent}x{base.style_dim}")

@@ -91,7 +91,9 @@ def run_settings() -> list[str]:
 
     overrides = HydraConfig.get().overrides.task if HydraConfig.initialized() else []
     return [
-        setting for setting in overrides if re.match(r"\+{0,2}(experiment|family|edit|inversion|baselines)\b", setting)
+        setting
+        for setting in overrides
+        if re.match(r"\+{0,2}(experiment|family|edit|domain|inversion|baselines)\b", setting)
     ]
 
 
@@ -109,6 +111,11 @@ def record(name: str) -> dict[str, str]:
     item = entry(name)
     fields = {"name": name, "kind": item.kind or "file", "sha256": verify(item, item.path)}
     return fields | {"licence": item.licence, "card": item.page}
+
+
+def own_record(path: Path, kind: str) -> dict[str, str]:
+    """Return the like of :func:`record` for a user's own file."""
+    return {"name": path.name, "kind": kind, "sha256": hash_file(path), "licence": "the user's own", "card": str(path)}
 
 
 def verify(item: Entry, path: Path) -> str:

@@ -1,37 +1,40 @@
 """The settings ``family``: which networks a run loads. They are validated before torch is imported."""
 
-from dataclasses import dataclass
-from typing import Literal
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
 
-from tempcons.errors import ConfigError, check_number
-from tempcons.weights.arrays import asset_path
+from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.settings.components import Component
+from tempcons.settings.typed import convert_value
+from tempcons.weights.registry import entries
 
 LPIPS = "alexnet"
 # The weights of the official encoders, by inversion method (Sections 4.1 and 4.2).
 ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
-SIZES = {"mobile": (256, 512, 1024), "ffhq": (1024,)}  # supported output resolutions in px
+MOBILE = "mobilestylegan-ffhq"
+SIZES = {MOBILE: (256, 512, 1024), "stylegan2-ada-ffhq": (1024,)}  # px that the published generators render
 
 
 @dataclass(frozen=True)
 class FlowConfig:
-    """Settings of an optical flow estimator."""
+    """An optical flow estimator, see :class:`~tempcons.networks.flow.FlowNetwork`."""
 
-    # OpenCV's "dis" or "farneback", which need no weights and have no gradient, or a RAFT
-    kind: Literal["dis", "farneback", "raft_small", "raft_large"] = "dis"
-    weights: str | None = None  # RAFT only: the name of a download or of a bundled asset
+    network: Component
     size: int | None = None  # side in px at which training computes flow; None: half the generator's, at least 128
-    updates: int = 12  # RAFT only: number of refinement iterations
 
-    def __post_init__(self) -> None:
-        check_number("family.flow.size", self.size, 1)
-        check_number("family.flow.updates", self.updates, 1)
-        if self.kind.startswith("raft") and self.weights is None:
-            finding = f"family.flow.kind = {self.kind} without weights"
-            raise ConfigError("config", finding, "set family.flow.weights")
+    @classmethod
+    def from_setting(cls, values: Any, where: str) -> "FlowConfig":
+        """Split a setting into the size and the network's own settings."""
+        component = Component.from_setting(values, where)
+        size = convert_value(int | None, values.get("size"), f"{where}.size")
+        check_number(f"{where}.size", size, 1)
+        return cls(replace(component, values={name: value for name, value in values.items() if name != "size"}), size)
 
-    def official_weights(self) -> list[str]:
-        """Return the names of the required downloads."""
-        return [] if self.weights is None or asset_path(self.weights).is_file() else [self.weights]
+    @property
+    def weights(self) -> str:
+        """The network's argument ``weights``, which may name a download or a bundled file; empty without one."""
+        return str(self.network.values.get("weights") or "")
 
 
 @dataclass(frozen=True)
@@ -51,23 +54,35 @@ class Calibration:
 
 @dataclass(frozen=True)
 class FamilyConfig:
-    """Settings of a family. Both families use the W+ space and the face alignment of StyleGAN2-FFHQ."""
+    """Settings of a family: a generator, and the flow networks that suit its images."""
 
-    name: Literal["mobile", "ffhq"]  # "mobile" runs on any machine; "ffhq" has the paper's networks
-    generator: str  # name of the generator's weights
-    size: int | None  # side of the images in px; None: 256 on a CPU, 512 on a GPU. "ffhq" has 1024.
+    name: str  # selects the section of an edit's file, and the styles that fit
+    # the name of published weights, the path of a StyleGAN2 checkpoint, or a module; None if Python passes one
+    generator: str | Component | None
+    size: int | None  # side of the images in px; None: the generator's own, or for MobileStyleGAN by the device
     flow: FlowConfig  # for the losses; L_eps needs a differentiable one
     measuring_flow: FlowConfig | None  # for the target and the metrics; None: the same as ``flow``
     second_flow: FlowConfig | None  # for a second column of warping errors; optional
+    needs_gpu: bool = False  # a run without a GPU must say ``trainer=cpu``
     calibration: Calibration | None = None  # None: recipe=paper uses the paper's values
+    recipes: dict[str, dict[str, Any]] = field(default_factory=dict)  # values that each recipe takes for this family
 
     def __post_init__(self) -> None:
-        if self.size not in (None, *SIZES[self.name]):
-            known = ", ".join(map(str, SIZES[self.name]))
+        if not isinstance(self.generator, str):
+            return
+        if self.generator not in entries() and not Path(self.generator).expanduser().is_file():
+            hint = f"give a checkpoint's path, or a name: {near_names(self.generator, SIZES)}"
+            raise ConfigError("config", f"family.generator = {self.generator}: no such file or weights", hint)
+        if self.size not in (None, *SIZES.get(self.generator, [self.size])):
+            known = ", ".join(map(str, SIZES[self.generator]))
             raise ConfigError("config", f"family.size = {self.size}", f"family={self.name} renders {known} px")
+
+    @property
+    def flows(self) -> list[FlowConfig]:
+        """The flows that are set."""
+        return [flow for flow in (self.flow, self.measuring_flow, self.second_flow) if flow is not None]
 
     def official_weights(self, encoder: str | None) -> list[str]:
         """Return the names of the required downloads, including the encoder if one is given."""
-        flows = (self.flow, self.measuring_flow, self.second_flow)
-        names = [LPIPS, *(name for flow in flows if flow for name in flow.official_weights()), self.generator]
-        return names + ([ENCODERS[encoder]] if encoder in ENCODERS else [])
+        names = [LPIPS, *(flow.weights for flow in self.flows), self.generator, ENCODERS.get(encoder or "")]
+        return [name for name in names if isinstance(name, str) and name in entries()]

@@ -1,10 +1,13 @@
 """Store a run's codes and generators compactly, without values that repeat across frames or from the base."""
 
+import copy
 from pathlib import Path
+from typing import Any
 
 from torch import Tensor
 
 from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.stylegan2 import Generator
 from tempcons.weights.assets import load_state, save_state
@@ -27,26 +30,33 @@ def saved_codes(path: Path) -> Tensor:
     return codes
 
 
-def save_generator(path: Path, generator: FaceGenerator, base: FaceGenerator | None = None) -> None:
-    """Write a generator's kind, settings and the weights that differ from ``base``; fitted noise in half precision."""
-    [kind] = (name for name, network in NETWORKS.items() if network is type(generator))
+def save_generator(path: Path, generator: ImageGenerator, base: ImageGenerator | None = None) -> None:
+    """Write the weights that differ from ``base``, fitted noise in half precision, and a bundled network's settings."""
     base_state = {} if base is None else base.state_dict()
     changed = {
-        name: value.half() if name.startswith("noises.") and value.shape[1] > 1 else value
+        name: value.half() if name.startswith("noises.") and value.shape[1] > 1 else value.clone()  # may be tied
         for name, value in generator.state_dict().items()
         if name not in base_state or not value.cpu().equal(base_state[name].cpu())
     }
-    save_state(path, changed, {kind: generator.config})
+    save_state(path, changed, {kind: generator.config for kind in NETWORKS if NETWORKS[kind] is type(generator)})
 
 
-def saved_generator(path: Path, base: FaceGenerator | None = None) -> FaceGenerator:
-    """Load a generator written by :func:`save_generator` with this ``base``: on the CPU, frozen, in evaluation mode."""
+def saved_generator(path: Path, base: ImageGenerator | None = None) -> ImageGenerator:
+    """Load a generator written by :func:`save_generator` with this ``base``: on the CPU, frozen, in evaluation mode.
+
+    A network that isn't bundled is a copy of the base.
+    """
     changed, config = load_state(path)
     tensors = ({} if base is None else base.state_dict()) | changed
+    generator = copy.deepcopy(base) if base and not config else _build(config, tensors)
+    generator.load_state_dict(tensors)
+    return generator.cpu().requires_grad_(False).eval()
+
+
+def _build(config: dict[str, Any], tensors: dict[str, Tensor]) -> FaceGenerator:
     [(kind, settings)] = config.items()
     channels = {int(side): count for side, count in settings["channels"].items()}  # JSON has keys as strings
     generator = NETWORKS[kind](**settings | {"channels": channels})
     for name in dict(generator.noises.named_buffers()):
         setattr(generator.noises, name, tensors[f"noises.{name}"].cpu())  # a fitted noise map has another shape
-    generator.load_state_dict(tensors)
-    return generator.requires_grad_(False).eval()
+    return generator

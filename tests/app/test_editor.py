@@ -9,7 +9,8 @@ from template_face import geometry_of
 from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
-from tempcons.app.editor import FrameEditor, parse_stack
+from tempcons.app.editor import FrameEditor
+from tempcons.editing.parse import parse_stack
 from tempcons.frames import Frames, to_frames
 from tempcons.person import Person
 from tempcons.results import Aligned, Clip, Latents, Span
@@ -37,5 +38,5 @@ def test_a_frame_is_edited_only_with_a_face_and_within_the_span(tmp_path):
 
 
 def test_a_stack_is_parsed_as_on_the_command_line():
-    edit = parse_stack(["smile:0.5", "younger:1"])
+    edit = parse_stack(["smile:0.5", "younger:1"], "mobile")
     assert [(part.name, part.strength) for part in edit.parts] == [("smile", 0.5), ("younger", 1.0)]

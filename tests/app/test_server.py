@@ -98,6 +98,14 @@ def test_people_are_chosen_before_a_run_starts_with_the_given_settings(tmp_path,
             await client.post(f"/clips/{two['clip']}/face", params={"place": face["place"]})
             now = await state(client, two["clip"])
             assert not now["asks"] and sum(face["chosen"] for face in now["faces"]) == count
+        for code in (
+            "+callbacks.a._target_=os.getpid",
+            "+losses=${oc.create:a}",
+            "--config-dir=.",
+            "+hydra.searchpath=[.]",
+        ):
+            refused = await client.post(f"/clips/{two['clip']}/run", json={"settings": [code]})
+            assert (refused.status, "could name code" in await refused.text(), tasks) == (422, True, [])
         await client.post(f"/clips/{two['clip']}/run", json={"settings": ["people=[smile@160x90]"]})
         assert (await state(client, two["clip"]))["run"]["error"] == "no run"
         assert tasks[0][0] == "run" and "people=[smile@160x90]" in tasks[0]

@@ -7,7 +7,7 @@ import numpy as np
 import pytest
 import torch
 from PIL import Image
-from small_family import one_edit, small_clip, small_context, small_family
+from small_family import one_edit, phases_of, small_clip, small_context, small_family
 from tiny import FRAMES, STYLE_DIM, tiny_edited, tiny_recipe
 
 from tempcons.baselines.explicit import FreeResiduals, optimise_codes
@@ -63,7 +63,7 @@ def test_explicit_optimisation_updates_each_code_separately(tmp_path):
     residuals = FreeResiduals(edited.codes)
     residuals.residuals.data += torch.arange(FRAMES).view(-1, 1, 1)
     assert residuals(edited.codes[[3, 0]])[:, 0, 0].tolist() == [3, 0]
-    codes = optimise_codes(edited, None, tiny_recipe(), small_context(tmp_path), 0.02, tmp_path)
+    codes = optimise_codes(phases_of(edited, tiny_recipe(), tmp_path), 0.02, tmp_path)
     assert ((codes - edited.codes).flatten(1).abs().amax(dim=1) > 1e-3).all()
     assert run(ExplicitBaseline(lr=0.01), tmp_path).size == edited.frames.size
 

@@ -3,11 +3,10 @@
 import shutil
 
 import pytest
-from small_family import small_context
+from small_family import phases_of
 from tiny import ROOT, tiny_edited, tiny_recipe
 
 from tempcons.cache import code_hash as step_code
-from tempcons.consistency.latent_phase import refine_latents
 
 LOSSES = "consistency/losses.py"
 
@@ -17,9 +16,9 @@ def package(tmp_path, monkeypatch):
     """A copy of the package, from which the code of steps is read."""
     copy = shutil.copytree(ROOT / "tempcons", tmp_path / "copy" / "tempcons")
     monkeypatch.setattr(step_code, "ROOT", copy.parent)
-    step_code._read.cache_clear()
+    step_code._read_once.cache_clear()
     yield copy
-    step_code._read.cache_clear()
+    step_code._read_once.cache_clear()
 
 
 def change(path, old: str, new: str) -> None:
@@ -27,14 +26,14 @@ def change(path, old: str, new: str) -> None:
     text = path.read_text(encoding="utf-8")
     assert old in text
     path.write_text(text.replace(old, new, 1), encoding="utf-8")
-    step_code._read.cache_clear()
+    step_code._read_once.cache_clear()
 
 
 def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
     def reused() -> bool:
-        context = small_context(tmp_path / "cache")
-        refine_latents(tiny_edited(), None, tiny_recipe(), context)
-        return context.cache.records[0]["reused"]
+        phases = phases_of(tiny_edited(), tiny_recipe(), tmp_path / "cache")
+        phases.refine_codes()
+        return phases.context.cache.records[0]["reused"]
 
     assert [reused(), reused()] == [False, True]
     change(package / LOSSES, '"""', '"""Another docstring. ')
@@ -53,14 +52,14 @@ def test_a_step_runs_again_after_a_changed_line(package, tmp_path):
         ("report/report.py", "inversion.invert", False),
         (LOSSES, "inversion.invert", False),
         ("errors.py", "inversion.invert", False),
-        ("compositing/replacement/detail.py", "consistency.generator_phase", False),
+        ("compositing/replacement/detail.py", "consistency.cached", False),
     ],
 )
 def test_a_step_depends_on_what_it_imports(package, file, step, counts):
     before = step_code.hash_code(f"tempcons.{step}")
     with (package / file).open("a", encoding="utf-8") as module:
         module.write("\nmore = 1\n")
-    step_code._read.cache_clear()
+    step_code._read_once.cache_clear()
     assert (step_code.hash_code(f"tempcons.{step}") != before) == counts
 
 
@@ -82,6 +81,6 @@ def test_every_way_to_import_counts(package):
         step.write_text(line, encoding="utf-8")
         for value in "12":
             (package / "mine" / "loss.py").write_text(f"loss = {value}", encoding="utf-8")
-            step_code._read.cache_clear()
+            step_code._read_once.cache_clear()
             keys.add(step_code.hash_code("tempcons.consistency.step"))
     assert len(keys) == 6

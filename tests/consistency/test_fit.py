@@ -7,17 +7,16 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
+import pytorch_lightning as pl
 import torch
-from small_family import small_context
+from small_family import phases_of, small_context
 from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, tiny_generator, tiny_recipe
 from torch import Tensor
 
-from tempcons.consistency import generator_phase, latent_phase
+from tempcons.consistency import cached
+from tempcons.consistency.cached import CachedPhases, run_phases
 from tempcons.consistency.curves import gradient_norms, load_curve
 from tempcons.consistency.epoch_metrics import EpochMetrics
-from tempcons.consistency.fit import phase_key
-from tempcons.consistency.generator_phase import tune_generator
-from tempcons.consistency.latent_phase import refine_latents
 from tempcons.consistency.mask_images import load_masks
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
@@ -32,10 +31,8 @@ def run_phase(phase: str, root: Path, trainer: TrainerConfig = CPU, domain: Doma
     """Run three epochs of a phase; phase 2 uses Muon."""
     kernels = PhaseSettings(1e-3, 3, "cosine", kernel_lr=1e-2)
     recipe = tiny_recipe(**{"phase1": PhaseSettings(0.02, 3), "phase2": kernels} | changes)
-    edited, context = tiny_edited(domain), small_context(root / "cache", trainer=trainer, seed=4, metrics_every=1)
-    if phase == "phase1":
-        return refine_latents(edited, None, recipe, context)
-    return tune_generator(edited, edited.codes, None, recipe, context)
+    phases = phases_of(tiny_edited(domain), recipe, root / "cache", trainer=trainer, seed=4, metrics_every=1)
+    return phases.refine_codes() if phase == "phase1" else phases.tune_generator(phases.video.codes)
 
 
 def trained_state(result: Rendering) -> dict[str, Tensor]:
@@ -77,12 +74,12 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, pha
 
 @PHASES
 def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
-    epochs, module = [], latent_phase if phase == "phase1" else generator_phase
+    epochs = []
     monkeypatch.setattr(
         EpochMetrics, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
     )
     with monkeypatch.context() as patch:
-        patch.setattr(module, "render_frames", Mock(side_effect=KeyboardInterrupt))
+        patch.setattr(cached, "render_frames", Mock(side_effect=KeyboardInterrupt))
         with pytest.raises(KeyboardInterrupt):
             run_phase(phase, tmp_path / "stopped")
     resumed = run_phase(phase, tmp_path / "stopped")
@@ -115,7 +112,7 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     """A sweep over lambda_r runs phase 1 once."""
     plain, recipe = small_context(tmp_path), tiny_recipe()
     keys = {
-        (name, phase): phase_key(phase, *fit)
+        (name, phase): CachedPhases.of(tiny_edited(), *fit).key(phase)
         for name, fit in {
             "plain": (recipe, plain),
             "lambda_r": (tiny_recipe(lambda_r=5.0), plain),
@@ -136,8 +133,7 @@ def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
     )
     results = []
     for context in (small_context(tmp_path), small_context(tmp_path, metrics_every=1, log_gradients=True)):
-        codes = refine_latents(edited, None, recipe, context).codes
-        results.append(tune_generator(edited, codes, None, recipe, context))
+        results.append(run_phases("both", edited, recipe, context)["phase2"])
     check_equal(*results)
     assert ["gradient/photo" in load_curve(result.folder)[0] for result in results] == [False, True]
 
@@ -192,3 +188,22 @@ def test_two_processes_match_one_process(tmp_path, caplog):
     torch.testing.assert_close(trained_state(two), trained_state(one), atol=2e-5, rtol=1e-3)
     losses = [logged(result, "loss") for result in (one, two)]
     assert losses[0] == pytest.approx(losses[1], rel=1e-3)
+
+
+class Steps(pl.Callback):
+    def on_train_epoch_end(self, trainer, pl_module):
+        pl_module.log("clip", trainer.gradient_clip_val)
+
+
+@PHASES
+def test_a_users_callbacks_and_trainer_arguments_reach_the_phase(tmp_path, phase):
+    callbacks = {
+        "mine": {"_target_": f"{__name__}.Steps"},
+        "rates": {"_target_": "pytorch_lightning.callbacks.LearningRateMonitor"},
+        "best": {"_target_": "pytorch_lightning.callbacks.ModelCheckpoint", "monitor": "loss"},
+    }
+    settings = {name: getattr(CPU, name) for name in vars(CPU).keys() - {"arguments", "callbacks", "root_dir"}}
+    trainer = TrainerConfig.from_settings(settings | {"gradient_clip_val": 0.5, "max_epochs": 2}, callbacks)
+    result = run_phase(phase, tmp_path, replace(trainer, root_dir=str(tmp_path / "run")))
+    assert logged(result, "clip") == [0.5, 0.5] and len(list((tmp_path / "run" / phase).rglob("*.ckpt"))) == 1
+    assert trainer.alone().cache_key() == CPU.cache_key() != trainer.cache_key(), "an inversion is reused"

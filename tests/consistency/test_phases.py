@@ -18,7 +18,7 @@ from tiny import (
 from torch import Tensor, nn
 
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
-from tempcons.consistency.generator_phase import GeneratorTunePhase, freeze_last_layers
+from tempcons.consistency.generator_phase import GeneratorTunePhase, last_tuned_layer
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.consistency.pairs import AnchorPairDataModule, Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase
@@ -190,15 +190,15 @@ def test_layers_after_last_layer_are_frozen_in_domain_too():
 
 @pytest.mark.parametrize("kind", [tiny_generator, tiny_mobile])
 def test_fraction_0_freezes_nothing(kind):
-    generator = kind().requires_grad_(True)
-    freeze_last_layers(generator, 0.0)
-    assert all(p.requires_grad for p in generator.parameters())
+    generator = kind()
+    generator.unfreeze(0, last_tuned_layer(generator, tiny_recipe(frozen_share=0.0), in_domain=False))
+    assert all(p.requires_grad for p in generator.layer_parameters(0))
 
 
 def test_the_paper_freezes_eight_layers_at_1024_px():
     with torch.device("meta"):
         generator = Generator(1024, 8, 1, {4 * 2**k: 4 for k in range(9)})
-    freeze_last_layers(generator, 0.4444)
+    generator.unfreeze(0, last_tuned_layer(generator, tiny_recipe(frozen_share=0.4444), in_domain=False))
     kept = [
         p.requires_grad
         for name, p in generator.named_parameters()

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import numpy as np
 import torch
-from small_family import small_context
+from small_family import phases_of
 from tiny import FRAMES, SIZE, ZeroFlow, tiny_edited, tiny_recipe
 
-from tempcons.consistency.target import consistent_video, solve_target
+from tempcons.consistency.target import consistent_video
 from tempcons.frames import Frames
 from tempcons.results import AnchorWindow
 
@@ -27,7 +27,7 @@ def test_changes_in_the_source_are_kept():
 
 
 def test_the_paper_has_no_target(tmp_path):
-    assert solve_target(tiny_edited(), tiny_recipe(), small_context(tmp_path)) is None
+    assert phases_of(tiny_edited(), tiny_recipe(), tmp_path).target is None
     assert not list(tmp_path.iterdir())
 
 
@@ -35,7 +35,7 @@ def test_scenes_are_solved_separately(tmp_path):
     windows = (AnchorWindow(0, range(0, 1)), AnchorWindow(2, range(1, 4)), AnchorWindow(3, range(2, FRAMES)))
     edited = replace(tiny_edited(), windows=windows, scenes=(range(0, 1), range(1, FRAMES)))
     edited = replace(edited, aligned=Frames(np.repeat(edited.aligned.array[:1], FRAMES, axis=0)))  # nothing moves
-    target = solve_target(edited, tiny_recipe(lambda_target=1.0), small_context(tmp_path))
+    target = phases_of(edited, tiny_recipe(lambda_target=1.0), tmp_path).target
     assert target is not None and (len(target), target.size) == (FRAMES, (SIZE, SIZE))
     direct, solved = edited.frames.images(), target.images()
     torch.testing.assert_close(solved[0], direct[0], atol=0.02, rtol=0)

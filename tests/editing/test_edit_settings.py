@@ -12,14 +12,14 @@ from tempcons.results import Span
 
 def test_strength_multiplies_the_default_strength():
     config = parsed("family=ffhq", "edit=eyeglasses", "edit.strength=2").edit
-    assert (config.strength, config.source_for("ffhq").strength) == (2.0, 0.15)
-    assert config.official_weights("ffhq") == ["styleclip-eyeglasses"]
-    assert parsed("edit=eyeglasses").edit.official_weights("mobile") == []
+    assert (config.strength, config.single.strength) == (2.0, 0.15)
+    assert config.official_weights() == ["styleclip-eyeglasses"]
+    assert parsed("edit=eyeglasses").edit.official_weights() == []
 
 
 def test_a_stack_names_edits_with_their_strengths():
     config = parsed("edit=stack", "edit.stack=[direction:-1,nada_sketch,smile:0.5]", "+edit.file=README.md")
-    parts = {part.name: (part.strength, part.file) for part in config.edit.parts}
+    parts = {part.name: (part.strength, part.editor.file) for part in config.edit.parts}
     assert parts == {"nada_sketch": (1.0, None), "direction": (-1.0, "README.md"), "smile": (0.5, None)}
     assert next(iter(parts)) == "nada_sketch"  # it brings its own generator
     assert (config.edit.name, config.edit.domain) == ("direction+nada_sketch+smile", "out")
@@ -28,7 +28,7 @@ def test_a_stack_names_edits_with_their_strengths():
 def test_a_stack_mixes_names_and_text_prompts():
     smile, hat = parsed("edit=stack", "edit.stack=[smile,a red hat:0.5]").edit.parts
     assert (hat.name, hat.target, hat.strength) == ("a red hat", "a red hat", 0.5) and smile.name == "smile"
-    assert hat.official_weights("mobile") == ["siglip-text", "siglip-pieces"]
+    assert hat.official_weights() == ["siglip-text", "siglip-pieces"]
     assert parsed("edit=words", "edit.target=bald").edit.name == "bald"
 
 

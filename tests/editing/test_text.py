@@ -11,8 +11,9 @@ from tiny import sample_codes, tiny_generator, tiny_mobile
 
 from tempcons.cache import Cache
 from tempcons.editing import text
-from tempcons.editing.config import EditConfig, TextTrainingConfig
+from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
+from tempcons.editing.editors.inputs import TextTrainingConfig
 from tempcons.editing.text import MIN_CHANGE_NORM, directional_loss, global_loss
 from tempcons.errors import ConfigError, WeightsError
 from tempcons.networks.generator import FaceGenerator
@@ -49,11 +50,16 @@ def towards(target: str, kind: str = "generator_text", **changes: Any) -> EditCo
     return one_edit(kind, source="green", target=target, training=training)
 
 
+def with_editor(config: EditConfig, editor) -> EditConfig:
+    return replace(config, definition=replace(config.single, editor=editor))
+
+
 def run(config: EditConfig, cache: Cache, seed: int = 0, generator: FaceGenerator | None = None) -> Edited:
     family = small_family()
     if generator is not None:
         family = replace(family, generator=generator)
-    return edit(*small_clip(family), config, small_context(cache, family, seed=seed))
+    context = small_context(cache, family, seed=seed)
+    return edit(*small_clip(family), with_editor(config, config.editor.prepare(context)), context)
 
 
 @torch.no_grad()
@@ -86,7 +92,7 @@ def test_a_mobile_generator_learns_the_text(cache):
 
 def test_layers_before_first_layer_are_frozen(cache):
     config, base = towards("red", steps=2), tiny_mobile()
-    config = replace(config, mobile=replace(config.mobile, first_layer=3))
+    config = with_editor(config, replace(config.editor, first_layer=3))
     result = run(config, cache, generator=base)
     state = base.state_dict()
     changed = {name for name, value in result.generator.state_dict().items() if not torch.equal(value, state[name])}
@@ -109,7 +115,7 @@ def test_training_is_cached_by_prompts_settings_and_seed(cache):
             source="green",
             target="red",
             strength=0.5,
-            training=towards("red", steps=2).training,
+            training=towards("red", steps=2).editor.training,
         ),
         cache,
     )
@@ -118,7 +124,7 @@ def test_training_is_cached_by_prompts_settings_and_seed(cache):
     run(towards("red", steps=2), cache, seed=1)
     assert len(list(cache.root.glob("text/*/manifest.json"))) == 4
     names = [record["name"] for record in cache.info(first.folder)["weights"]]
-    assert names == ["generator_text"]
+    assert names == ["red"]
 
 
 class StopInSecondEpoch(pl.Callback):

@@ -4,7 +4,7 @@ import pytest
 import torch
 from composed import parsed
 
-from tempcons.editing import words
+from tempcons.editing import prompts, words
 from tempcons.editing.words import MAX_CHANGE_NORM, MIN_SCORE_GAIN, TARGET_SCORE, LinearTextModel, load_change
 from tempcons.weights import assets, registry
 from tempcons.weights.assets import save_asset
@@ -65,6 +65,6 @@ def test_the_length_of_a_change_is_capped():
     ],
 )
 def test_a_prompt_that_faces_cannot_show_gets_a_warning(text, off_face, is_renderable, monkeypatch, caplog):
-    monkeypatch.setattr(words, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, off_face]))
-    words.log_prompts(parsed("edit=words", f"edit.target='{text}'", "edit.check_result=false").edit, "mobile")
+    monkeypatch.setattr(prompts, "text_change", lambda source, target: torch.tensor([1.0, 0, 0, off_face]))
+    prompts.log_prompts(parsed("edit=words", f"edit.target='{text}'", "edit.check_result=false").edit)
     assert ("edit=nada_text 'edit.target=" in caplog.text) != is_renderable

@@ -10,14 +10,18 @@ from tiny import CPU, FRAMES, SIZE, STYLE_DIM, ZeroFlow, sample_codes, tiny_code
 from torch import Tensor, nn
 
 from tempcons.cache import Cache
+from tempcons.consistency.cached import CachedPhases
+from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
-from tempcons.editing import load, text
-from tempcons.editing.config import EditConfig, EditSource
+from tempcons.editing import text
+from tempcons.editing.config import EditConfig
+from tempcons.editing.parse import parse_edit
 from tempcons.family import Family
 from tempcons.frames import Frames
 from tempcons.networks.clip import TextImageModel
-from tempcons.results import Aligned, Latents
-from tempcons.weights import registry
+from tempcons.results import Aligned, Edited, Latents
+from tempcons.settings.old_names import EDITORS
+from tempcons.weights import load, registry
 
 
 def small_family(name: str = "mobile") -> Family:
@@ -66,10 +70,14 @@ def small_clip(family: Family) -> tuple[Latents, Aligned]:
     return latents, aligned
 
 
-def one_edit(kind: str, weights: str = "", name: str | None = None, **changes: Any) -> EditConfig:
-    """An edit of one kind, the same in every family."""
-    source = EditSource(kind, weights)
-    return EditConfig(name or kind, "", mobile=source, ffhq=source, **changes)
+def one_edit(kind: str, weights: str = "", name: str | None = None, **settings: Any) -> EditConfig:
+    """An edit with the bundled editor that has this short name."""
+    return parse_edit({"name": name or kind, "_target_": EDITORS[kind], "weights": weights, **settings}, "mobile")
+
+
+def phases_of(edited: Edited, recipe: Recipe, cache: Path, **settings: Any) -> CachedPhases:
+    """Both phases in a :func:`small_context`."""
+    return CachedPhases.of(edited, recipe, small_context(cache, **settings))
 
 
 class Colours(nn.Module):

@@ -13,7 +13,7 @@ from tempcons.api import compose
 from tempcons.family import load_family
 from tempcons.frames import Frames, to_frames
 from tempcons.inversion import frame_data, learned_noise
-from tempcons.inversion.invert import invert, reconstruction_psnr
+from tempcons.inversion.invert import reconstruction_psnr
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise
 
@@ -42,7 +42,7 @@ def test_the_full_run_continues_a_draft_and_ends_as_without_one(tmp_path, monkey
 
     def codes_and_steps(folder, draft=False):
         steps.clear()
-        return invert(aligned, config, small_context(tmp_path / folder, family), draft).codes, len(steps)
+        return config.invert(aligned, small_context(tmp_path / folder, family), draft).codes, len(steps)
 
     (_, early), (continued, rest), (alone, total) = (
         codes_and_steps("a", True),
@@ -58,7 +58,7 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
     config = replace(compose(*settings).inversion, codes=None)
 
     def inverted(folder):
-        return invert(aligned, config, small_context(tmp_path / folder, family))
+        return config.invert(aligned, small_context(tmp_path / folder, family))
 
     def stop_after_coarse_pass(self, *args):
         if self.generator.size == family.size:
@@ -86,10 +86,10 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
 def test_a_long_clip_is_inverted_on_a_gpu_as_on_the_cpu(tmp_path, monkeypatch, family, aligned):
     config = replace(compose("inversion.noise.steps=2").inversion, codes=None)
     monkeypatch.setattr(learned_noise, "MAX_FIT_FRAMES", 3)
-    cpu_latents = invert(aligned, config, small_context(tmp_path / "cpu", family))
+    cpu_latents = config.invert(aligned, small_context(tmp_path / "cpu", family))
     with pretended_gpu():
         on_gpu = load_family(compose("family.size=256").family, GPU, "encoder")
-        gpu_latents = invert(aligned, config, small_context(tmp_path / "gpu", on_gpu))
+        gpu_latents = config.invert(aligned, small_context(tmp_path / "gpu", on_gpu))
     errors = [
         reconstruction_psnr(latents.generator, latents.codes, aligned.frames, CPU)
         for latents in (cpu_latents, gpu_latents)

@@ -1,6 +1,7 @@
 """From aligned frames to codes: encoders, optimisation, codes of a whole clip, learned noise, and pivotal tuning."""
 
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -16,12 +17,13 @@ from tempcons.family import Family
 from tempcons.frames import Frames, to_frames
 from tempcons.inversion import frame_data
 from tempcons.inversion.frame_data import farthest_point_sample, oversample_rare_frames
-from tempcons.inversion.invert import encode, invert
+from tempcons.inversion.invert import encode
 from tempcons.inversion.joint_codes import JointCodes
 from tempcons.inversion.learned_noise import LearnedNoise, encode_motion, length_factor
+from tempcons.inversion.methods import PTI, Encoder, Joint, Projection
 from tempcons.inversion.motion import MAX_MOTION_RANK, motion_rank, motion_scores
 from tempcons.inversion.projection import projector_lr_factor
-from tempcons.inversion.settings import InversionConfig, PivotalConfig, ProjectionConfig, steps_for
+from tempcons.inversion.settings import PivotalConfig, ProjectionConfig, steps_for
 from tempcons.results import Aligned, Latents
 from tempcons.training.callbacks import SaveEpoch
 from tempcons.training.preconditioner import DAMPING, Preconditioner
@@ -50,7 +52,8 @@ def inverted(
     config: PivotalConfig | None = None,
     **settings: Any,
 ) -> Latents:
-    return invert(aligned, InversionConfig(name, pivotal=config, **settings), small_context(root, family))
+    methods = {"encoder": Encoder, "optimization": Projection, "joint": Joint, "pti": partial(PTI, pivotal=config)}
+    return methods[name](**settings).invert(aligned, small_context(root, family))
 
 
 def error(latents: Latents, aligned: Aligned) -> float:

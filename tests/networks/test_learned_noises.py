@@ -1,11 +1,13 @@
 """The generator's trainable per-channel noise maps."""
 
+import numpy as np
 import pytest
 import torch
+from small_family import one_edit, small_family
 from tiny import tiny_codes, tiny_generator, tiny_mobile
 
 from tempcons.editing.kept_noise import attenuate_noise
-from tempcons.editing.load import add_change
+from tempcons.editing.load import load_edit
 from tempcons.networks.generator import noise_at
 from tempcons.weights.stored import save_generator, saved_generator
 
@@ -59,8 +61,11 @@ def test_gradient_of_noises_that_change():
     torch.testing.assert_close(noise_at(images, row), plain.permute(0, 3, 1, 2))
 
 
-def test_edits_leave_learned_noises_as_they_are():
-    codes = torch.zeros(2, 18, 8)
-    assert torch.equal(add_change(codes, torch.ones(18, 8), tiny_generator()), codes + 1)
-    edited = add_change(codes, torch.ones(18, 8), tiny_mobile())
+def test_edits_leave_learned_noises_as_they_are(tmp_path):
+    np.save(tmp_path / "ones.npy", np.ones(16))
+    codes = torch.zeros(2, 8, 16)
+    apply = load_edit(one_edit("direction", file=str(tmp_path / "ones.npy")), small_family()).apply
+    assert torch.equal(apply(codes, tiny_generator())[0], codes + 1)
+    generator = tiny_mobile()
+    edited = apply(codes, generator)[0]
     assert torch.equal(edited[:, :-1], codes[:, :-1] + 1) and torch.equal(edited[:, -1], codes[:, -1])

@@ -8,7 +8,8 @@ import torch
 from tiny import gradient
 from torchvision.models.optical_flow import raft_large, raft_small
 
-from tempcons.family import FlowConfig, load_flow
+from tempcons.api import compose
+from tempcons.family import load_flow
 from tempcons.networks.raft import RaftFlow, SmallImageRaftFlow, lucas_kanade_step, refine_flow
 from tempcons.warp import pixel_grid, warp
 
@@ -71,7 +72,7 @@ def test_cells_of_the_small_image_network_are_at_every_eighth_pixel(size):
 
 @pytest.fixture(scope="module")
 def packaged() -> RaftFlow:
-    network, [record] = load_flow(FlowConfig("raft_small", "flow", updates=6))
+    network, [record] = load_flow(compose("family.flow.updates=6").family.flow)
     assert "Apache-2.0" in record["licence"]
     assert isinstance(network, RaftFlow)
     return network

@@ -120,7 +120,7 @@ def test_help_names_the_command_that_was_called(capsys, monkeypatch):
 @pytest.mark.parametrize("folder", ["conf/experiment", "experiments"])  # the latter in earlier releases
 def test_experiments_are_choices(folder, tmp_path, monkeypatch):
     shutil.copytree(CONF, tmp_path / "conf")
-    monkeypatch.setattr("tempcons.settings.cli.CONF", tmp_path / "conf")
+    monkeypatch.setattr("tempcons.settings.hydra_state.CONF", tmp_path / "conf")
     (tmp_path / folder).mkdir(exist_ok=True)
     mine = tmp_path / folder / "mine.yaml"
     mine.write_text("defaults:\n  - override /recipe: paper\nphase: latent\n", encoding="utf-8")

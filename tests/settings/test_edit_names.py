@@ -7,9 +7,9 @@ import pytest
 
 import tempcons
 from tempcons.api import compose
-from tempcons.config import build_dataclass
-from tempcons.editing import words
-from tempcons.editing.config import EditConfig, parse_edit
+from tempcons.editing import prompts, words
+from tempcons.editing.config import EditConfig
+from tempcons.editing.parse import parse_stack
 from tempcons.errors import ConfigError
 from tempcons.preflight import fetch_files
 from tempcons.settings.cli import expand_arguments
@@ -30,7 +30,7 @@ NAMED = {
 
 
 def stacked(*texts: str) -> EditConfig:
-    return parse_edit({"name": "stack", "description": "", "stack": list(texts)}, build_dataclass)
+    return parse_stack(texts, "mobile")
 
 
 @pytest.mark.parametrize(("name", "text"), [(name, text) for name in NAMED for text in NAMED[name].split("; ")])
@@ -109,18 +109,18 @@ def test_what_the_tokenizer_does_not_know_is_refused_before_the_download(text, f
 
 
 def test_known_accents_are_read_and_an_unread_end_is_announced(tokenizer_only, monkeypatch, caplog):
-    monkeypatch.setattr(words, "is_renderable", lambda part: True)
+    monkeypatch.setattr(prompts, "is_renderable", lambda part: True)
     edit = stacked("Beyoncé's “look”", "Beyonce\u0301")
-    words.check_texts(edit, "mobile")
-    words.log_prompts(edit, "mobile")
+    prompts.check_texts(edit)
+    prompts.log_prompts(edit)
     assert "first 63 tokens" not in caplog.text
-    words.log_prompts(stacked("long " * 20 + "hair"), "mobile")
+    prompts.log_prompts(stacked("long " * 20 + "hair"))
     assert "first 63 tokens" in caplog.text
 
 
 def test_a_negation_in_an_explicit_target_is_warned_of(monkeypatch, caplog):
-    monkeypatch.setattr(words, "is_renderable", lambda part: True)
-    words.log_prompts(compose("edit.target=no beard").edit, "mobile")
+    monkeypatch.setattr(prompts, "is_renderable", lambda part: True)
+    prompts.log_prompts(compose("edit.target=no beard").edit)
     assert "'edit=no beard' resolves it" in caplog.text
 
 

@@ -5,6 +5,7 @@ import runpy
 import shutil
 import sys
 from pathlib import Path
+from pkgutil import resolve_name
 
 import hydra
 import pytest
@@ -18,9 +19,10 @@ from tempcons.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.config import parse
 from tempcons.editing.config import KINDS
+from tempcons.inversion.methods import PTI, Joint
 from tempcons.settings.cli import CONF, compose
-from tempcons.settings.old_names import MOVED, renew
-from tempcons.sweep import results
+from tempcons.settings.migration import renew
+from tempcons.settings.old_names import EDITORS, MOVED
 
 STORED = ROOT.parent / "shared" / "stored" / "20c94c1" / "sweep"
 COMMANDS = """
@@ -77,8 +79,9 @@ def test_a_module_that_is_gone_names_its_successor():
 def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
     """On the command line, and in a file of settings, which no argument names."""
     assert parse(compose(["inversion=pti", "inversion.pivotal.steps=9"])).inversion.noise.steps == 9
-    assert parse(compose(["inversion=pti_ffhq", "edit.embedded.tuning=0.5"])).inversion.name == "joint"
-    assert parse(compose(["family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0"])).inversion.name == "pti"
+    assert isinstance(parse(compose(["inversion=pti_ffhq", "edit.embedded.tuning=0.5"])).inversion, Joint)
+    official = parse(compose(["family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0"]))
+    assert isinstance(official.inversion, PTI)
     composed = compose([])
     composed.inversion = {"name": "pti", "pivot": "encoder"}
     assert parse(composed).inversion == parse(compose([])).inversion
@@ -104,7 +107,7 @@ def test_a_table_is_written_in_all_formats(tmp_path, capsys):
 
 
 def test_kinds_of_edits_that_are_out_of_domain():
-    assert {kind for kind, domain in KINDS.items() if domain == "out"} == results.OUT_OF_DOMAIN_KINDS
+    assert {kind: resolve_name(target).domain for kind, target in EDITORS.items()} == KINDS
 
 
 def test_calls_of_an_old_notebook_that_edits(monkeypatch):
@@ -141,7 +144,7 @@ def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
 
 
 def test_own_lips_is_still_accepted():
-    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.source_for("mobile").is_surface
+    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.single.is_surface
 
 
 @pytest.mark.parametrize(("old", "new"), MOVED.items())

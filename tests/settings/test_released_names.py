@@ -1,5 +1,6 @@
-"""The modules, attributes, settings and commands that the README, docs, notebooks and --help of cd58008 name."""
+"""The modules, attributes, settings and commands that the README, docs, notebooks and --help of releases name."""
 
+import inspect
 import runpy
 import shlex
 import sys
@@ -7,11 +8,14 @@ from importlib import import_module
 from importlib.util import find_spec
 from pkgutil import resolve_name
 
+import numpy as np
 import pytest
+from tiny import sample_codes, tiny_generator, tiny_lpips, tiny_recipe
+from torch.nn import Identity
 
 from tempcons.api import compose
+from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.settings.cli import CONF, expand_arguments
-from tempcons.settings.old_names import RENAMED
 from tempcons.sweep.names import expand_jobs
 
 MODULES = """
@@ -40,6 +44,36 @@ ATTRIBUTES = """
     tempcons.sweep.results:read_jobs tempcons.sweep.results:read_metrics
     tempcons.training.fit:fit tempcons.training.losses:local_regularisation_loss
 """
+# Functions and classes that have had these names, whatever they are called now.
+FUNCTIONS = """
+    compositing.replacement.detail:share_kept compositing.replacement.detail:stubble_that_goes
+    compositing.replacement.detail:without_noise compositing.replacement.propagation:changes_over_time
+    compositing.replacement.propagation:frames_to_draw config:convert_value consistency.flow_masks:colour_map
+    consistency.latent_phase:new_mapper consistency.target:consistent_change consistency.target:small_video
+    consistency.target:with_change deflicker.detail:fine deflicker.detail:look_up editing.kept_noise:for_edit
+    editing.kept_noise:share_left editing.kept_noise:with_less_noise editing.load:from_bare_face
+    editing.load:load_change faces.crop:outside_share faces.steady:head_path faces.tracking.tracker:Follower
+    family:hashes family:Calibration frames:around frames:spread inversion.glasses:settle_glasses
+    inversion.invert:find_codes inversion.joint_codes:with_gradient_share inversion.learned_noise:learn_noise
+    inversion.learned_noise:length_of inversion.learned_noise:with_motion inversion.motion:kinds_of_motion
+    metrics.ewarp:MeanOver metrics.ewarp:mean_of metrics.ewarp:share networks.linear_probes:Readouts
+    networks.raft:sharpen pipeline:leads_to_run pipeline:run_baselines results:key_of_some results:seconds_of
+    runtime.threads:ahead runtime.threads:read_ahead runtime.threads:opencv_in_one_thread
+    settings.retouch:retouches_for_prompt sweep.page:front sweep.results:count sweep.results:describe
+    sweep.results:planned training.typical_codes:TypicalCodes warp:at_size warp:inside warp:length
+    weights.load:checkpoint weights.load:fill weights.load:reading pipeline:run_phases
+"""
+ARGUMENTS = {
+    "consistency.generator_phase:GeneratorTunePhase": "generator sample_codes alpha_interp lpips recipe in_domain seed",
+    "consistency.latent_phase:LatentMLPPhase": "generator mapper lpips recipe proxy",
+    "editing.load:load_change": "config family trained",
+    "editing.load:load_edit": "config family trained",
+    "media.write:side_by_side": "columns labels",
+    "sweep.pareto:draw": "jobs path",
+    "sweep.table:markdown": "jobs",
+    "training.generator_phase:GeneratorTunePhase": "generator sample_codes perceptual hyper in_domain alpha_interp",
+    "training.latent_phase:LatentMLPPhase": "generator mapper perceptual hyper in_domain",
+}
 # The options that --help lists, by config group.
 OPTIONS = {
     "baselines": "dvp folder latent_transformer released_code wplus",
@@ -77,6 +111,8 @@ SETTINGS = """
     family=ffhq trainer=24gb edit=angry inversion=pti
     family=ffhq edit=nada_sketch inversion=restyle_psp
     family=ffhq edit=mapper_text "edit.target=a face with a beard"
+    edit=smile family.flow.kind=dis phase2.steps.in=9 alpha.eyeglasses=0.1 inversion.name=joint edit.mobile.kind=sefa
+    family=ffhq edit=direction edit.file={file} edit.ffhq.kind=mapper inversion.pivot=restyle_psp family.size=1024
     -m lambda_r=50,100,200 alpha=0.04,0.12 sweep.name=notebook
     -m "edit=curly hair,a hat"
     -m experiment=table2 seed=0,1,2
@@ -109,12 +145,33 @@ def test_attribute_exists(name):
     assert resolve_name(name)
 
 
-@pytest.mark.parametrize("module", RENAMED)
-def test_renamed_functions_resolve_by_their_old_names(module):
-    imported = import_module(f"tempcons.{module}")
-    for old, new in RENAMED[module].items():
-        assert getattr(imported, old).__name__ == new.rpartition(".")[2]
-    assert not hasattr(imported, "never_existed")
+@pytest.mark.parametrize("name", FUNCTIONS.split())
+def test_function_or_class_is_found_by_its_released_name(name):
+    assert callable(resolve_name(f"tempcons.{name}"))
+
+
+@pytest.mark.parametrize("name", ARGUMENTS)
+def test_it_takes_its_released_arguments_by_name_and_by_position(name):
+    signature, names = inspect.signature(resolve_name(f"tempcons.{name}")), ARGUMENTS[name].split()
+    assert signature.bind(**dict.fromkeys(names)).arguments.keys() == signature.bind(*names).arguments.keys()
+
+
+@pytest.mark.parametrize("argument", ["thumbnails", "proxy"])
+def test_phase_1_takes_its_proxy_by_either_name(argument):
+    proxy = Identity()
+    assert LatentMLPPhase(tiny_generator(), Identity(), tiny_lpips(), tiny_recipe(), **{argument: proxy}).proxy is proxy
+
+
+def test_the_first_functions_still_work():
+    frames = [np.full((20, 30, 3), 9, np.uint8)] * 2
+    rows = list(resolve_name("tempcons.media.write:side_by_side")([frames, frames], ["a", "b"]))
+    assert len(rows) == 2 and rows[0].shape[0] > 20 and (rows[0][-20:] == np.hstack(frames)).all()
+    old = resolve_name("tempcons.training.generator_phase:GeneratorTunePhase")
+    assert old(tiny_generator(), sample_codes, tiny_lpips(), tiny_recipe(), True, 3.0).alpha_interp == 3
+
+
+def test_a_name_that_never_existed_is_not_found():
+    assert not hasattr(import_module("tempcons.warp"), "never_existed")
 
 
 @pytest.mark.parametrize("group", OPTIONS)

@@ -15,7 +15,7 @@ import tempcons
 from experiments.generated_faces import load_base
 from tempcons.cache import Cache
 from tempcons.compositing.styles.frame_filter import apply_filter
-from tempcons.editing.load import add_difference
+from tempcons.editing.adaptation import add_difference
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon

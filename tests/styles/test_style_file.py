@@ -32,10 +32,10 @@ def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
     save_style(path, {BIAS: torch.ones(1, 3, 1, 1)}, PENCIL, "mobile")
     config = one_edit(kind, weights, file=str(path), strength=0.5)
     edit = load_edit(config, family)
-    generator = edit.apply(torch.zeros(1), family.generator)[1]
+    generator = edit.apply(torch.zeros(1, 8, 16), family.generator)[1]
     torch.testing.assert_close(generator.state_dict()[BIAS], family.generator.state_dict()[BIAS] + 0.5)
     assert [record["name"] for record in edit.files] == ["mine"] and edit.frame_filter == PENCIL
-    assert config.official_weights("mobile") == []
+    assert config.official_weights() == []
 
 
 @pytest.mark.parametrize(
@@ -58,7 +58,7 @@ def test_a_style_of_another_generator_is_refused(tmp_path):
     path, family = tmp_path / "mine.safetensors", small_family()
     save_style(path, {BIAS: torch.ones(7)}, PENCIL, "mobile")
     with pytest.raises(WeightsError, match=BIAS):
-        load_edit(one_edit("generator", file=str(path)), family).apply(torch.zeros(1), family.generator)
+        load_edit(one_edit("generator", file=str(path)), family).apply(torch.zeros(1, 8, 16), family.generator)
 
 
 def test_examples_or_a_file_must_be_given():

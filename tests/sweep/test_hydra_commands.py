@@ -55,7 +55,7 @@ def test_each_form_of_sweep_runs_and_can_be_read(run, arguments, names, tmp_path
     (tmp_path / "own" / "experiment").mkdir(parents=True)
     (tmp_path / "own" / "experiment" / "mine.yaml").write_text("seed: 5", encoding="utf-8")
     jobs = run("-m", "sweep.name=s", *arguments.split())
-    assert sorted(job.logger.name for job in jobs) == names.split()
+    assert sorted(job.composed["logger"]["name"] for job in jobs) == names.split()
     for action in ("status", "table"):
         assert train(["sweep", action, "outputs/sweeps/s"], capsys, tmp_path).err == f"{len(jobs)} done\n"
 
@@ -113,3 +113,26 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
     assert [(job.recipe.lambda_r, job.recipe.alpha) for job in jobs] == [(50, 0.5), (200, 0.5)]
     run("-m", "lambda_r=50,200", "alpha=0.04,0.12", "clip.num_frames=8", f"hydra.sweep.dir={sweep}")
     assert train(["sweep", "report", str(sweep)], capsys).err == "4 done\n"
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new"),
+    [
+        ("overrides.yaml", "- seed=3", "- +callbacks.mine._target_=marker.Marker"),
+        ("overrides.yaml", "- seed=3", "- +hydra.callbacks.mine._target_=marker.Marker"),
+        ("overrides.yaml", "- seed=3", "- +hydra.job_logging.handlers.file.class=marker.Marker"),
+        ("config.yaml", "tempcons.editing.editors.Direction", "marker.Marker"),
+        ("config.yaml", "callbacks: {}", "callbacks: '${oc.create:{mine:{_target_:marker.Marker}}}'"),
+        ("hydra.yaml", "config_sources:", "config_sources:\n    - {path: marker, schema: pkg, provider: command-line}"),
+    ],
+)
+def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path, capsys, monkeypatch):
+    run("seed=3", "hydra.run.dir=old")
+    (tmp_path / "marker.py").write_text("open('imported', 'w').close()", encoding="utf-8")
+    monkeypatch.syspath_prepend(tmp_path)
+    text = (path := tmp_path / "old" / "config" / file).read_text(encoding="utf-8")
+    assert old in text
+    path.write_text(text.replace(old, new.replace("+hydra", "++hydra")), encoding="utf-8")
+    for command in (["repeat", "old"], ["--config-path", "old/config"]):
+        [error] = train(command, capsys, tmp_path).errors
+        assert "marker" in error and "add --allow-code" in error and not (tmp_path / "imported").exists()

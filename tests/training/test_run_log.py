@@ -8,7 +8,8 @@ import wandb
 from composed import parsed
 
 from tempcons.errors import ConfigError
-from tempcons.training.run_log import LoggerConfig, start_wandb
+from tempcons.training.logger_settings import WandbConfig
+from tempcons.training.wandb_logger import start_wandb
 
 DELETED = (
     "Timed out while retrying: HTTP 409: run me/tempcons/{} was previously created and deleted; try a new run name"
@@ -16,7 +17,7 @@ DELETED = (
 
 
 def start(group: str | None = None) -> Mock:
-    return start_wandb(LoggerConfig("online", "tempcons", group, []), Path("job"), {})
+    return start_wandb(WandbConfig("online", "tempcons", group, []), Path("job"), {})
 
 
 @pytest.mark.parametrize(
@@ -61,4 +62,5 @@ def test_logs_stay_on_the_machine_unless_asked(monkeypatch, variable, mode):
     monkeypatch.delenv("WANDB_MODE")
     if variable is not None:
         monkeypatch.setenv("WANDB_MODE", variable)
-    assert parsed().logger.mode == mode
+    [logger] = parsed().logger
+    assert WandbConfig(logger.values["wandb"]).mode == mode

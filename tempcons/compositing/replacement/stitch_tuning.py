@@ -22,7 +22,7 @@ from tempcons.errors import ConfigError
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, to_frames, write_frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.results import Clip, Domain, Rendering
 from tempcons.runtime.progress import track
 from tempcons.training.settings import TrainerConfig, autocast
@@ -54,7 +54,7 @@ def tune_borders(
     if domain == "out":
         finding = "an out-of-domain edit changes the whole image, so no border can match the source"
         raise ConfigError("stitch", f"{finding} (paper, Section 3.4)", "set stitch=feather or stitch=poisson")
-    codes, generator, frames = last.codes, last.generator, last.frames
+    codes, generator, frames = last.codes, require_stylegan(last.generator, "stitch=tuned"), last.frames
     depends = {
         "geometry": geometry.key,
         "edited": last.key,

@@ -1,4 +1,4 @@
-"""The API that notebooks of an earlier release use. Importing one of ``old_names.MODULES`` executes this file."""
+"""The API that notebooks of an earlier release use. Importing one of their modules executes this file."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ import hydra
 import pandas as pd
 from omegaconf import DictConfig
 
-from tempcons import config
-from tempcons.settings.old_names import renew
+from tempcons.config import Config
+from tempcons.config import parse as parse_config
+from tempcons.settings.migration import renew
 from tempcons.sweep import results
 from tempcons.sweep.page import draw_pareto, pareto_front
 from tempcons.sweep.tables import format_cells, jobs_table, to_text
@@ -21,9 +22,9 @@ if __name__ == "tempcons.schema":  # the notebook that imports it passes old set
     hydra.compose = lambda config_name, overrides=(), **options: compose(config_name, renew(overrides), **options)
 
 
-def parse(composed: DictConfig) -> config.Config:
-    composed.metrics.controls = True  # that release always measured the controls
-    parsed = config.parse(composed)
+def parse(config: DictConfig) -> Config:
+    config.metrics.controls = True  # that release always measured the controls
+    parsed = parse_config(config)
     object.__setattr__(parsed, "hyper", parsed.recipe)
     return parsed
 
@@ -62,15 +63,15 @@ def require_whole(jobs: Sequence[Job]) -> list[Job]:
     return [job for job in jobs if job.state == "done"]
 
 
-def markdown(finished: Sequence[Job]) -> str:
-    folder = finished[0].folder
-    return to_text(jobs_table(table(finished), results.read_metrics(folder)), "md", results.command_line(folder))
+def markdown(jobs: Sequence[Job]) -> str:
+    folder = jobs[0].folder
+    return to_text(jobs_table(table(jobs), results.read_metrics(folder)), "md", results.command_line(folder))
 
 
-def draw(finished: Sequence[Job], path: Path) -> list[tuple]:
-    metrics = results.read_metrics(finished[0].folder)
-    metrics = metrics[metrics.job.isin([job.key for job in finished])]
+def draw(jobs: Sequence[Job], path: Path) -> list[tuple]:
+    metrics = results.read_metrics(jobs[0].folder)
+    metrics = metrics[metrics.job.isin([job.key for job in jobs])]
     draw_pareto(metrics).savefig(path)
-    fronts = [pareto_front(jobs) for _, jobs in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
+    fronts = [pareto_front(rows) for _, rows in metrics[metrics.is_result].groupby(["edit", "clip"], sort=False)]
     columns = ["edit", "settings", "e_warp", "distance", "sharpness"]
     return list(format_cells(pd.concat(fronts)[columns]).itertuples(index=False, name="Point"))

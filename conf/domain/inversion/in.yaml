@@ -1,0 +1,3 @@
+# PTI (Section 4.1).
+defaults:
+  - /inversion/pti@_here_

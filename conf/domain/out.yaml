@@ -1,0 +1,18 @@
+# Out-of-domain: a fine-tuned generator renders the edit, so there is no L_M (Eq. 8).
+# Each recipe reads its own section. Set a value by its name in the recipe, as in phase1.lr=0.1.
+name: out
+paper:  # Section 4.2
+  lambda_m: 0.0
+  frozen_share: 0.4444  # the last 8 of 18 layers stay (Section 3.3)
+  phase1: {lr: 0.005, epochs: 5}
+  phase2: {lr: 8.0e-4, epochs: 5}
+released_code:  # it can't run this as released; these are the values that its script names
+  lambda_m: 0.0
+  lambda_r: 200.0
+  phase1: {lr: 1.0e-5, epochs: 5}
+  phase2: {lr: 2.0e-4, epochs: 10}
+tempcons:
+  target_anchor: 7.0
+  target_data: 0.7
+  phase1: {steps: 12, patch: 0.5}
+  phase2: {steps: 80, patch: 0.5}

@@ -1,0 +1,13 @@
+# A generator of your own: family=custom family.generator._target_=MODULE.CLASS (docs/develop.md).
+defaults:
+  - override /inversion@_global_.inversion: optimization
+  - override /edit@_global_.edit: direction
+name: custom
+generator:
+  _target_: ???
+size: null  # the generator's own
+flow: {_target_: tempcons.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
+measuring_flow: {_target_: tempcons.networks.flow.DISFlow}
+second_flow: null
+recipes:
+  tempcons: {first_layer: 0, patch: 1.0}  # all layers are tuned, and a module renders entire images anyway

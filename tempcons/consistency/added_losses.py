@@ -1,0 +1,67 @@
+"""Losses that are not in the paper: their interface, and the two of ``recipe=tempcons``."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Collection
+
+from torch import Tensor, nn
+
+from tempcons.consistency.flow_masks import PairFlow, RenderedPair
+from tempcons.consistency.openings import opening_loss
+from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.settings import PHASE_NAMES, LossConfig, Recipe
+from tempcons.errors import ConfigError
+from tempcons.training.losses import sharpness_loss
+
+
+class AddedLoss(nn.Module, ABC):
+    """A term that is added to the paper's losses. It follows the phase to its device, and its weights stay frozen.
+
+    Attributes:
+        phases: "phase1", "phase2" or both. A phase that isn't named doesn't run again when the loss changes.
+    """
+
+    phases: Collection[str] = PHASE_NAMES
+
+    @abstractmethod
+    def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
+        """Return the unweighted loss, a scalar, of the rendered pairs with their flow and masks."""
+
+
+class TargetLoss(AddedLoss):
+    """The distance to the target video (:mod:`tempcons.consistency.target`)."""
+
+    def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
+        target = stack_pair(batch["target"])
+        distance = pair.distance(target).mean()
+        if "openings" in batch:
+            return distance + opening_loss(pair.images, target, stack_pair(batch["openings"]))
+        return distance
+
+
+class SharpnessLoss(AddedLoss):
+    """The local detail that is lost, relative to the direct edit."""
+
+    def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
+        return sharpness_loss(pair.images, stack_pair(batch["direct"]))
+
+
+def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
+    """Return the added losses of "phase1" or "phase2" by name, without those of weight 0.
+
+    Raises:
+        ConfigError: a loss has a wrong target or argument, or names a phase that doesn't exist.
+    """
+    ours = {"target": (TargetLoss, recipe.lambda_target), "sharp": (SharpnessLoss, recipe.lambda_sharp)}
+    losses = {name: LossConfig.of(*loss) for name, loss in ours.items()} | recipe.losses
+    return {name: loss for name, loss in losses.items() if loss and phase in _phases(loss) and loss.weight}
+
+
+def _phases(config: LossConfig) -> Collection[str]:
+    config.loss.check(AddedLoss)
+    of_class = getattr(config.loss.locate(), "phases", PHASE_NAMES)
+    phases = config.phases or of_class
+    phases = [phases] if isinstance(phases, str) else phases
+    if not phases or set(phases) - set(PHASE_NAMES):
+        finding = f"{config.loss.where} belongs to the phases {phases}"
+        raise ConfigError("config", finding, f"known: {', '.join(PHASE_NAMES)}")
+    return phases

@@ -1,0 +1,134 @@
+"""The paper's method: (generator, codes) -> phase 1 -> phase 2 -> (generator, codes).
+
+It needs an edited video and a few frozen networks, and knows nothing of faces. :func:`tempcons.make_consistent` uses it
+as it is; a run adds a cache (:mod:`tempcons.consistency.cached`).
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import torch
+from pytorch_lightning.loggers import Logger
+from torch import Tensor, nn
+
+from tempcons.consistency.curves import CurveRecord
+from tempcons.consistency.epoch_metrics import EpochMetrics
+from tempcons.consistency.flow_masks import FlowMaskCallback
+from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
+from tempcons.consistency.mask_images import MaskImages
+from tempcons.consistency.pairs import AnchorPairDataModule
+from tempcons.consistency.phase import ConsistencyPhase
+from tempcons.consistency.settings import Recipe
+from tempcons.consistency.target import target_frames
+from tempcons.frames import Frames
+from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.networks.thumbnail import Thumbnails
+from tempcons.results import EditedVideo, Generated
+from tempcons.training.callbacks import EpochRecord
+from tempcons.training.fit import fit
+from tempcons.training.settings import TrainerConfig
+from tempcons.video.render import render_frames
+
+
+@dataclass(kw_only=True)
+class Phases:
+    """Both phases for one video. :meth:`run` trains them; the other methods give their parts to your own Trainer."""
+
+    video: EditedVideo
+    recipe: Recipe
+    networks: PhaseNetworks
+    trainer: TrainerConfig
+    seed: int = 0  # seeds initial weights, the order of pairs, and sampled codes
+    loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
+    metrics_every: int = 0  # epochs between estimates of E_warp and LPIPS; 0 disables them
+    log_id: str | None = None  # of the log that receives the curves
+    log_gradients: bool = False  # record each loss term's gradient norm
+
+    def run(self, phase: str = "both") -> dict[str, Generated]:
+        """Run phase 1 ("latent"), phase 2 ("generator"), neither ("direct") or both, and return their results by name.
+
+        Raises:
+            ConfigError: training diverged.
+        """
+        results, codes = dict[str, Generated](), self.video.codes
+        if phase not in ("direct", "generator"):
+            results["phase1"] = self.refine_codes()
+            codes = results["phase1"].codes
+        if phase not in ("direct", "latent"):
+            results["phase2"] = self.tune_generator(codes)
+        return results
+
+    def refine_codes(self) -> Generated:
+        """Phase 1: refine the direct edit's codes, so that the frames are consistent along their flow."""
+        module, generator = self.latent_phase(), self.video.generator
+        with TemporaryDirectory(prefix="tempcons-") as folder:
+            self.fit(module, self.video.codes, Path(folder))
+        codes = module.refine(self.video.codes)
+        frames = render_frames(generator, codes, None, self.networks.device)
+        return Generated(codes=codes, generator=generator, frames=frames)
+
+    def tune_generator(self, codes: Tensor) -> Generated:
+        """Phase 2: tune a copy of the generator likewise, for the codes (T, L, D) of phase 1 or of the direct edit."""
+        module = self.generator_phase()
+        with TemporaryDirectory(prefix="tempcons-") as folder:
+            self.fit(module, codes, Path(folder))
+        frames = render_frames(module.generator, codes, None, self.networks.device)
+        return Generated(codes=codes, generator=module.generator.requires_grad_(False), frames=frames)
+
+    @cached_property
+    def target(self) -> Frames | None:
+        """The frames for the target loss; None if the recipe has none, as the paper's."""
+        return target_frames(self.video, self.recipe, self.networks) if self.recipe.lambda_target else None
+
+    def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
+        """Create the module of phase 1, with the recipe's MLP unless another is given."""
+        video, recipe, networks = self.video, self.recipe, self.networks
+        torch.manual_seed(self.seed)  # earlier stages may have been cached, which leaves another random state
+        use_proxy = recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size
+        proxy = networks.thumbnails(video.generator) if use_proxy else None
+        mapper = build_mapper(video, recipe) if mapper is None else mapper
+        module = LatentMLPPhase(video.generator, mapper, networks.perceptual, recipe, proxy)
+        module.flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
+        return module
+
+    def generator_phase(self) -> GeneratorTunePhase:
+        """Create the module of phase 2."""
+        video, recipe, networks = self.video, self.recipe, self.networks
+        regularisation = networks.sample_codes, networks.alpha_interp
+        module = GeneratorTunePhase(
+            video.generator, *regularisation, networks.perceptual, recipe, video.domain == "in", self.seed
+        )
+        module.flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
+        return module
+
+    def pairs(self, codes: Tensor | None = None) -> AnchorPairDataModule:
+        """Create the data module for these codes (T, L, D); None takes the direct edit's."""
+        codes, recipe = self.video.codes if codes is None else codes, self.recipe
+        return AnchorPairDataModule(
+            self.video, codes, recipe.pairs, self.target, recipe.pairs_per_step, self.seed, self.trainer.workers
+        )
+
+    def fit(self, module: ConsistencyPhase, codes: Tensor, folder: Path) -> None:
+        """Train a phase on the codes (T, L, D) that it renders, and leave it on the CPU.
+
+        Args:
+            folder: for the checkpoint, from which a later call resumes, and for the curves and masks.
+
+        Raises:
+            KeyboardInterrupt: stopped by the user.
+        """
+        name, settings, pairs = module.phase_name, module.settings, self.pairs(codes)
+        torch.manual_seed(self.seed)
+        metrics = EpochMetrics(self.video, codes, self.networks, self.metrics_every)
+        callbacks = [
+            MaskImages(folder, self.video, codes),
+            metrics,
+            CurveRecord(self.log_id, name, folder, metrics, self.log_gradients),
+            EpochRecord(folder),
+        ]
+        label, logger = f"{name} ({self.recipe.recipe})", self.loggers(name)
+        fit(module, pairs, folder, self.trainer, label, settings.epochs, -1, settings.steps, callbacks, logger)

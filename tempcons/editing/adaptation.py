@@ -1,0 +1,55 @@
+"""Out-of-domain edits of a generator's weights: adding a style's differences, and blending with another generator."""
+
+import copy
+from typing import TypeVar
+
+from tempcons.editing.editor import Edit
+from tempcons.errors import WeightsError
+from tempcons.networks.generator import FaceGenerator, require_stylegan
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.styles.file import Style, decode_style
+from tempcons.weights.assets import Asset
+
+Generator = TypeVar("Generator", bound=ImageGenerator)
+
+
+def style_edit(style: Style, strength: float) -> Edit:
+    """Return the edit that adds a style to the clip's generator."""
+    return Edit(
+        lambda codes, generator: (codes, add_difference(generator, style, strength)), [style.record], style.frame_filter
+    )
+
+
+def add_difference(generator: Generator, asset: Asset | Style, strength: float) -> Generator:
+    """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
+
+    This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
+    """
+    edited = copy.deepcopy(generator)
+    state = edited.state_dict()
+    changes = (asset if isinstance(asset, Style) else decode_style(asset)).differences
+    if unknown := sorted(name for name in changes if name not in state or state[name].shape != changes[name].shape):
+        raise WeightsError(
+            "edit",
+            f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}",
+            "learn it for this generator",
+        )
+    for name, value in changes.items():
+        state[name].add_(strength * value)
+    return edited
+
+
+def blend_generators(base: ImageGenerator, adapted: FaceGenerator, strength: float) -> FaceGenerator:
+    """Interpolate or extrapolate the weights from ``base`` (strength 0) to ``adapted`` (strength 1).
+
+    Raises:
+        WeightsError: their layers differ in width, so only strength 1 is possible.
+    """
+    if strength == 1:
+        return adapted
+    if require_stylegan(base, "an adapted generator").channels != adapted.channels:
+        raise WeightsError("edit", "the adapted generator's layers differ from the base's", "set edit.strength=1")
+    blended, state = copy.deepcopy(adapted), base.state_dict()
+    for name, value in blended.state_dict().items():
+        value.lerp_(state[name].to(value), 1 - strength)
+    return blended

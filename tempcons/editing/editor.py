@@ -1,0 +1,62 @@
+"""The interface of an editor. This module can be imported without PyTorch."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, ClassVar
+
+from tempcons.results import Domain
+from tempcons.settings.frame_filter import FrameFilter
+
+if TYPE_CHECKING:
+    from torch import Tensor
+
+    from tempcons.context import Context
+    from tempcons.family import Family
+    from tempcons.networks.image_generator import ImageGenerator
+
+
+@dataclass(frozen=True)
+class Edit:
+    """An edit at a fixed strength, with the manifest records of the weights that it reads.
+
+    ``apply`` maps codes (T, L, D) and the clip's generator, both on the CPU, to the edited ones. It changes neither in
+    place.
+    """
+
+    apply: Callable[[Tensor, ImageGenerator], tuple[Tensor, ImageGenerator]]
+    files: Sequence[dict[str, str]] = ()
+    frame_filter: FrameFilter | None = None  # of a style that has one
+
+
+class Editor(ABC):
+    """A way to edit, which an edit's file names with ``_target_``. Its constructor's arguments are its settings.
+
+    Attributes:
+        domain: "in" if the edit stays within the generator's images, "out" if it adapts the generator to others.
+    """
+
+    domain: ClassVar[Domain] = "in"
+
+    def downloads(self) -> list[str]:
+        """Return the names of the published weights that a run must have before it starts."""
+        return []
+
+    def prepare(self, context: Context, folder: Path | None = None) -> Editor:
+        """Do the work that needs no clip, such as training, and return the editor to load. A run calls this once.
+
+        Args:
+            folder: of the run's outputs; None if nothing is to be written.
+        """
+        return self
+
+    @abstractmethod
+    def load(self, family: Family, strength: float) -> Edit:
+        """Return the edit. Strength 0 changes nothing, and a negative one reverses it.
+
+        Raises:
+            WeightsError: a file is missing, damaged, or made for another generator.
+        """

@@ -1,0 +1,156 @@
+"""Editors that change the generator."""
+
+from __future__ import annotations
+
+import logging
+import shutil
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from tempcons.editing.editor import Edit, Editor
+from tempcons.editing.editors.inputs import STYLE_CLIP, FileEditor, TextEditor, TrainedEditor
+from tempcons.errors import ConfigError, WeightsError, check_number
+from tempcons.faces.tracking.detection import WEIGHTS as FACE_DETECTOR
+from tempcons.weights import registry
+
+if TYPE_CHECKING:
+    from tempcons.context import Context
+    from tempcons.family import Family
+
+log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True, kw_only=True)
+class StyleSpaceDirection(FileEditor):
+    """A direction in style space. It moves the styles of all frames alike."""
+
+    def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.editing.directions import shift_styles
+        from tempcons.weights.load import load_tensor
+
+        path, files = self.find_weights()
+        direction = load_tensor(path)
+        return Edit(lambda codes, generator: (codes, shift_styles(generator, direction, strength)), files)
+
+
+@dataclass(frozen=True, kw_only=True)
+class GlobalDirection(FileEditor, TextEditor):
+    """StyleCLIP's global direction between two prompts. The weights hold the relevance of each style channel."""
+
+    threshold: float = 0.1  # style channels that are less relevant to the prompt are left unchanged
+
+    def __post_init__(self) -> None:
+        FileEditor.__post_init__(self)
+        TextEditor.__post_init__(self)
+        check_number("edit.threshold", self.threshold, 0)
+
+    def downloads(self) -> list[str]:
+        from tempcons.networks.clip import require_package
+
+        require_package()
+        return [*super().downloads(), STYLE_CLIP]
+
+    def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.editing.directions import global_direction, shift_styles, style_std
+        from tempcons.weights.load import load_clip, load_tensor
+
+        path, files = self.find_weights()
+        relevance, clip = load_tensor(path), load_clip(registry.require([STYLE_CLIP])[STYLE_CLIP])
+        text, std = clip.text(self.target) - clip.text(self.source), style_std(family.generator)
+        if relevance.shape != (len(std), len(text)):
+            finding = f"{path} has shape {tuple(relevance.shape)}"
+            raise WeightsError("edit", finding, f"{(len(std), len(text))} expected")
+        direction, files = global_direction(relevance, text, self.threshold, std), [*files, registry.record(STYLE_CLIP)]
+        return Edit(lambda codes, generator: (codes, shift_styles(generator, direction, strength)), files)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Style(FileEditor):
+    """A style file: differences that are added to the weights of the clip's generator."""
+
+    domain = "out"
+
+    def prepare(self, context: Context, folder: Path | None = None) -> Editor:
+        self.load(context.family, 1.0)  # a wrong file is reported before the clip is inverted
+        return self
+
+    def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.editing.adaptation import style_edit
+        from tempcons.styles.file import decode_style, read_style
+        from tempcons.weights.assets import load_asset
+
+        if self.uses_file:
+            return style_edit(read_style(self.find_weights()[0], family.name), strength)
+        return style_edit(decode_style(load_asset(self.weights, "generator_difference"), family.name), strength)
+
+
+@dataclass(frozen=True, kw_only=True)
+class ExampleStyle(Style):
+    """A style that is learned from portraits. The run's folder gets its file, which ``file`` takes on other clips."""
+
+    examples: str | None = None  # the folder of the portraits
+    steps: int = 400
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        check_number("edit.steps", self.steps, 1)
+        if (self.examples is None) == (self.file is None):
+            hint = "set either edit.examples=FOLDER to learn a style, or edit.file=PATH to use a learned one"
+            raise ConfigError("edit", f"edit.examples = {self.examples}, edit.file = {self.file}", hint)
+
+    def downloads(self) -> list[str]:
+        return [FACE_DETECTOR] if self.examples else []
+
+    def prepare(self, context: Context, folder: Path | None = None) -> Editor:
+        from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
+
+        if self.examples is None:
+            return super().prepare(context, folder)
+        learned = learn_style(Path(self.examples).expanduser(), self.steps, context)
+        if folder is not None:
+            style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
+            log.info("style: see %s; for other clips, set edit=examples edit.file=%s", preview, style)
+        return Style(file=str(learned / STYLE_FILE))
+
+
+@dataclass(frozen=True, kw_only=True)
+class TextStyle(TrainedEditor):
+    """A style that is trained with StyleGAN-NADA's objective."""
+
+    domain = "out"
+    first_layer: int = 0  # only the layers from this row of W+ on are trained; earlier rows define the person's shape
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        check_number("edit: first_layer", self.first_layer, 0)
+
+    def prepare(self, context: Context, folder: Path | None = None) -> TextStyle:
+        from tempcons.editing.text import GeneratorTraining, train_towards_text
+
+        return replace(self, trained=train_towards_text(self, GeneratorTraining, context, first_layer=self.first_layer))
+
+    def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.editing.adaptation import style_edit
+        from tempcons.styles.file import decode_style
+
+        return style_edit(decode_style(self.trained, family.name), strength)
+
+
+@dataclass(frozen=True, kw_only=True)
+class AdaptedGenerator(FileEditor):
+    """A whole fine-tuned StyleGAN2, such as StyleGAN-NADA's, in place of the clip's generator; or a style file."""
+
+    domain = "out"
+
+    def load(self, family: Family, strength: float) -> Edit:
+        from tempcons.editing.adaptation import blend_generators
+        from tempcons.styles.file import is_style_file
+        from tempcons.weights.load import check_code_shape, load_generator
+
+        if self.file and is_style_file(Path(self.file)):
+            return Style(file=self.file).load(family, strength)
+        path, files = self.find_weights()
+        adapted = load_generator(path, family.size).generator.requires_grad_(False)
+        check_code_shape(adapted, family.generator, path)
+        return Edit(lambda codes, generator: (codes, blend_generators(family.generator, adapted, strength)), files)

@@ -1,0 +1,120 @@
+"""Build an edit from its settings: its editor for the run's family, and the parts of a stack from their files."""
+
+from collections.abc import Sequence
+from typing import Any
+
+from omegaconf import OmegaConf
+from omegaconf.errors import OmegaConfBaseException
+
+from tempcons.editing.config import TIMES, EditConfig, EditSource
+from tempcons.editing.editor import Editor
+from tempcons.errors import ConfigError, near_names
+from tempcons.results import Span
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.components import TARGET, Component, components_in, is_component
+from tempcons.settings.folders import make_importable
+from tempcons.settings.migration import migrate_edit
+from tempcons.settings.old_names import EDITOR_SETTINGS
+from tempcons.settings.prompts import check_length
+from tempcons.settings.text.parser import parse_text
+from tempcons.settings.typed import build_dataclass, settings_of
+
+BUNDLED = Catalogue()
+OF_EDIT = settings_of(EditConfig).keys() - {"definition"}
+OF_DEFINITION = settings_of(EditSource).keys() - {"editor"}
+
+
+def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDLED, where: str = "edit") -> EditConfig:
+    """Build the chosen edit. The parts of ``edit.stack=[smile,beard:0.5]`` come from the catalogue.
+
+    A setting that is not :class:`EditConfig`'s belongs to the editor, and so does the section named after the family.
+
+    Raises:
+        ConfigError: an unknown edit, one that the family doesn't have, or invalid settings.
+    """
+    values = {name: value for name, value in values.items() if name not in TIMES} | {"span": Span.parse(values)}
+    if "stack" not in values:
+        return _parse_single(values, family, catalogue, where)
+    stack = [values["stack"]] if isinstance(values["stack"], str) else values["stack"]
+    parts = [part for item in stack for part in _stack_item(str(item), values, catalogue)]
+    if not parts:
+        raise ConfigError("config", "edit.stack names no edits", "such as edit.stack=[smile,beard:0.5]")
+    known = {*OF_EDIT, *EDITOR_SETTINGS, *catalogue.names("family"), *(name for part in parts for name in part)}
+    for name in values.keys() - known:
+        raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
+    edits = [_parse_single(part, family, catalogue, where) for part in parts]
+    own = {name: value for name, value in values.items() if name in OF_EDIT}
+    own |= {"name": "+".join(edit.name for edit in edits), "stack": edits}
+    return build_dataclass(EditConfig, ({"recipes": edits[0].recipes} if len(edits) == 1 else {}) | own, where)
+
+
+def parse_stack(stack: Sequence[str], family: str) -> EditConfig:
+    """Build bundled edits as ``edit.stack`` does."""
+    return parse_edit({"stack": list(stack)}, family)
+
+
+def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, where: str) -> EditConfig:
+    values = migrate_edit(values)
+    families = [name for name in values if name in (family, *catalogue.names("family"))]
+    families += [name for name in values if is_component(values[name]) and TARGET not in values]
+    own = {name: value for name, value in values.items() if name in OF_EDIT}
+    given = {name: value for name, value in values.items() if name not in (*OF_EDIT, *families)}
+    given |= values.get(family) or {}
+    if TARGET not in given:
+        others = ", ".join(f"family={name}" for name in dict.fromkeys(families) if values[name])
+        hint = f"choose {others}" if others else f"its file names no editor; add {TARGET}: MODULE.CLASS"
+        raise ConfigError("edit", f"{own.get('name', 'the edit')} does not exist for family={family}", hint)
+    definition = {name: given.pop(name) for name in OF_DEFINITION & given.keys()}
+    make_importable((component.target for component in components_in(given)), catalogue.folders)
+    component = Component.from_setting(given, f"{where}.{family}" if is_component(values.get(family)) else where)
+    unread = set(EDITOR_SETTINGS) - set(component.parameters())  # a run warns of them
+    settings = {name: value for name, value in given.items() if name not in unread}
+    offered: dict[str, Any] = {name: own[name] for name in ("source", "target") if name in own}
+    offered |= {"strength": definition["strength"]} if "strength" in definition else {}
+    _check_names(settings.keys() - (values.get(family) or {}).keys(), component, where)
+    definition["editor"] = Component(settings, component.where).build(Editor, **offered)
+    own = {"name": type(definition["editor"]).__name__} | own
+    return build_dataclass(EditConfig, own | {"definition": build_dataclass(EditSource, definition, where)}, where)
+
+
+def _check_names(names: set[str], component: Component, where: str) -> None:
+    """Raise ConfigError for a name at the top of an edit's file that is neither the edit's nor its editor's."""
+    if TARGET not in names:  # otherwise the editor's own check has the same prefix
+        for name in names - set(component.parameters()):
+            known = [*OF_EDIT, *TIMES, *component.parameters()]
+            raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
+
+
+def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list[dict[str, Any]]:
+    """Return the settings of the edits that NAME or NAME:STRENGTH asks for; ``shared`` overrides their own values.
+
+    If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``.
+    """
+    check_length("an edit", item)
+    name, _, strength = item.partition(":")
+    try:
+        factor = float(strength or 1)
+    except ValueError as error:
+        raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
+    known = [option for option in catalogue.names("edit") if option != "stack"]
+    parts = []
+    for request in parse_text(name, known):
+        edit, is_prompt = request.edit, request.is_prompt
+        if edit not in known and not is_prompt:
+            raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
+        values = {"name": edit} | _resolved(catalogue.load("edit", "words" if is_prompt else edit), edit)
+        factor_of_file = values.get("strength", 1.0) if TARGET in values else 1.0
+        values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
+        values |= {"name": edit, "target": edit} if is_prompt else {}
+        if "???" in values.values():
+            raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
+        parts.append(values | {"strength": request.strength * factor * factor_of_file})
+    return parts
+
+
+def _resolved(values: dict[str, Any], edit: str) -> Any:
+    try:
+        return OmegaConf.to_container(OmegaConf.create({"edit": values}).edit, resolve=True)
+    except OmegaConfBaseException as error:
+        finding = f"edit.stack: {edit}: {str(error).splitlines()[0]}"
+        raise ConfigError("config", finding, "in a stack, an edit's file can refer only to its own settings") from error

@@ -1,0 +1,38 @@
+"""The frozen networks that the two phases need next to a generator."""
+
+from dataclasses import dataclass
+
+import torch
+from torch import nn
+
+from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.image_generator import ImageGenerator, Sampler
+from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.thumbnail import ThumbnailHead, Thumbnails
+
+
+@dataclass(frozen=True, kw_only=True)
+class PhaseNetworks:
+    """Flow and perceptual networks, and the distribution of the generator's codes."""
+
+    sample_codes: Sampler  # samples the codes W_z of Eq. 7
+    alpha_interp: float  # step length of the local regularisation, in the units of the codes
+    perceptual: FeatureDistance
+    flow: FlowNetwork  # for the losses
+    flow_size: int  # side in px at which training computes flow
+    measuring_flow: FlowNetwork  # for the target and the metrics
+    thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
+    device: torch.device  # the device to compute on
+
+    def thumbnails(self, generator: ImageGenerator) -> Thumbnails | None:
+        """Return the low-resolution proxy of a generator, including its learned noise, or None if it has none."""
+        if self.thumbnail_head is None or not isinstance(generator, MobileStyleGAN):
+            return None
+        return Thumbnails(generator, self.thumbnail_head)
+
+    def to_device(self) -> None:
+        """Move the networks to the device. Lightning leaves them on the CPU after a fit."""
+        for network in (self.flow, self.measuring_flow, self.perceptual):
+            if isinstance(network, nn.Module):
+                network.to(self.device)
