@@ -17,8 +17,13 @@ from tiny import ROOT, hydra_config
 from tempcons import commands
 from tempcons.config import Config
 from tempcons.consistency.settings import Recipe
+from tempcons.editing import editors
+from tempcons.inversion import methods
 from tempcons.settings.cli import CONF, expand_arguments
+from tempcons.settings.components import Component
+from tempcons.settings.typed import settings_of
 from tempcons.sweep.names import expand_jobs
+from tempcons.training.logger_settings import WandbConfig
 
 README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"
 PAGES = [README, *sorted((ROOT / "docs").glob("*.md"))]
@@ -26,9 +31,15 @@ CARDS = sorted((ROOT / "tempcons" / "assets").rglob("*.md"))
 CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
 # Fields of Config that are derived, or that the reference lists as groups.
-NOT_SETTINGS = {"composed", "others", "replacement_recipe", "recipe", "compare", "baselines", "edit.span"}
+NOT_SETTINGS = {"composed", "others", "mesh_recipe", "recipe", "compare", "baselines", "logger", "inversion.pivot"}
+NOT_SETTINGS |= {"edit.span", "edit.definition", "edit.trained", "edit.weights", "edit.first_layer"}
+NOT_SETTINGS |= {"trainer.arguments", "trainer.callbacks", "trainer.root_dir", "inversion", "family.flow.network"}
 # Settings that are converted before they reach a dataclass.
-CONVERTED = {"people", "edit.from", "edit.to", "edit.fade"}
+CONVERTED = {"people", "callbacks", "inversion.pivot", "inversion._target_", "family.generator", "losses"}
+CONVERTED |= {f"edit.{name}" for name in ("from", "to", "fade", "_target_", "mobile", "ffhq")}
+CONVERTED |= {f"family.flow.{name}" for name in ("_target_", "weights", "updates")}
+# Settings to which a plus sign may add any name.
+OPEN = ("trainer.", "logger.")
 
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 
@@ -70,14 +81,21 @@ def source_words() -> set[str]:
 
 def setting_names(kind: Any, prefix: str = "") -> Iterator[str]:
     """Yield the dotted names of all leaves of a nested dataclass."""
-    for field, hint in get_type_hints(kind).items():
-        name = prefix + field
-        nested = [option for option in (hint, *get_args(hint)) if dataclasses.is_dataclass(option) and option != kind]
+    for field in settings_of(kind):
+        name, hint = prefix + field, get_type_hints(kind)[field]
+        nested = [option for option in (hint, *get_args(hint)) if dataclasses.is_dataclass(option)]
+        nested = [option for option in nested if option not in (kind, Component)]
         if name not in NOT_SETTINGS:
             yield from setting_names(nested[0], f"{name}.") if nested else [name]
 
 
+COMPONENTS = {
+    "edit.": [getattr(editors, name) for name in editors.__all__],
+    "inversion.": [methods.Encoder, methods.Projection, methods.Joint, methods.PTI],
+    "logger.": [WandbConfig],
+}
 SETTINGS = {*setting_names(Config), *setting_names(Recipe), *CONVERTED}
+SETTINGS |= {name for prefix, kinds in COMPONENTS.items() for kind in kinds for name in setting_names(kind, prefix)}
 
 
 def is_within(setting: str, name: str) -> bool:
@@ -109,7 +127,7 @@ def test_readme_links_every_page():
 
 @each_page
 def test_source_files_exist(page):
-    examples = re.findall(r"# (conf/\S+)", code_blocks(page))  # files that the reader is told to create
+    examples = re.findall(r"# ((?:conf|lab)/\S+)", code_blocks(page))  # files that the reader is told to create
     paths = [code for code in inline_code(prose(page)) if re.fullmatch(r"[a-z_0-9/]+\.(py|yaml|js)", code)]
     known = [*(path.as_posix() for path in source_files()), *(f"/{path}" for path in examples)]
     known.append("/conf/local/default.yaml")  # optional
@@ -130,6 +148,7 @@ def test_dotted_settings_exist(page):
     groups = "|".join({name.partition(".")[0] for name in SETTINGS if "." in name})
     code = " ".join([*inline_code(prose(page)), code_blocks(page)])
     names = re.findall(rf"(?<![\w./])((?:{groups})\.[\w.]+)=", code)
+    names = [name for name in names if not (name.startswith(OPEN) and f"+{name}=" in code)]
     assert [name for name in names if not any(is_within(setting, name) for setting in SETTINGS)] == []
 
 

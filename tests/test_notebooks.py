@@ -14,10 +14,11 @@ TIMEOUT_S = 900
 MAX_BYTES = 300_000
 # Enough frames for e_long, which the first notebook prints.
 TINY = ["clip.num_frames=9", "inversion.codes.steps=4", "inversion.noise.steps=4", "phase1.steps=2", "phase2.steps=3"]
-PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml"}
+PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml", "03_your_own_generator": "image/png"}
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
     "02_read_a_sweep": ["sweeps/notebook/report.html", "sweeps/notebook/pareto.svg"],
+    "03_your_own_generator": [],
 }
 
 
@@ -45,7 +46,7 @@ def test_it_runs(name, tmp_path, monkeypatch):
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
     settings = next(cell for cell in notebook.cells if cell.id == "settings")
-    settings.source += f"\nQUICK = {TINY}"
+    settings.source += f"\nQUICK = {TINY if RESULTS[name] else TINY[-2:]}"  # without a clip, only the phases
     resources = {"metadata": {"path": str(FOLDER)}}
     nbclient.NotebookClient(notebook, timeout=TIMEOUT_S, resources=resources).execute(env=dict(os.environ))
     assert "Traceback" not in printed_text(notebook)

@@ -1,0 +1,35 @@
+"""A user's own folder, with the examples of docs/develop.md as its files."""
+
+import re
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from tiny import ROOT
+
+
+def examples() -> dict[str, str]:
+    """Return the code blocks that name a file in lab/, by that path."""
+    page = (ROOT / "docs" / "develop.md").read_text(encoding="utf-8")
+    return dict(re.findall(r"^```\w+\n# (lab/\S+)\n(.*?)^```", page, re.MULTILINE | re.DOTALL))
+
+
+def write(folder: Path, files: dict[str, str]) -> None:
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text, encoding="utf-8")
+
+
+@contextmanager
+def own_folder(folder: Path) -> Iterator[str]:
+    """Write the examples, and yield the flag that names their config folder. Their modules are forgotten afterwards."""
+    write(folder, examples())
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sys, "path", list(sys.path))
+        patch.setattr(sys, "dont_write_bytecode", True)
+        yield f"--config-dir={folder / 'lab' / 'conf'}"
+    for name, module in list(sys.modules.items()):
+        if str(vars(module).get("__file__")).startswith(str(folder)):
+            del sys.modules[name]

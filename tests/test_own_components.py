@@ -1,0 +1,82 @@
+"""The examples of docs/develop.md, from a folder of their own, through ``train.py``: one process, two, and a sweep."""
+
+import json
+import struct
+import subprocess
+import sys
+from pathlib import Path
+
+import pandas as pd
+import pytest
+from command_line import PROGRAM
+from lab import examples, write
+from tensorboardX.proto.event_pb2 import Event
+
+OWN = "--config-dir=lab/conf family=decoder edit=average losses=l1 +callbacks.norm._target_=weight_norm.WeightNorm"
+QUICK = "phase=both clip.num_frames=5 inversion.projection.steps=4 phase1.steps=2 phase2.steps=3"
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory) -> Path:
+    write(path := tmp_path_factory.mktemp("own"), examples())
+    return path
+
+
+def train(folder: Path, arguments: str, code: int = 0) -> str:
+    command = [sys.executable, str(PROGRAM), *arguments.split()]
+    ended = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8", check=False)
+    assert ended.returncode == code, ended.stdout + ended.stderr
+    return ended.stdout + ended.stderr
+
+
+def scalars(path: Path) -> pd.DataFrame:
+    """Read a TensorBoard file: each record is a length, a checksum, an event and another checksum."""
+    data, rows = path.read_bytes(), []
+    while data:
+        [length] = struct.unpack("<Q", data[:8])
+        event, data = Event.FromString(data[12 : 12 + length]), data[16 + length :]
+        rows += [{"step": event.step, value.tag: value.simple_value} for value in event.summary.value]
+    return pd.DataFrame(rows)
+
+
+def test_each_example_is_short():
+    lengths = {name: len(text.splitlines()) for name, text in examples().items()}
+    assert len([name for name in lengths if name.endswith(".py")]) == 5 and max(lengths.values()) < 30
+
+
+@pytest.mark.slow
+def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder):
+    baseline = "+baselines.damped._target_=damped.Damped +baselines.damped.weight=0.5"
+    lightning = "logger=[csv,tensorboard] +trainer.profiler=simple +trainer.gradient_clip_val=1"
+    printed = train(folder, f"{OWN} {QUICK} {baseline} {lightning} trainer.precision=bf16-mixed hydra.run.dir=run")
+    assert printed.count("FIT Profiler Report") == 2 and not (folder / "run" / "wandb").exists()
+    metrics = json.loads((folder / "run" / "metrics.json").read_bytes())
+    assert metrics["phase2"]["distance"] > 0 and metrics["damped"]["e_warp"] < metrics["direct"]["e_warp"]
+    curves = pd.read_csv(folder / "run" / "curves.csv")
+    assert set(curves.dropna(subset="train/loss_l1")["train/phase"]) == {2}
+    [events] = (folder / "run" / "tensorboard").glob("events.*")
+    for logged in (pd.read_csv(folder / "run" / "csv" / "metrics.csv"), scalars(events)):
+        assert logged["train/loss"].dropna().tolist() == pytest.approx(curves["train/loss"].dropna().tolist())
+        assert logged["e_warp"].dropna().tolist() == pytest.approx([metrics["phase2"]["e_warp"]])
+        assert [logged[f"phase{phase}-weight_norm"].count() for phase in (1, 2)] == [2, 1]
+
+    refused = train(folder, "repeat run", code=1)
+    assert "average.Average, damped.Damped, decoder.Decoder, warped_l1.WarpedL1, weight_norm.WeightNorm" in refused
+    assert "phase2: reused" in train(folder, "repeat run --allow-code")
+
+
+@pytest.mark.slow
+def test_they_reach_other_processes(folder):
+    train(folder, f"{OWN} {QUICK} logger=csv trainer=cpu trainer.devices=2 hydra.run.dir=two")
+    logged = pd.read_csv(folder / "two" / "csv" / "metrics.csv")
+    assert logged["train/loss_l1"].count() == 3 and logged["phase2-weight_norm"].count() == 1
+
+
+@pytest.mark.slow
+def test_a_sweep_runs_again_what_a_changed_loss_affects(folder):
+    sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1"
+    assert train(folder, f"{sweep} hydra/launcher=joblib").count("phase1: done") == 1
+    path = folder / "lab" / "warped_l1.py"
+    path.write_text(path.read_text(encoding="utf-8").replace("return ", "return 2 * "), encoding="utf-8")
+    printed = train(folder, sweep)
+    assert [printed.count(text) for text in ("phase1: reused", "phase2: done", "2 done")] == [2, 2, 1]
