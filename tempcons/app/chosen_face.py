@@ -14,7 +14,7 @@ import numpy as np
 
 from tempcons.app import generator_process
 from tempcons.app.heads import Heads
-from tempcons.app.jobs import WorkerProcess
+from tempcons.app.jobs import NICENESS, WorkerProcess
 from tempcons.app.library import Choice
 from tempcons.app.opening import Opened, clamp_part, format_place
 from tempcons.app.preview import Weighted
@@ -200,6 +200,9 @@ class ChosenFace:
             frames, kind = equivalent_frames(len(part), self._frames.clip.frames.size), job_kind(part, "run")
             task = ["invert", *arguments]
             job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, IDLE)
+            if await job.starves():  # no core is idle; and only root may raise the priority of a running process
+                job.stop()
+                job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, NICENESS)
             await job.wait()
             if not job.was_stopped:
                 self.refined = await self._open_editor(tuple(arguments))

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from tempcons.app.chosen_face import job_kind, part_arguments
 from tempcons.app.finished import Finished, Results
-from tempcons.app.jobs import POLL_S, WorkerProcess
+from tempcons.app.jobs import NICENESS, POLL_S, WorkerProcess
 from tempcons.app.workspace import Workspace
 from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.compositing.stack import decode_layer, encode_layer
@@ -31,7 +31,6 @@ from tempcons.runtime.time_left import (
     run_stages,
 )
 
-NICENESS = 5  # below the preview, above its inversions
 DRAFT_CODES = Stage("draft_codes", "Learning the face", 14, per_frame=False)
 FILTERING = Stage(WRITE_VIDEO, "Writing the video", 4)
 

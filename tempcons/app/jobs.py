@@ -8,9 +8,12 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from threading import Timer
+
+import psutil
 
 from tempcons import errors
 from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
@@ -20,6 +23,8 @@ from tempcons.runtime.time_left import Estimate, Progress, Stage, load_durations
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # exit codes; the last one is Windows'
 POLL_S = 0.1
 GRACE_S = 5.0  # after which a process that was asked to stop is killed; an import may swallow the interrupt
+NICENESS = 5  # of work that the user waits for: Play comes first, but a busy core leaves it a quarter
+MIN_CORES, PATIENCE_S = 0.15, 5.0  # a process starves once it lags this long behind one that gets this much of a core
 
 
 class WorkerProcess:
@@ -105,6 +110,22 @@ class WorkerProcess:
         self.progress()  # saves the durations of the last stages
         if self.error is not None:
             raise self.error
+
+    async def starves(self) -> bool:
+        """Wait until the process has ended, and return False; or return True once others leave it too little time.
+
+        Time in which it sleeps, such as for a lock or a download, doesn't count.
+        """
+        lag_s, used_s, clock_s = 0.0, 0.0, time.monotonic()
+        with suppress(psutil.NoSuchProcess):
+            process = psutil.Process(self.process.pid)
+            while self.is_running and lag_s < PATIENCE_S:
+                await asyncio.sleep(POLL_S)
+                before = used_s, clock_s
+                used_s, clock_s = sum(process.cpu_times()[:2]), time.monotonic()
+                wanted_s = clock_s - before[1] if process.status() == psutil.STATUS_RUNNING else 0.0
+                lag_s = max(0.0, lag_s + wanted_s - (used_s - before[0]) / MIN_CORES)
+        return self.is_running and self._killer is None
 
     def progress(self) -> Progress:
         """Read the new events, and estimate the progress. No time is left once the process has ended."""

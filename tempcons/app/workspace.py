@@ -8,14 +8,12 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from tempcons.app.helper_process import HelperProcess
-from tempcons.app.jobs import WorkerProcess
+from tempcons.app.jobs import NICENESS, WorkerProcess
 from tempcons.app.library import Library
 from tempcons.app.options import Options
 from tempcons.runtime.time_left import Stage
 
 Result = TypeVar("Result")
-
-GENERATOR_NICENESS = 10  # Play comes first
 
 
 class Workspace:
@@ -27,7 +25,7 @@ class Workspace:
 
     def __init__(self, options: Options) -> None:
         self.options, self.library = options, Library(options.family)
-        self.track, self.generate = HelperProcess("face tracker", 0), HelperProcess("generator", GENERATOR_NICENESS)
+        self.track, self.generate = HelperProcess("face tracker", 0), HelperProcess("generator", NICENESS)
         self._painting = ThreadPoolExecutor(1, "painting")
         self._tasks: set[asyncio.Task] = set()
         self._jobs: list[WorkerProcess] = []

@@ -1,13 +1,17 @@
 """Worker processes: their progress, their errors, and the page's messages for these."""
 
+import asyncio
+import os
 import signal
 import subprocess
+import sys
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
 from tempcons import errors
+from tempcons.app import jobs
 from tempcons.app.jobs import WorkerProcess
 from tempcons.app.messages import describe_error
 from tempcons.runtime.events import StageFinished, StageStarted
@@ -59,6 +63,27 @@ def test_an_error_reaches_the_server_with_its_type(tmp_path):
     job = start(tmp_path, "run", str(tmp_path), "no_such_setting=1")
     job.process.wait()
     assert type(job.error) is errors.ConfigError and "no_such_setting" in job.error.what
+
+
+@pytest.mark.skipif(not hasattr(os, "sched_setaffinity"), reason="needs Linux's scheduler")
+@pytest.mark.parametrize(("code", "starves"), [("while True: pass", True), ("time.sleep(1.5)", False)])
+def test_a_job_starves_only_if_it_wants_a_core_that_is_busy(tmp_path, monkeypatch, code, starves):
+    monkeypatch.setattr(jobs, "PATIENCE_S", 0.5)
+    core, command = {min(os.sched_getaffinity(0))}, [sys.executable, "-c"]
+    busy = subprocess.Popen([*command, "while True: pass"])
+    worker = subprocess.Popen([*command, f"import time; print(flush=True)\n{code}"], stdout=subprocess.PIPE)
+    with busy, worker:
+        try:
+            assert worker.stdout and worker.stdout.readline()
+            if starves:
+                os.sched_setscheduler(worker.pid, os.SCHED_IDLE, os.sched_param(0))
+            for process in busy, worker:
+                os.sched_setaffinity(process.pid, core)
+            monkeypatch.setattr(subprocess, "Popen", lambda *args, **kwargs: worker)
+            assert asyncio.run(start(tmp_path, "invert").starves()) == starves
+        finally:
+            busy.kill()
+            worker.kill()
 
 
 def test_messages_depend_on_the_type_and_not_on_the_wording():
