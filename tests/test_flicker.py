@@ -1,0 +1,81 @@
+"""The method's claim, with the real weights on the demo clip: the phases lower flicker, and neither blur nor freeze.
+
+As in the paper, E_warp follows each video's own flow. Here that is Farneback's, which no loss or target uses.
+"""
+
+from collections.abc import Callable
+from itertools import pairwise
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+import pytest
+from videos import demo_clip, read_all
+
+import tempcons
+
+pytestmark = pytest.mark.slow
+
+CLIP = "clip.start=10", "clip.stride=3", "clip.num_frames=6"
+SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu", "metrics.every_epochs=0"
+# The released code's values are for StyleGAN2, and lower no flicker on this generator. These are the family's
+# calibration of the paper's recipe; its masks, mapper and regularisers stay the released code's.
+CALIBRATION = "lambda_photo=10", "lambda_eps=1", "lambda_m=0.5", "last_layer=6", "phase2.lr=1e-3"
+RECIPES = {  # shortened
+    "tempcons": ("phase2.steps=20",),
+    "paper": ("phase1.epochs=1", "phase2.epochs=4"),
+    "released_code": ("phase1.epochs=1", "phase2.epochs=4", *CALIBRATION),
+}
+FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
+NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
+MAX_E_WARP, MIN_SHARPNESS, MIN_MOTION = 0.9, 0.75, 0.75  # fractions of the direct edit's
+
+
+class Scores(NamedTuple):
+    """Of the face in a video."""
+
+    e_warp: float
+    sharpness: float  # variance of the Laplacian
+    motion: float  # mean length of the flow
+
+
+def score(video: np.ndarray) -> Scores:
+    grey = [cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in video]
+    grid = np.dstack(np.meshgrid(*map(np.arange, grey[0].shape[::-1]))).astype(np.float32)
+    flows = [
+        cv2.calcOpticalFlowFarneback(a, b, np.zeros_like(grid), 0.5, 3, 15, 3, 5, 1.1, 0) for a, b in pairwise(grey)
+    ]
+    errors = [
+        cv2.GaussianBlur(frame - cv2.remap(following, grid + flow, None, cv2.INTER_CUBIC), (0, 0), NOISE_SIGMA)
+        for (frame, following), flow in zip(pairwise(video.astype(np.float32)), flows, strict=True)
+    ]
+    return Scores(
+        float(np.mean([np.square(error[FACE]).mean() for error in errors])),
+        float(np.mean([cv2.Laplacian(frame, cv2.CV_32F)[FACE].var() for frame in grey])),
+        float(np.mean([np.linalg.norm(flow[FACE], axis=2).mean() for flow in flows])),
+    )
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory) -> Callable[..., Scores]:
+    """Runs both phases with some settings, and returns the result's scores as fractions of the direct edit's."""
+    folder = tmp_path_factory.mktemp("flicker")
+
+    def relative_scores(recipe: str, *settings: str) -> Scores:
+        output = f"output.root={folder}/outputs", f"output.cache={folder}/cache"
+        result = tempcons.edit(demo_clip(), *CLIP, *SETTINGS, *output, f"recipe={recipe}", *RECIPES[recipe], *settings)
+        direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", "phase2"))
+        return Scores(*np.divide(final, direct).tolist())
+
+    return relative_scores
+
+
+@pytest.mark.parametrize("recipe", RECIPES)
+def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
+    scores = run(recipe)
+    assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
+
+
+def test_phases_that_learn_nothing_lower_no_flicker(run):
+    scores = run("tempcons", "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12")
+    assert scores.e_warp == pytest.approx(1, abs=0.05)
