@@ -1,5 +1,6 @@
 # make demo    a style on the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
+# make test-quick   only those that aren't marked slow: about three minutes on two cores
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of docs/results.md; SCALE=full takes more frames, seeds and clips
@@ -31,7 +32,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test lint figures venv-rebuild
+.PHONY: setup demo test test-quick lint figures venv-rebuild
 
 setup: $(INSTALLED)
 
@@ -64,6 +65,9 @@ demo: $(RUNNABLE)
 # One thread for each process: more would fight over the cores.
 test: $(INSTALLED)
 	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile $(PYTEST_ARGS)
+
+test-quick: $(INSTALLED)
+	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile -m "not slow" $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)
 	$(RUN)/python -m experiments.figures "$(CLIPS)" --scale $(SCALE)

@@ -1,11 +1,37 @@
-"""Setup for all tests: offline W&B and a fixed random seed."""
+"""Setup for all tests: offline W&B, a fixed random seed, and which files are slow."""
 
 import os
+from pathlib import Path
 
 os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB_SILENT": "true"}
 
 import pytest
 import torch
+
+TESTS = Path(__file__).parent
+# Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
+# many frames. ``make test-quick`` leaves them out, and all tests with a ``slow`` marker of their own.
+SLOW_FILES = """
+    app/test_app app/test_keyframes app/test_same_pixels app/test_server
+    comparison/test_compare_command deflicker/test_steady_command deflicker/test_what_is_meant editing/test_text
+    experiments/test_experiments experiments/test_memory faces/test_align filters/test_apply filters/test_real_people
+    inversion/test_coarse_passes inversion/test_glasses
+    painting/test_paint painting/test_portrait painting/test_returned_pictures
+    settings/test_cli stages/test_long_clip styles/test_learning
+    sweep/test_hydra_commands sweep/test_logged_sweep sweep/test_sweep
+    test_api test_bad_inputs test_callers_process test_doctor test_end_to_end test_photo test_quick_start
+    test_real_face test_several_people
+""".split()  # noqa: SIM905
+
+
+@pytest.hookimpl(tryfirst=True)  # before ``-m`` selects
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    paths = {TESTS / f"{name}.py" for name in SLOW_FILES}
+    if missing := sorted(str(path) for path in paths if not path.exists()):
+        raise pytest.UsageError(f"SLOW_FILES names files that don't exist: {', '.join(missing)}")
+    for item in items:
+        if item.path in paths:
+            item.add_marker(pytest.mark.slow)
 
 
 @pytest.fixture(autouse=True)
