@@ -95,5 +95,6 @@ class ConsistencyPhase(PartialCheckpointModule):
         """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels."""
         settings, trained = self.settings, [parameter for parameter in network.parameters() if parameter.requires_grad]
         scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
-        optimiser = Muon(parameter_groups(trained, settings.lr, settings.kernel_lr, *scale), lr=settings.lr, fused=True)
+        fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning refuses to clip for a fused one
+        optimiser = Muon(parameter_groups(trained, settings.lr, settings.kernel_lr, *scale), settings.lr, fused=fused)
         return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)
