@@ -105,7 +105,7 @@ def make_consistent(
 
     Args:
         generator: any differentiable module that maps codes (B, L, D) to images (B, 3, H, W) in [-1, 1]. It is copied.
-        codes: (T, L, D), one for each frame.
+        codes: (T, L, D), one for each frame. The phases run on a GPU if they are on one, or with "trainer=default".
         settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
         source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
             "domain=in" the default.

@@ -104,7 +104,7 @@ def set_up(
     generator: nn.Module, codes: Tensor, settings: Sequence[str], source: Tensor | None, sample_codes: Sampler | None
 ) -> Method:
     """Check the arguments of :func:`tempcons.make_consistent`, load the networks, and render the direct edit."""
-    raw, composed = _read(settings)
+    raw, composed = _read(settings, on_gpu=isinstance(codes, Tensor) and codes.is_cuda)
     domain = choose_domain(raw["domain"], "out" if source is None else "in")
     composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, ["custom"])
     recipe, family = build_recipe(composed), build_dataclass(FamilyConfig, composed["family"], "family")
@@ -150,13 +150,14 @@ def set_up(
     return Method(phases, composed["phase"], loggers, composed)
 
 
-def _read(settings: Sequence[str]) -> tuple[dict[str, Any], dict[str, Any]]:
+def _read(settings: Sequence[str], on_gpu: bool) -> tuple[dict[str, Any], dict[str, Any]]:
     names = [setting.lstrip("+~").partition("=")[0] for setting in settings]
     for name in names:
         if not any(re.fullmatch(rf"{re.escape(known)}(\..*)?", name) for known in (*RECIPE, *READ)):
             raise ConfigError("config", f"make_consistent has no setting {name}", near_names(name, (*RECIPE, *READ)))
     quiet = [] if any(name.startswith("logger") for name in names) else ["logger.wandb=disabled"]
-    return read_settings(compose([*DEFAULTS, *quiet, *settings]), folders_in(settings))
+    device = [] if on_gpu or "trainer" in names else ["trainer.accelerator=cpu"]
+    return read_settings(compose([*DEFAULTS, *quiet, *device, *settings]), folders_in(settings))
 
 
 def _checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
@@ -174,7 +175,10 @@ def _adapt(generator: nn.Module, codes: Tensor, sample_codes: Sampler | None) ->
     """Return a frozen copy of the user's generator on the CPU, with the interface of the phases."""
     if not isinstance(generator, nn.Module):
         raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
-    module = copy.deepcopy(generator).float().cpu()
+    # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
+    results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
+    module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
+    module = module.float().cpu()
     if isinstance(module, ImageGenerator):
         return module.requires_grad_(False).eval()
     spread = codes.var(0).mean().sqrt().clamp_min(1e-6)

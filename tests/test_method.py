@@ -4,6 +4,7 @@ import pandas as pd
 import pytest
 import pytorch_lightning as pl
 import torch
+from pretend_gpu import GPU, pretended_gpu
 from tiny import same_state, state_copy, tiny_codes, tiny_generator
 from torch import nn
 
@@ -77,6 +78,15 @@ def test_one_of_our_generators_is_taken_as_it_is():
     generator = tiny_generator()
     result = tempcons.make_consistent(generator, tiny_codes(generator), *SHORT)
     assert type(result.generator) is type(generator) and not same_state(result.generator, state_copy(generator))
+
+
+def test_normalised_weights_and_codes_on_a_gpu():
+    layer = nn.utils.weight_norm(nn.Linear(6, 3 * 8 * 8))
+    generator = nn.Sequential(nn.Flatten(), layer, nn.Tanh(), nn.Unflatten(1, (3, 8, 8)))
+    with pretended_gpu():
+        result = tempcons.make_consistent(generator, rolling().to(GPU), *SHORT)
+        assert result.frames.device == result.codes.device == GPU
+    assert not torch.equal(result.generator[1].weight_v.cpu(), layer.weight_v)
 
 
 def test_the_modules_train_under_a_users_trainer():

@@ -143,7 +143,8 @@ def _moved_files(saved: SavedRun) -> Iterator[str]:
     directory = Path(saved.runtime.get("cwd", Path.cwd()))
     for name in FILES:
         group, key = name.split(".")
-        path = str(saved.values.get(group, {}).get(key) or "")
+        value = saved.values.get(group, {}).get(key)
+        path = "" if isinstance(value, dict) else str(value or "")  # a generator may be a component
         if path and directory != Path.cwd() and not Path(path).is_absolute() and (directory / path).exists():
             yield f"++{name}={quoted(str(directory / path))}"
 

@@ -12,6 +12,7 @@ from tempcons.errors import ConfigError
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.cli import compose_overrides
 from tempcons.settings.components import TARGET
+from tempcons.settings.files import read_settings
 from tempcons.settings.folders import folder_of
 from tempcons.settings.migration import OUR_TARGETS, renew
 from tempcons.settings.saved_run import SavedRun
@@ -52,7 +53,7 @@ def _named_code(saved: SavedRun) -> Iterator[str]:
     catalogue = Catalogue(tuple(filter(None, map(folder_of, saved.search_path))))
     choices = saved.runtime.get("choices", {}).items()
     for group, option in ((group, option) for group, option in choices if option in catalogue.names(group)):
-        yield from _code_in(OmegaConf.load(catalogue.files(group)[option]), group.replace("/", "."))
+        yield from _code_in(read_settings(catalogue.files(group)[option]), group.replace("/", "."))
     discrete = [override for override in overrides if "interval(" not in override]
     seen: set[str] = set()
     for job in expand_jobs(discrete, saved.search_path):
