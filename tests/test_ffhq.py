@@ -6,6 +6,7 @@ The runs use a simulated GPU, so that a tensor left on the wrong device fails he
 import json
 import math
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -13,6 +14,7 @@ from unittest.mock import patch
 import pytest
 import torch
 from composed import parsed
+from file_limit import few_open_files
 from pretend_gpu import pretended_gpu
 from safetensors.torch import load_file
 from snapshots import install_names, tiny_generator, write_snapshot
@@ -151,7 +153,10 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
         edits.append(edit(*arguments[:-1], with_unedited=True))  # the tests compare with the unedited codes
         return edits[-1]
 
-    with pretended_gpu(), patch("tempcons.stages.keyframes.edit", record_edit):
+    with (
+        nullcontext() if "trainer=cpu" in overrides else pretended_gpu(),
+        patch("tempcons.stages.keyframes.edit", record_edit),
+    ):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (
@@ -220,3 +225,10 @@ def test_the_simulated_gpu_rejects_mixed_devices():
         with pytest.raises(TypeError, match="numpy"):
             on_gpu.numpy()
     assert torch.ones(3).device.type == "cpu" and not torch.cuda.is_available()
+
+
+@pytest.mark.slow
+def test_two_processes_need_few_open_files(base):
+    with few_open_files():
+        metrics, _, _ = run(base, "two", "edit=nada_elf", "phase=both", "trainer=cpu", "trainer.devices=2")
+    assert metrics["phase2"]["distance"] > 0

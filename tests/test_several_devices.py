@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from composed import parsed
+from file_limit import few_open_files
 from small_family import small_context
 from tiny import CPU, tiny_edited, tiny_recipe
 from tiny_assets import random_weights
@@ -39,7 +40,7 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
         *(f"phase{phase}.{length}" for phase in (1, 2) for length in ("epochs=2", f"steps={STEPS}")),
         *("trainer=cpu", "trainer.precision=32-true", "trainer.devices=2", "trainer.workers=1"),
     )
-    with random_weights(tmp_path / "weights"):
+    with random_weights(tmp_path / "weights"), few_open_files():
         pipeline.run(parsed(*settings), folder := tmp_path / "run")
     steps = {step["step"]: Path(step["path"]) for step in json.loads((folder / "manifest.json").read_bytes())["steps"]}
     assert all(any(steps[name].glob(f"*{PACKED}")) for name in ("align", "edit", "target")), "workers had to decode"

@@ -27,9 +27,15 @@ class EpochMetrics(pl.Callback):
     """
 
     def __init__(self, edited: EditedVideo, codes: Tensor, networks: PhaseNetworks, every: int) -> None:
-        self.edited, self.codes, self.networks, self.every = edited, codes, networks, every
+        # Only what it reads, since several devices each get a copy of it.
+        self.frames, self.scenes, self.codes, self.every = edited.frames, edited.scenes, codes, every
+        self.perceptual, self.flow, self.size = networks.perceptual, networks.measuring_flow, networks.flow_size
         self.measured_step: int | None = None
         self.values: dict[str, Tensor] = {}
+
+    def on_fit_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        if isinstance(self.flow, torch.nn.Module):
+            self.flow.to(pl_module.device)
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if self.every and (trainer.current_epoch + 1) % self.every == 0 and trainer.is_global_zero:
@@ -44,19 +50,18 @@ class EpochMetrics(pl.Callback):
 
     def measure(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:
         """Render a few evenly spaced neighbour pairs with the current weights, and average their metrics."""
-        networks, size = self.networks, self.networks.flow_size
         errors, distances, sharpnesses, direct_sharpnesses = WarpError(), [], [], []
-        pairs = neighbour_pairs(self.edited.scenes)
+        pairs = neighbour_pairs(self.scenes)
         for pair in map(list, pairs[:: math.ceil(len(pairs) / MEASURED_PAIRS)]):
             images = pl_module.render_each(self.codes[pair]).clamp(-1, 1)  # type: ignore[operator]
             images = images.nan_to_num()  # if training has diverged, the end of the epoch reports that
             # Quantise to 8 bits, like the frames that the final table measures.
-            images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), size)
-            direct = downscale(self.edited.frames.images(pair).to(images), size)
-            distances.append(networks.perceptual(images, direct))
+            images = downscale(images.add(1).mul(127.5).round().div(127.5).sub(1), self.size)
+            direct = downscale(self.frames.images(pair).to(images), self.size)
+            distances.append(self.perceptual(images, direct))
             sharpnesses.append(sharpness(images))
             direct_sharpnesses.append(sharpness(direct))
-            forward, backward = networks.measuring_flow.pair(images[:1], images[1:])
+            forward, backward = self.flow.pair(images[:1], images[1:])
             errors.update(images[:1].cpu(), images[1:].cpu(), forward.cpu(), visible_xu(forward, backward).cpu())
         return {
             "e_warp": errors.compute().float(),

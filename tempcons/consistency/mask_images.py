@@ -38,7 +38,7 @@ class MaskImages(pl.Callback):
     """
 
     def __init__(self, folder: Path, edited: EditedVideo, codes: Tensor) -> None:
-        self.path, self.edited, self.codes = folder / MASKS_FILE, edited, codes
+        self.path, self.dataset = folder / MASKS_FILE, PairDataset(edited, codes, "anchor", None)
 
     @torch.no_grad()
     def on_fit_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
@@ -46,18 +46,17 @@ class MaskImages(pl.Callback):
             return
         # Lightning has moved the module to the CPU by now; move it back to the flow network's device.
         pl_module.to(trainer.strategy.root_device)
-        dataset = PairDataset(self.edited, self.codes, "anchor", None)
-        pairs = dataset.pairs
+        dataset, pairs = self.dataset, self.dataset.pairs
         tensors: dict[str, Tensor] = {}
         for anchor, frame in (pairs[index] for index in evenly_spaced(len(pairs), SAVED_PAIRS)):
             indices = [anchor, frame]
             batch = {name: value[None].to(pl_module.device) for name, value in dataset.load(indices).items()}
-            images = pl_module.render_each(self.codes[indices])  # type: ignore[operator]
+            images = pl_module.render_each(dataset.codes[indices])  # type: ignore[operator]
             pair, flow = pl_module.flow_and_masks(images, batch)  # type: ignore[operator]
             parts = {"image": pair.small, "flow": flow.flow, "visible": flow.visible, "fused": flow.mask}
             if flow.difference is not None:
                 parts["difference"] = downscale(flow.difference, pair.size)
-            frame_id = int(self.edited.frame_ids[frame])
+            frame_id = int(dataset.frame_ids[frame])
             tensors |= {f"{frame_id}.{part}": value[1].cpu().half() for part, value in parts.items()}
         save_state(self.path, tensors, {})
 

@@ -1,17 +1,21 @@
 """Training in several processes (``trainer.devices``), with their logs and errors forwarded to the parent."""
 
+import io
 import logging
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from multiprocessing import Pipe
 from multiprocessing.connection import Connection
+from multiprocessing.reduction import ForkingPickler
 from threading import Thread
 from typing import Any
 
 import torch
 from pytorch_lightning.strategies import DDPStrategy, Strategy
 from pytorch_lightning.strategies.launchers import _MultiProcessingLauncher
+from torch import Tensor, nn
+from torch.multiprocessing.reductions import reduce_tensor
 from torch.multiprocessing.spawn import ProcessException
 
 from tempcons.errors import TempconsError
@@ -63,6 +67,10 @@ class _Launcher(_MultiProcessingLauncher):
 
     _strategy: SpawnedDDP
 
+    def launch(self, *args: Any, **kwargs: Any) -> Any:
+        with _tensors_by_value():
+            return super().launch(*args, **kwargs)
+
     def _wrapping_function(self, *args: Any, **kwargs: Any) -> None:
         try:
             with subscribe(self._strategy.pipe.send):
@@ -70,6 +78,33 @@ class _Launcher(_MultiProcessingLauncher):
         except (TempconsError, torch.cuda.OutOfMemoryError) as error:
             self._strategy.pipe.send(error)
             raise
+
+
+@contextmanager
+def _tensors_by_value() -> Iterator[None]:
+    """Hand tensors to new processes as copies on the CPU.
+
+    PyTorch would share them. On the CPU that takes a file descriptor for each, beyond the usual limit of 1024, and more
+    of /dev/shm than a container has. On a GPU it takes CUDA IPC, which some containers and WSL2 lack.
+    """
+    for kind in (Tensor, nn.Parameter):
+        ForkingPickler.register(kind, _reduce_by_value)
+    try:
+        yield
+    finally:
+        for kind in (Tensor, nn.Parameter):
+            ForkingPickler.register(kind, reduce_tensor)
+
+
+def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
+    if isinstance(tensor, nn.Parameter):
+        return nn.Parameter, (tensor.data, tensor.requires_grad)
+    torch.save(tensor.detach().cpu().clone(), file := io.BytesIO())  # a view would bring its whole storage
+    return _load_tensor, (file.getvalue(),)
+
+
+def _load_tensor(data: bytes) -> Tensor:
+    return torch.load(io.BytesIO(data), weights_only=True)
 
 
 @contextmanager
