@@ -130,7 +130,7 @@ SETTINGS = {
     "family.lpips=vgg": "no setting family.lpips",
     "family.generator=mobilestylegan": "no weights called 'mobilestylegan'; did you mean mobilestylegan-ffhq",
     "family.flow.update=5": r"no setting family\.flow\.update.*updates",
-    "family.measuring_flow.kind=raft_small": "without weights; set family.flow.weights",
+    "family.measuring_flow.kind=raft_small": "family.measuring_flow.weights is not set",
     "family=ffhq inversion=pti inversion.pivot=e4": "inversion.pivot = 'e4'.*e4e",
     "family.size=128": "family.size = 128; family=mobile renders 256, 512, 1024 px",
     "inversion=joint inversion.noise.steps=0": r"noise\.steps = 0; 1 or more",

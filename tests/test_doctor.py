@@ -48,8 +48,8 @@ def test_a_failure_names_its_stage_with_the_traceback(small_settings, tmp_path, 
 @pytest.mark.parametrize("settings", [[], ["family=ffhq", "stitch=tuned"], ["edit=nada_text"]])
 def test_each_fit_gets_one_step(settings):
     config = parsed(*settings, *one_step(parsed(*settings).composed))
-    fits = config.recipe.phase1, config.recipe.phase2, config.stitch.tuning, config.edit.training
-    fits += config.inversion.codes, config.inversion.noise, config.inversion.pivotal
+    fits = config.recipe.phase1, config.recipe.phase2, config.stitch.tuning, vars(config.edit.editor).get("training")
+    fits += tuple(vars(config.inversion).get(name) for name in ("codes", "noise", "pivotal"))
     assert {fit.steps for fit in fits if fit is not None} == {1} and config.recipe.phase2.epochs == 1
 
 

@@ -80,7 +80,9 @@ def test_one_of_our_generators_is_taken_as_it_is():
     assert type(result.generator) is type(generator) and not same_state(result.generator, state_copy(generator))
 
 
-def test_normalised_weights_and_codes_on_a_gpu():
+def test_normalised_weights_and_codes_on_a_gpu(monkeypatch):
+    for name in ("get_rng_state", "set_rng_state"):  # the simulated device has no random generator
+        monkeypatch.setattr(torch.cuda, name, lambda *arguments: None)
     layer = nn.utils.weight_norm(nn.Linear(6, 3 * 8 * 8))
     generator = nn.Sequential(nn.Flatten(), layer, nn.Tanh(), nn.Unflatten(1, (3, 8, 8)))
     with pretended_gpu():

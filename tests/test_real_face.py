@@ -21,6 +21,7 @@ from tempcons.family import load_family
 from tempcons.frames import Frames
 from tempcons.metrics.delivered import FaceScorer
 from tempcons.person import edit_person, invert_person
+from tempcons.pipeline import edit_consistently
 from tempcons.stages import prompt_check
 from tempcons.stages.people import composite_person
 from tempcons.video.clip import read_clip
@@ -43,7 +44,7 @@ def person(context):
 
 def edited_frames(person, context, edit):
     config = replace(parsed(*SETTINGS, f"edit={edit}"), phase="direct")
-    return composite_person(config, person, person.clip, context).clip.frames
+    return composite_person(config, person, person.clip, context, edit_consistently).clip.frames
 
 
 def scores(person, frames):

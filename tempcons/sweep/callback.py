@@ -9,10 +9,11 @@ from typing import Any
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.experimental.callback import Callback
-from omegaconf import DictConfig
+from omegaconf import DictConfig, flag_override
 
 from tempcons.errors import ConfigError, InputError
 from tempcons.settings.cli import report_errors
+from tempcons.settings.migration import renew
 from tempcons.sweep.gpu import JOB_GPUS_ENV, visible_gpus
 from tempcons.sweep.names import sweep_arguments
 
@@ -26,12 +27,16 @@ class SweepCallback(Callback):
     def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
         """Exit with an error if the launcher or sweeper isn't installed, or the grid has no jobs."""
         with report_errors():
+            renew_grid(config)
             require_plugin(config, "launcher", "cluster")
             require_plugin(config, "sweeper", "sweeps")
             if config.hydra.sweeper._target_.endswith(".BasicSweeper"):
                 check_grid(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
         if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
             os.environ[JOB_GPUS_ENV] = visible_gpus()
+        elif config.hydra.launcher._target_.endswith(".BasicLauncher") and (count := count_gpus(config)) > 1:
+            remedy = f"hydra/launcher=joblib hydra.launcher.n_jobs={count}"
+            print(f"sweep: jobs run one at a time, on one of {count} GPUs; to use all, add {remedy}", file=sys.stderr)
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
@@ -54,6 +59,19 @@ class SweepCallback(Callback):
             if any(jobs.state != "done"):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
                 sys.exit(1)
+
+
+def renew_grid(config: DictConfig) -> None:
+    """Translate the settings of earlier releases in the grid of an experiment's file, in place."""
+    grid = sweep_arguments(config.hydra.sweeper.get("params"), [])
+    if (renewed := renew(grid)) != grid:
+        with flag_override(config.hydra, "readonly", False):
+            config.hydra.sweeper.params = dict(argument.split("=", 1) for argument in renewed)
+
+
+def count_gpus(config: DictConfig) -> int:
+    """Count the GPUs that a sweep's jobs may use."""
+    return 0 if config.trainer.accelerator == "cpu" else len(list(filter(None, visible_gpus().split(","))))
 
 
 def check_grid(arguments: list[str]) -> None:

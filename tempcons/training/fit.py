@@ -96,7 +96,7 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         defaults["logger"] = DummyLogger()
     if "profiler" in config.arguments:  # its report is a log message
         logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)
-    return Component({TARGET: "pytorch_lightning.Trainer", **config.arguments}, "trainer").build(
+    ours = dict(
         # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
         accelerator="cuda" if config.uses_gpu else "cpu",
         plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
@@ -110,8 +110,8 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         enable_progress_bar=has_bar,
         enable_model_summary=False,
         num_sanity_val_steps=0,
-        **defaults,
     )
+    return Component({TARGET: "pytorch_lightning.Trainer"} | ours | defaults | config.arguments, "trainer").build()
 
 
 def _strategy(config: TrainerConfig) -> Strategy | str:

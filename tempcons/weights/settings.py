@@ -71,8 +71,8 @@ class FamilyConfig:
         if not isinstance(self.generator, str):
             return
         if self.generator not in entries() and not Path(self.generator).expanduser().is_file():
-            hint = f"give a checkpoint's path, or a name: {near_names(self.generator, SIZES)}"
-            raise ConfigError("config", f"family.generator = {self.generator}: no such file or weights", hint)
+            finding = f"family.generator: no file and no weights called {self.generator!r}"
+            raise ConfigError("config", finding, near_names(self.generator, SIZES))
         if self.size not in (None, *SIZES.get(self.generator, [self.size])):
             known = ", ".join(map(str, SIZES[self.generator]))
             raise ConfigError("config", f"family.size = {self.size}", f"family={self.name} renders {known} px")

@@ -70,7 +70,7 @@ def checked(*settings: str):
         ("edit=average edit._target_=decoder.Decoder", "is no Editor; derive it from tempcons.editing.editor.Editor"),
         ("family=decoder edit=smile", "smile does not exist for family=decoder; choose family=mobile, family=ffhq"),
         ("family=decoder edit=average +family.generator.depth=1", "no setting family.generator.depth"),
-        ("family.generator=none.pt", "no such file or weights"),
+        ("family.generator=none.pt", "no file and no weights called 'none.pt'"),
         ("losses=l1 +losses.l1.scale=2", "no setting losses.l1.scale"),
         ("losses=l1 +losses.l1.phases=[phase3]", "known: phase1, phase2"),
         ("+losses.photo._target_=warped_l1.WarpedL1", "can't be called 'photo'"),

@@ -136,3 +136,18 @@ def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path,
     for command in (["repeat", "old"], ["--config-path", "old/config"]):
         [error] = train(command, capsys, tmp_path).errors
         assert "marker" in error and "add --allow-code" in error and not (tmp_path / "imported").exists()
+
+
+@pytest.mark.parametrize(("gpus", "is_told"), [("0,1,2,3", True), ("0", False)])
+def test_a_sweep_says_how_to_use_all_gpus(run, gpus, is_told, tmp_path, capsys, monkeypatch):
+    monkeypatch.setenv("TEMPCONS_GPUS", gpus)
+    monkeypatch.setenv("CUDA_VISIBLE_DEVICES", gpus)
+    assert ("hydra.launcher.n_jobs=4" in train(["-m", "seed=1"], capsys, tmp_path).err) == is_told
+
+
+def test_the_grid_of_an_experiment_may_have_old_names(run, tmp_path):
+    (tmp_path / "own" / "experiment").mkdir(parents=True)
+    grid = "hydra: {sweeper: {params: {phase2.steps.in: '3,4', family.flow.kind: dis}}}"
+    (tmp_path / "own" / "experiment" / "old.yaml").write_text(grid, encoding="utf-8")
+    jobs = run("-m", "--config-dir=own", "experiment=old")
+    assert [(job.recipe.phase2.steps, job.family.flow.weights) for job in jobs] == [(3, ""), (4, "")]
