@@ -99,7 +99,8 @@ def _tensors_by_value() -> Iterator[None]:
 def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
     if isinstance(tensor, nn.Parameter):
         return nn.Parameter, (tensor.data, tensor.requires_grad)
-    torch.save(tensor.detach().cpu().clone(), file := io.BytesIO())  # a view would bring its whole storage
+    copy = tensor.detach().to("meta" if tensor.is_meta else "cpu", copy=True)  # a view would bring its whole storage
+    torch.save(copy, file := io.BytesIO())
     return _load_tensor, (file.getvalue(),)
 
 
