@@ -163,7 +163,8 @@ def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
 
 def train(module: pl.LightningModule, batch: Any, config: Config) -> None:
     """Take two training steps as Lightning would; in the second, the optimiser's moments are allocated."""
-    module.trainer = SimpleNamespace(world_size=1, global_step=0, estimated_stepping_batches=2)  # type: ignore[assignment]
+    trainer = SimpleNamespace(world_size=1, global_step=0, estimated_stepping_batches=2, gradient_clip_val=None)
+    module.trainer = trainer  # type: ignore[assignment]
     module.log = module.log_dict = lambda *_, **__: None  # type: ignore[method-assign, assignment]
     for network in module.modules():
         if isinstance(network, Generator):

@@ -23,7 +23,7 @@ from tempcons.planning.unused_settings import warn_of_edit_with_people
 from tempcons.results import Domain
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.cli import explain_settings
-from tempcons.settings.components import Component, components_in
+from tempcons.settings.components import TARGET, Component, components_in
 from tempcons.settings.folders import make_importable
 from tempcons.settings.migration import migrate
 from tempcons.settings.people import settings_per_person
@@ -114,7 +114,9 @@ class Config:
         check_number("anchor_window", self.anchor_window, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
-            raise ConfigError("config", finding, "take inversion=restyle_psp, as the paper does (Section 4.2)")
+            raise ConfigError(
+                "config", finding, "take domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
+            )
 
     @property
     def title(self) -> str:
@@ -178,6 +180,12 @@ def read_settings(config: DictConfig, folders: Sequence[Path] = ()) -> tuple[dic
     composed = migrate(plain_values(config))
     for name in composed.keys() - set(SETTINGS):
         raise ConfigError("config", f"no setting {name}", near_names(str(name), SETTINGS))
+    for group in ("losses", "callbacks"):
+        if not isinstance(entries := composed.get(group) or {}, dict):  # Hydra found no folder of that name
+            hint = f"add --config-dir=FOLDER with {group}/NAME.yaml, or set +{group}.NAME.{TARGET}=MODULE.CLASS"
+            raise ConfigError("config", f"no {group} named {entries!r}", hint)
+        if TARGET in entries:
+            raise ConfigError("config", f"{group}.{TARGET} has no name", f"nest it, as in {group}.NAME.{TARGET}")
     if flow := composed.pop("flow", None):  # the group replaces the family's network, without merging its arguments
         composed["family"]["flow"] = {"size": composed["family"]["flow"].get("size")} | flow
     make_importable((component.target for component in components_in(composed)), folders)

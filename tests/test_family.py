@@ -4,6 +4,7 @@ import pytest
 import torch
 from composed import parsed
 from safetensors.torch import save_file
+from tiny import tiny_generator
 from tiny_assets import random_weights
 
 from tempcons.errors import WeightsError
@@ -24,3 +25,15 @@ def test_lpips_rejects_weights_of_another_network(tmp_path):
         save_file({"some.weight": torch.zeros(1)}, folder / "alexnet.safetensors")
         with pytest.raises(WeightsError, match="no supported network"):
             load_lpips()
+
+
+def test_the_generator_may_be_a_checkpoint_of_any_size_without_a_mean_code(tmp_path):
+    def loaded(seed: int):
+        torch.save({"g_ema": tiny_generator(seed).state_dict()}, path := tmp_path / "mine.pt")
+        return load_family(parsed(f"family.generator={path}").family, torch.device("cpu"))
+
+    with random_weights(tmp_path / "weights"):
+        first, second = loaded(1), loaded(2)
+    assert first.size == 32 and first.records[0]["name"] == "mine.pt" and first.thumbnail_head is None
+    torch.testing.assert_close(first.mean_code[0], tiny_generator(1).mean_code())
+    assert first.cache_key("networks") != second.cache_key("networks")

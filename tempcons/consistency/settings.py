@@ -81,7 +81,8 @@ class Recipe:
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
     phase2: PhaseSettings
-    losses: dict[str, LossConfig | None] = field(default_factory=dict)  # further terms by name; None removes one
+    # further terms by name; None removes one
+    losses: dict[str, LossConfig | None] = field(default_factory=dict, hash=False)
 
     def __post_init__(self) -> None:
         for name, value in vars(self).items():

@@ -5,6 +5,7 @@ import re
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import pairwise
 
 from hydra.errors import HydraException, MissingConfigException, OverrideParseException
 from omegaconf import DictConfig
@@ -143,7 +144,18 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     prints_job = re.search(
         r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(expanded)
     )  # Hydra can't resolve its own part alone
-    return [*sweep, *expanded, *(["--resolve"] if prints_job and "--resolve" not in expanded else [])]
+    resolve = ["--resolve"] if prints_job and "--resolve" not in expanded else []
+    return [*sweep, *_overrides_together(expanded), *resolve]
+
+
+def _overrides_together(arguments: Sequence[str]) -> list[str]:
+    """Move the flags that stand between overrides behind them, as Hydra's parser takes only one run of overrides."""
+    is_flag = [
+        a.startswith("-") or (before.startswith("-") and "=" not in before + a)
+        for before, a in pairwise(["", *arguments])
+    ]
+    first = is_flag.index(False) if False in is_flag else 0
+    return [a for index, a in sorted(enumerate(arguments), key=lambda item: item[0] > first and is_flag[item[0]])]
 
 
 def _from_agent(argument: str) -> str:

@@ -31,7 +31,7 @@ class Component:
     Each method raises a ConfigError that names the setting if the target or an argument is wrong.
     """
 
-    values: dict[str, Any]  # ``_target_`` and the arguments, as plain values
+    values: dict[str, Any] = dataclasses.field(hash=False)  # ``_target_`` and the arguments, as plain values
     where: str = dataclasses.field(default="", compare=False)  # the dotted name of the setting, for messages
 
     @classmethod

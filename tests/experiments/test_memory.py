@@ -21,7 +21,7 @@ def test_tensors_count_once_and_until_they_are_gone():
 
 
 def test_checkpointing_keeps_less_and_only_the_target_grows_with_the_clip(monkeypatch):
-    monkeypatch.setitem(SIZES, "ffhq", (128,))
+    monkeypatch.setitem(SIZES, "stylegan2-ada-ffhq", (128,))
     small = ("family=ffhq", "edit=angry", "recipe=tempcons", "family.size=128", "family.flow={size: 128, updates: 1}")
     usual = calculate(parsed(*small), 4)
     less = calculate(parsed(*small, "trainer.checkpointing=true"), 8)

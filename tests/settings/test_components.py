@@ -5,6 +5,8 @@ import sys
 
 import pytest
 import torch
+import yaml
+from command_line import train
 from lab import own_folder, write
 from small_family import phases_of, small_clip, small_context, small_family
 from tiny import tiny_edited, tiny_recipe
@@ -74,6 +76,8 @@ def checked(*settings: str):
         ("losses=l1 +losses.l1.scale=2", "no setting losses.l1.scale"),
         ("losses=l1 +losses.l1.phases=[phase3]", "known: phase1, phase2"),
         ("+losses.photo._target_=warped_l1.WarpedL1", "can't be called 'photo'"),
+        ("callbacks=early", "no callbacks named 'early'; add --config-dir"),
+        ("+losses._target_=warped_l1.WarpedL1", "losses._target_ has no name"),
         ("+losses.mine.weight=1", "losses.mine names no class"),
         ("+callbacks.stop._target_=pytorch_lightning.callbacks.EarlyStopping", "callbacks.stop.monitor is not set"),
         ("+callbacks.loss._target_=warped_l1.WarpedL1", "is no Callback"),
@@ -95,6 +99,12 @@ def test_an_own_editor_works_alone_and_in_a_stack(lab):
     codes = torch.ones(3, 8, 16)
     edited, _ = load_edit(compose(lab, "edit=average").edit, family := small_family()).apply(codes, family.generator)
     assert edited[0, :, 0].tolist() == [0.5] * 2 + [1] * 6
+
+
+def test_a_stack_may_stand_before_the_flags(lab, capsys):
+    ended = train(["edit=[average,nada_elf]", *lab.split("="), "seed=1", "--cfg", "job"], capsys)
+    shown = yaml.safe_load(ended.out)
+    assert (shown["domain"]["name"], shown["phase2"]["steps"], shown["seed"]) == ("out", 80, 1)
 
 
 def test_an_own_editor_brings_its_domain_and_keeps_arguments_with_old_names(lab):

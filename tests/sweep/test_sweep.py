@@ -91,7 +91,7 @@ def test_finished_job_runs_again_after_a_code_change(tmp_path: Path, monkeypatch
     monkeypatch.setattr(job, "run", run)
     config = compose("trainer=cpu")
     for code, calls in (("old", 1), ("old", 1), ("new", 2)):
-        monkeypatch.setattr(job, "code_key", lambda code=code: code)
+        monkeypatch.setattr(job, "code_key", lambda config, code=code: code)
         write_json(tmp_path / job.METRICS, {"direct": {}})
         assert job.run_once(config, tmp_path) == {"e_warp": 1.0} and run.call_count == calls
 
