@@ -61,11 +61,11 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
         settings = (f"edit={edit or 'smile'}", *settings)
     from tempcons import pipeline
     from tempcons.config import parse
-    from tempcons.settings.cli import compose_overrides, expand_arguments
+    from tempcons.settings.cli import compose_overrides, expand_arguments, without_directory_flags
     from tempcons.settings.folders import folders_in
     from tempcons.settings.saved_run import save_run
 
-    overrides = expand_arguments([setting("clip.path", clip), *settings])
+    overrides = without_directory_flags(expand_arguments([setting("clip.path", clip), *settings]))
     composed = compose_overrides(overrides)
     config = parse(composed, folders_in(overrides))
     output_folder = Path(folder or new_folder(config.output.root, config.edit.name))

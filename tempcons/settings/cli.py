@@ -85,10 +85,10 @@ def compose(settings: Sequence[str]) -> DictConfig:
 def compose_overrides(overrides: Sequence[str], with_hydra: bool = False) -> DictConfig:
     """Like :func:`compose`, for the result of :func:`expand_arguments`; ``with_hydra`` keeps Hydra's own section."""
     with explain_settings():
-        return compose_privately("config", _without_directory_flags(overrides), with_hydra)
+        return compose_privately("config", without_directory_flags(overrides), with_hydra)
 
 
-def _without_directory_flags(arguments: Sequence[str]) -> list[str]:
+def without_directory_flags(arguments: Sequence[str]) -> list[str]:
     """Replace ``--config-dir=FOLDER``, which only Hydra's command line has, by the override with the same effect."""
     overrides = [argument for argument in arguments if argument.partition("=")[0] not in DIRECTORY_FLAGS]
     return overrides if overrides == list(arguments) else [*overrides, *Catalogue(folders_in(arguments)).search_path]

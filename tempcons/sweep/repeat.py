@@ -24,7 +24,7 @@ from tempcons.settings.people import SHARED
 from tempcons.settings.quoting import FILES, quoted
 from tempcons.settings.saved_run import SavedRun, find_saved_config, load_saved_run
 from tempcons.sweep.names import NOT_IN_KEY, expand_jobs, setting_name, swept_settings
-from tempcons.sweep.saved_code import ALLOW_FLAG, check_saved_code
+from tempcons.sweep.saved_code import ALLOW_FLAG, check_search_path, check_targets
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
 # They suit any edit, so they stay when another one is chosen.
@@ -68,8 +68,8 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
         TempconsError: the folder has no settings, they name code that isn't allowed, or a change is invalid.
     """
     saved = load_saved_run(folder)
-    if ALLOW_FLAG not in changes:
-        check_saved_code(saved, folder)
+    if not (is_trusted := ALLOW_FLAG in changes):
+        check_search_path(saved)
     changes = [change for change in changes if change != ALLOW_FLAG]
     changes = ["-m", *changes] if saved.is_sweep and not set(changes) & set(SWEEP_FLAGS) else list(changes)
     typed = [argument for argument in expand_arguments(changes) if re.match(r"~|[^-].*=", argument)]
@@ -95,6 +95,8 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     launcher = saved.hydra["overrides"]["hydra"] if saved.is_sweep else []
     launcher = _without(launcher, [*changed, "hydra.mode", "hydra.sweep", "hydra.searchpath"])
     arguments = [*_search_path(saved), *launcher, *kept, *restored, *unnamed]
+    if not is_trusted:
+        check_targets([*arguments, *typed], changes)
     print(f"from {folder}: {shlex.join(arguments) or 'the default settings'}", file=sys.stderr)
     return [*arguments, *changes]
 

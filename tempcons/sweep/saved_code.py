@@ -1,11 +1,10 @@
 """A saved run may come from anybody, and a ``_target_`` is code: repeating one that isn't ours needs consent."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
-from omegaconf import DictConfig, ListConfig, OmegaConf
+from omegaconf import DictConfig, ListConfig
 from omegaconf.errors import OmegaConfBaseException
 
 from tempcons.errors import ConfigError
@@ -13,8 +12,8 @@ from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.cli import compose_overrides
 from tempcons.settings.components import TARGET
 from tempcons.settings.files import read_settings
-from tempcons.settings.folders import folder_of
-from tempcons.settings.migration import OUR_TARGETS, renew
+from tempcons.settings.folders import folders_in
+from tempcons.settings.migration import OUR_TARGETS
 from tempcons.settings.saved_run import SavedRun
 from tempcons.sweep.names import expand_jobs
 from tempcons.training.logger_settings import WANDB_LOGGER
@@ -35,34 +34,35 @@ PLUGINS = ("hydra.launcher", "hydra.sweeper")  # Hydra itself accepts only insta
 NO_CODE = ("hydra.run", "hydra.sweep", "hydra.help", "hydra.hydra_help")  # and slow to resolve
 
 
-def check_saved_code(saved: SavedRun, folder: Path) -> None:
-    """Raise ConfigError if a saved run or sweep names code that isn't bundled. None of it is imported."""
-    packages = [source for source in saved.search_path if source.startswith("pkg:")]  # Hydra would import them
-    if names := packages or sorted(set(_named_code(saved)) - BUNDLED):
-        finding = f"the settings in {folder} run code that isn't part of tempcons: {', '.join(names)}"
-        raise ConfigError("repeat", finding, f"if you trust it, add {ALLOW_FLAG}")
+def check_search_path(saved: SavedRun) -> None:
+    """Raise ConfigError if composing a saved run's settings would import a package, as ``pkg://`` does."""
+    overrides = [*saved.overrides, *saved.hydra.get("overrides", {}).get("hydra", [])]
+    paths = [*saved.search_path, *(override for override in overrides if "searchpath" in override)]
+    _refuse([path for path in paths if "pkg:" in path or "${" in path])
 
 
-def _named_code(saved: SavedRun) -> Iterator[str]:
-    """Yield the code that the saved values name, and that today's files name with the saved overrides."""
-    yield from _code_in(OmegaConf.create(saved.values))
-    overrides = [*renew(saved.overrides), *saved.hydra.get("overrides", {}).get("hydra", [])]
-    if packages := [override for override in overrides if "hydra.searchpath" in override and "pkg:" in override]:
-        yield from packages
-        return
-    catalogue = Catalogue(tuple(filter(None, map(folder_of, saved.search_path))))
-    choices = saved.runtime.get("choices", {}).items()
-    for group, option in ((group, option) for group, option in choices if option in catalogue.names(group)):
-        yield from _code_in(read_settings(catalogue.files(group)[option]), group.replace("/", "."))
-    discrete = [override for override in overrides if "interval(" not in override]
-    seen: set[str] = set()
-    for job in expand_jobs(discrete, saved.search_path):
+def check_targets(arguments: Sequence[str], changes: Sequence[str]) -> None:
+    """Raise ConfigError if a repeat names code that is neither bundled nor spelt out in the user's ``changes``.
+
+    Args:
+        arguments: all overrides of the repeat. Their code is not imported.
+    """
+    discrete = [argument for argument in arguments if "interval(" not in argument]
+    catalogue, seen, named = Catalogue(folders_in([*arguments, *changes])), set[str](), set[str]()
+    for job in expand_jobs(discrete, [f"file://{folder}" for folder in catalogue.folders]):
         if not seen.issuperset(job) or not seen:  # each swept value once
             seen.update(job)
-            config = compose_overrides([*catalogue.search_path, *job], with_hydra=True)
-            yield from _code_in(config)
+            config = compose_overrides([*job, *catalogue.search_path], with_hydra=True)
+            named.update(_code_in(config))
             for group in _groups_named_in_values(config):
-                yield from _code_in(OmegaConf.create(catalogue.listing(group)))
+                named.update(name for path in catalogue.files(group).values() for name in _code_in(read_settings(path)))
+    _refuse(sorted(named - BUNDLED - {change.partition("=")[2] for change in changes}))
+
+
+def _refuse(names: Sequence[str]) -> None:
+    if names:
+        finding = f"the saved settings run code that isn't part of tempcons: {', '.join(names)}"
+        raise ConfigError("repeat", finding, f"if you trust it, add {ALLOW_FLAG}")
 
 
 def _groups_named_in_values(config: DictConfig) -> list[str]:

@@ -6,9 +6,11 @@ from pathlib import Path
 
 import pytest
 from command_line import ROOT, train
+from lab import own_folder, write
 from omegaconf import OmegaConf
 from sweep_app import write_results
 
+import tempcons
 from tempcons.config import Config
 
 STORED = ROOT.parent / "shared" / "stored"
@@ -121,6 +123,8 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
         ("overrides.yaml", "- seed=3", "- +callbacks.mine._target_=marker.Marker"),
         ("overrides.yaml", "- seed=3", "- +hydra.callbacks.mine._target_=marker.Marker"),
         ("overrides.yaml", "- seed=3", "- +hydra.job_logging.handlers.file.class=marker.Marker"),
+        ("overrides.yaml", "- seed=3", "- hydra.searchpath=[file://own]\n- edit=stack\n- edit.stack=[mine]"),
+        ("hydra.yaml", "experiment: null", "experiment: ../../../../../../../../FOLDER/own/experiment"),
         ("config.yaml", "tempcons.editing.editors.Direction", "marker.Marker"),
         ("config.yaml", "callbacks: {}", "callbacks: '${oc.create:{mine:{_target_:marker.Marker}}}'"),
         ("hydra.yaml", "config_sources:", "config_sources:\n    - {path: marker, schema: pkg, provider: command-line}"),
@@ -129,10 +133,14 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
 def test_a_saved_run_runs_no_foreign_code_unasked(run, file, old, new, tmp_path, capsys, monkeypatch):
     run("seed=3", "hydra.run.dir=old")
     (tmp_path / "marker.py").write_text("open('imported', 'w').close()", encoding="utf-8")
+    own = {"own/edit/mine.yaml": "_target_: marker.Marker", "own/experiment.yaml": "a: {_target_: marker.Marker}"}
+    write(tmp_path, own)
     monkeypatch.syspath_prepend(tmp_path)
     text = (path := tmp_path / "old" / "config" / file).read_text(encoding="utf-8")
     assert old in text
-    path.write_text(text.replace(old, new.replace("+hydra", "++hydra")), encoding="utf-8")
+    path.write_text(
+        text.replace(old, new.replace("+hydra", "++hydra").replace("/FOLDER", str(tmp_path))), encoding="utf-8"
+    )
     for command in (["repeat", "old"], ["--config-path", "old/config"]):
         [error] = train(command, capsys, tmp_path).errors
         assert "marker" in error and "add --allow-code" in error and not (tmp_path / "imported").exists()
@@ -151,3 +159,12 @@ def test_the_grid_of_an_experiment_may_have_old_names(run, tmp_path):
     (tmp_path / "own" / "experiment" / "old.yaml").write_text(grid, encoding="utf-8")
     jobs = run("-m", "--config-dir=own", "experiment=old")
     assert [(job.recipe.phase2.steps, job.family.flow.weights) for job in jobs] == [(3, ""), (4, "")]
+
+
+def test_a_run_from_python_with_an_own_editor_is_repeated_with_consent(run, tmp_path, capsys):
+    (tmp_path / "old").mkdir()  # as the pipeline would
+    with own_folder(tmp_path) as flag:
+        tempcons.edit("demo", flag, "edit=[average,smile]", folder=tmp_path / "old")
+        assert "average.Average" in train(["repeat", "old"], capsys, tmp_path).errors[0]
+        [again] = run("repeat", "--allow-code", "old")
+    assert again.edit.name == "average+smile"
