@@ -175,10 +175,10 @@ def without_tables(recipe: dict[str, Any], selectors: Sequence[str], nested: Col
 
     def resolve(values: dict[str, Any], path: tuple[str, ...]) -> Iterator[tuple[str, Any]]:
         for name, value in values.items():
-            if not isinstance(value, dict) or name == "losses":
-                yield name, value
-            elif name in nested:
+            if isinstance(value, dict) and name in nested:
                 yield name, dict(resolve(value, (*path, name)))
+            elif not _is_table(".".join((*path, name)), value):
+                yield name, value
             elif entries := [value[selector] for selector in selectors if selector in value]:
                 yield name, entries[0]
             else:
@@ -186,6 +186,10 @@ def without_tables(recipe: dict[str, Any], selectors: Sequence[str], nested: Col
                 yield name, (bundled.get(path[0], {}) if path else bundled).get(name)
 
     return dict(resolve(recipe, ()))
+
+
+def _is_table(name: str, value: Any) -> bool:
+    return isinstance(value, dict) and (name in old.TABLES or bool(value.keys() & {"in", "out"}))
 
 
 def _nearest_recipe(recipe: dict[str, Any]) -> dict[str, Any]:

@@ -62,6 +62,7 @@ def checked(*settings: str):
     ("settings", "message"),
     [
         ("+speedup=2", "no setting speedup"),
+        ("lambda_photo={smile:1}", "lambda_photo = .*; a value of type float expected"),
         ("+hardware_x=2", "no setting hardware_x"),
         ("+edit.refinement=2", "no setting edit.refinement"),
         ("edit=average +edit.row=1", "no setting edit.row; did you mean rows"),
