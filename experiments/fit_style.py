@@ -4,6 +4,7 @@
 
 Finished stages and checkpoints are kept in the ``--work`` folder, so the same command resumes. Without ``--examples``,
 the sketch learns from its frame filter, and the others from portraits that the bundled style renders.
+``--start FILE --steps 0 --detail-steps N`` trains only the layers above 128 px, and keeps the file's images at 256 px.
 """
 
 import argparse
@@ -50,6 +51,7 @@ def main() -> None:
     parser.add_argument("--start", type=Path, help="a style file to start from")
     parser.add_argument("--faces", type=int, default=160)
     parser.add_argument("--steps", type=int, default=480)
+    parser.add_argument("--detail-steps", type=int, help="for the layers above 128 px; default: in proportion")
     args = parser.parse_args()
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     config = compose(f"output.cache={args.work}")
@@ -60,10 +62,12 @@ def main() -> None:
         is_filter = args.style == "sketch"
         source = PENCIL if is_filter else render_examples(ASSETS[args.style], family, args.work / args.style)
     start = args.start and read_style(args.start, family.name)
-    folder = learn_style(source, args.steps, Context(family, Cache(args.work), config.trainer), args.faces, start)
+    context = Context(family, Cache(args.work), config.trainer)
+    folder = learn_style(source, args.steps, context, args.faces, start, args.detail_steps)
     style = read_style(folder / STYLE_FILE, family.name)
     assert style.frame_filter is not None
-    save_style(args.out, style.differences, style.frame_filter, family.name)  # its header names its card
+    # Not a copy, as the header names the card.
+    save_style(args.out, style.differences, style.frame_filter, family.name, size=style.size)
     print(f"style: {args.out}\npreview: {folder / PREVIEW_FILE}")
 
 

@@ -215,26 +215,43 @@ class MobileStyleGAN(FaceGenerator):
         return [entry for entry in blocks if above < entry[1] <= size]
 
     def render_window(
-        self, w: Tensor, rows: slice, columns: slice, size: int | None = None, *, noise: Noise = "const"
+        self,
+        w: Tensor,
+        rows: slice,
+        columns: slice,
+        size: int | None = None,
+        *,
+        noise: Noise = "const",
+        start: Tensor | None = None,
     ) -> Tensor:
         """Render a window (B, 3, h, w) of the images, computing only the features in its receptive field.
 
         Args:
             w: (B, L, D) codes.
             size: side of the full images in px; None for the generator's size.
+            start: (B, C, S, S) features of the full images to go on from; None starts at the input.
         """
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
-        x, window = self.window_features(w, rows, columns, size, last, noise)
+        x, window = self.window_features(w, rows, columns, size, last, noise, start)
         return self._image(x, w, last, size)[(..., *window)]
 
     def window_features(
-        self, w: Tensor, rows: slice, columns: slice, size: int, last: int, noise: Noise = "const"
+        self,
+        w: Tensor,
+        rows: slice,
+        columns: slice,
+        size: int,
+        last: int,
+        noise: Noise = "const",
+        start: Tensor | None = None,
     ) -> tuple[Tensor, Window]:
         """Return the features at ``last`` px that a window of an image depends on, and its slices in their output."""
-        noises, field = self._noises(w, noise), _receptive_field((rows, columns), size, 4)
-        x = _crop(self._features_from_input(w, noises, 4)[0], field)
-        for row, side, block in self._blocks(4, last):
+        noises = self._noises(w, noise)
+        start = self._features_from_input(w, noises, 4)[0] if start is None else start
+        field = _receptive_field((rows, columns), size, start.shape[-1])
+        x = _crop(start, field)
+        for row, side, block in self._blocks(start.shape[-1], last):
             upsampled, field = _scaled(field, 2), _receptive_field((rows, columns), size, side)
             window_noises = [None if maps is None else maps[(..., *upsampled)] for maps in noises[row : row + 2]]
             x = self.run(block, x, w[:, row : row + 2], window_noises, _within(field, upsampled))

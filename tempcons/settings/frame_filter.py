@@ -4,6 +4,8 @@ from dataclasses import asdict, dataclass
 
 from tempcons.errors import ConfigError
 
+FULL_SHARPENING = 1.7  # what a face needs that has no detail beyond 256 px
+
 
 @dataclass(frozen=True)
 class FrameFilter:
@@ -14,6 +16,7 @@ class FrameFilter:
     shading: float = 0.0  # 1 replaces the colours by graphite on paper
     lines: float = 0.0  # opacity of outlines
     hatching: float = 0.0  # contrast of the strokes that break up the shading
+    sharpening: float = FULL_SHARPENING  # unsharp mask of the generator's face, if that is rendered above 256 px
 
     def __post_init__(self) -> None:
         for name, value in asdict(self).items():

@@ -15,6 +15,7 @@ from tempcons.metrics.identity import FaceNetwork, load_face_network
 from tempcons.planning.unused_settings import warn_of_unused_settings
 from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.results import Clip
+from tempcons.stages.style_size import family_for_styles
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
 
@@ -58,7 +59,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     device = prepare_run(config, folder)
     cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
     source = read_clip(config.clip, cache)
-    family = load_family(config.family, device, config.inversion.encoder)
+    family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")

@@ -1,5 +1,6 @@
 """The style file: differences to a generator's weights, and the numbers of the frame filter (docs/styles.md)."""
 
+import operator
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
@@ -11,9 +12,10 @@ from tempcons.errors import WeightsError
 from tempcons.settings.frame_filter import FrameFilter
 from tempcons.weights.assets import Asset, read_asset, save_asset
 
-KIND, FORMAT = "generator_difference", 1
+KIND, FORMAT = "generator_difference", 2  # format 1 lacks the size and the frame filter's sharpening
 SCALE = ":scale"  # suffix of the factors of a tensor that is stored in 8 bits
 MIN_QUANTISED = 8192  # values; smaller tensors keep 16 bits
+DEFAULT_SIZE = 256  # px that a style was trained for, if its file doesn't say
 LICENCE = "NVIDIA Source Code License, research and evaluation only; and that of its examples"
 
 
@@ -24,18 +26,28 @@ class Style:
     differences: dict[str, Tensor]  # by the names of the generator's state dict
     frame_filter: FrameFilter | None  # None for plain differences, such as those trained from a text
     record: dict[str, str]  # for the manifest
+    size: int = DEFAULT_SIZE  # px of the largest images that it was trained for
 
 
 def save_style(
-    path: Path, differences: dict[str, Tensor], frame_filter: FrameFilter, family: str, licence: str = LICENCE
+    path: Path,
+    differences: dict[str, Tensor],
+    frame_filter: FrameFilter,
+    family: str,
+    licence: str = LICENCE,
+    size: int = DEFAULT_SIZE,
 ) -> None:
-    """Write a style. Kernels (..., O, I, K, K) are stored in 8 bits, with a factor for each output channel."""
+    """Write a style. Kernels (..., O, I, K, K) are stored in 8 bits, with a factor for each output channel.
+
+    Differences that were read from a style file are stored without further loss.
+    """
     tensors = dict(differences)
     for name, value in differences.items():
         if value.ndim >= 4 and value.numel() >= MIN_QUANTISED:
             scale = value.abs().amax((-3, -2, -1), keepdim=True).clamp_min(1e-4)
             tensors |= {name: (127 * value / scale).round().to(torch.int8), name + SCALE: scale}
-    save_asset(path, tensors, KIND, {"format": FORMAT, "family": family, "frame_filter": asdict(frame_filter)}, licence)
+    config = {"format": FORMAT, "family": family, "size": size, "frame_filter": asdict(frame_filter)}
+    save_asset(path, tensors, KIND, config, licence)
 
 
 def is_style_file(path: Path) -> bool:
@@ -62,12 +74,13 @@ def read_style(path: Path, family: str) -> Style:
 def decode_style(asset: Asset, family: str | None = None) -> Style:
     """Convert the contents of a file to a style; see :func:`read_style`."""
     name, config, tensors = asset.record["name"], asset.config, asset.tensors
-    if config.get("format", FORMAT) != FORMAT:
+    if config.get("format", FORMAT) not in (1, FORMAT):
         raise WeightsError("edit", f"the style {name} has format {config['format']}", "update tempcons")
     if family and config.get("family", family) != family:
         raise WeightsError("edit", f"the style {name} is not for family={family}", f"set family={config['family']}")
     try:
         frame_filter = FrameFilter(**config["frame_filter"]) if "frame_filter" in config else None
+        size = operator.index(config.get("size", DEFAULT_SIZE))
         differences = {
             key: value if value.is_floating_point() else value * tensors[key + SCALE] / 127
             for key, value in tensors.items()
@@ -75,4 +88,4 @@ def decode_style(asset: Asset, family: str | None = None) -> Style:
         }
     except (TypeError, KeyError) as error:
         raise WeightsError("edit", f"the style {name} is damaged ({error})", "learn it again") from error
-    return Style(differences, frame_filter, asset.record)
+    return Style(differences, frame_filter, asset.record, size)

@@ -1,5 +1,6 @@
 """Learn a style: examples -> frame filter and atlas -> targets for generated people -> fine-tuned generator."""
 
+import math
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -15,13 +16,15 @@ from tempcons.compositing.styles.frame_filter import apply_filter
 from tempcons.context import Context
 from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.frames import evenly_spaced
+from tempcons.networks.mobile_stylegan import HEAD_SIZE
 from tempcons.runtime.progress import track
 from tempcons.settings.frame_filter import FrameFilter
 from tempcons.styles.atlas import mean_atlas, sharp_atlas, to_log
+from tempcons.styles.detail import FULL_SIZE, DetailTraining
 from tempcons.styles.examples import align_examples
-from tempcons.styles.file import Style, save_style
+from tempcons.styles.file import Style, read_style, save_style
 from tempcons.styles.filter_fit import fit_frame_filter
-from tempcons.styles.generated import GeneratedPeople, blinks, generate_people
+from tempcons.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people, has_two_outputs
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import transfer_style
@@ -29,45 +32,68 @@ from tempcons.training.fit import fit
 
 STYLE_FILE, PREVIEW_FILE = "style.safetensors", "style_preview.jpg"
 STEPS_PER_PERSON, MIN_PEOPLE = 3, 2
+DETAIL_FRACTION = 0.75  # steps for the layers above 128 px, relative to those before
+DETAIL_SHARPENING = 0.7  # of a face with learned detail; more turns its pores into grain that flickers
 REFERENCE_PEOPLE = 40  # whose mean stands for a photo
 ADDED_RAMP = 0.15, 0.4  # change of the logarithms of the colours
 EPOCH_STEPS = 50  # between two checkpoints
 PREVIEW_COLUMNS, PREVIEW_PX = 6, 320
 
+Training = StyleTraining | DetailTraining
+
 
 def learn_style(
-    source: Path | FrameFilter, steps: int, context: Context, faces: int | None = None, start: Style | None = None
+    source: Path | FrameFilter,
+    steps: int,
+    context: Context,
+    faces: int | None = None,
+    start: Style | None = None,
+    detail_steps: int | None = None,
 ) -> Path:
     """Learn a style, and return the folder that has ``STYLE_FILE`` and ``PREVIEW_FILE``. It is cached for all clips.
 
     Args:
         source: a folder of examples; or a frame filter, whose results are then the examples.
-        steps: number of training steps.
+        steps: number of training steps. With 0, the frame filter and the images at 256 px remain those of ``start``.
         faces: number of generated people; None: in proportion to the steps.
         start: a style to go on from.
+        detail_steps: number of steps for the layers above 128 px, if the generator renders 256 px without them;
+            None: in proportion to the steps.
 
     Raises:
         InputError: no example has a face.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
-    family, trainer = context.family, context.trainer.alone()
+    family, trainer, generator = context.family, context.trainer.alone(), context.family.stylegan("a style")
     examples = align_examples(source, context.cache) if isinstance(source, Path) else source
     people = generate_people(max(faces or steps // STEPS_PER_PERSON, MIN_PEOPLE), context)
     targets, frame_filter = make_targets(examples, people, context.cache)
+    if start is not None and not steps:
+        frame_filter = start.frame_filter or frame_filter
 
-    def make(folder: Path) -> None:
-        module = StyleTraining(
-            family.stylegan("a style"), people.codes, targets, family.perceptual, steps, context.seed
-        )
-        if start is not None:
-            module.add_differences(start.differences)
-        epoch = DataLoader(TensorDataset(torch.arange(min(EPOCH_STEPS, steps))))
-        fit(module, epoch, folder, trainer, "learning the style", steps=steps)
-        save_style(folder / STYLE_FILE, module.differences(), frame_filter, family.name)
-        _save_preview(folder / PREVIEW_FILE, targets if isinstance(examples, FrameFilter) else examples, people, module)
+    def train(kind: type[Training], stage: str, steps: int, start: Style | None, size: int) -> Path:
+        def make(folder: Path) -> None:
+            module = kind(generator, people.codes, targets, family.perceptual, steps, context.seed)
+            if start is not None:
+                module.add_differences(start.differences)
+            if steps:
+                epoch = DataLoader(TensorDataset(torch.arange(min(EPOCH_STEPS, steps))))
+                fit(module, epoch, folder, trainer, f"learning the {stage.replace('_', ' ')}", steps=steps)
+            has_detail = kind is DetailTraining and steps > 0
+            saved = replace(frame_filter, sharpening=DETAIL_SHARPENING) if has_detail else frame_filter
+            save_style(folder / STYLE_FILE, module.differences(), saved, family.name, size=size)
+            shown = targets if isinstance(examples, FrameFilter) else examples
+            _save_preview(folder / PREVIEW_FILE, shown, people, module.generator)
 
-    depends = {"targets": targets.folder.name, "steps": steps, "trainer": trainer.cache_key()}
-    return context.cache.get("style", depends | {"start": start and start.record["sha256"]}, make, resumable=True)
+        depends = {"targets": targets.folder.name, "steps": steps, "trainer": trainer.cache_key()}
+        return context.cache.get(stage, depends | {"start": start and start.record["sha256"]}, make, resumable=True)
+
+    if not has_two_outputs(generator):
+        return train(StyleTraining, "style", steps, start, family.size)
+    if steps:
+        start = read_style(train(StyleTraining, "style", steps, start, HEAD_SIZE) / STYLE_FILE, family.name)
+    detail_steps = math.ceil(DETAIL_FRACTION * steps) if detail_steps is None else detail_steps
+    return train(DetailTraining, "style_detail", detail_steps, start, FULL_SIZE if detail_steps else HEAD_SIZE)
 
 
 def make_targets(
@@ -103,12 +129,12 @@ def _with_image(portrait: AlignedPortrait, image: np.ndarray) -> AlignedPortrait
     return replace(portrait, pixels=np.rint(255 * image).astype(np.uint8))
 
 
-def _save_preview(path: Path, examples: PortraitFolder, people: GeneratedPeople, module: StyleTraining) -> None:
+def _save_preview(path: Path, examples: PortraitFolder, people: GeneratedPeople, generator: NoisyGenerator) -> None:
     """Write a sheet with three rows: aligned examples, generated people, and the same as the style renders them."""
     numbers, styled = range(min(len(people), PREVIEW_COLUMNS)), []
     for number in numbers:
-        module.generator.select(number)
-        styled.append(module.generator.render(people.codes[[number]]))
+        generator.select(number)
+        styled.append(generator.render(people.codes[[number]]))
     shown = [examples[index].pixels for index in evenly_spaced(len(examples), len(numbers))]
     sheet = Image.new("RGB", (len(numbers) * PREVIEW_PX, 3 * PREVIEW_PX), "white")
     for row, images in enumerate([shown, [people[number].pixels for number in numbers], styled]):

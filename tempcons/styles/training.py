@@ -1,15 +1,14 @@
 """Fine-tune a generator until it renders generated people as their targets in a style."""
 
+from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
 import torch
 import torch.nn.functional as F
-from kornia.filters import gaussian_blur2d
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
-from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA
 from tempcons.compositing.image_ops import resized
 from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.faces import mesh
@@ -25,11 +24,10 @@ from tempcons.training.muon import Muon, is_kernel
 FIRST_LAYER = 3  # of 16 px, which can still add ears; training earlier layers loses the person's lips and likeness
 # Learning rates relative to the mean magnitude of each tensor, which varies a hundredfold: Adam's and Muon's.
 RATE, KERNEL_RATE, MOMENTUM = 4e-3, 8e-3, 0.9
-WINDOW, DETAIL_WINDOW = (0.5, 0.94), (0.25, 0.25)  # height and width that a step renders, as fractions of the side
+WINDOW = 0.5, 0.94  # height and width that a step renders, as fractions of the side
 WINDOW_SPREAD = 0.12  # standard deviation of its distance from the nose, in the same unit
-DETAIL_EVERY = 2  # steps
 FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.INNER_LIPS
-LAMBDA_L1, LAMBDA_DETAIL, FEATURE_WEIGHT = 1.5, 4.0, 4.0  # relative to LPIPS; extra weight of eyes and lips
+LAMBDA_L1, FEATURE_WEIGHT = 1.5, 4.0  # relative to LPIPS; extra weight of eyes and lips
 
 
 def trained_weights(generator: FaceGenerator) -> dict[str, nn.Parameter]:
@@ -76,18 +74,11 @@ class StyleTraining(PartialCheckpointModule):
         random, person = np.random.default_rng([self.seed, self.global_step]), self.global_step % len(self.codes)
         network, code, portrait = self.generator.network, self.codes[[person]].to(self.device), self.targets[person]
         self.generator.select(person)
-        places = portrait.points[:, :2] / CROP_PX
-        centre = random.normal(places[mesh.NOSE_TIP] - [0, 0.04], WINDOW_SPREAD)
+        centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
         image, target, weight = self.render_pair(code, portrait, centre, WINDOW, network.size)
         loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
         loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
-        if has_two_outputs(network) and random.integers(DETAIL_EVERY) == 0:
-            centre = random.normal(random.choice(places), WINDOW_SPREAD / 2)
-            image, target, weight = self.render_pair(code, portrait, centre, DETAIL_WINDOW, CROP_PX)
-            error = image - target
-            detail = error - gaussian_blur2d(error, 11, (STYLE_DETAIL_SIGMA, STYLE_DETAIL_SIGMA))
-            loss = loss + (weight * (LAMBDA_DETAIL * detail.abs() + 0.3 * error.abs())).mean() / 2
         return loss
 
     def render_pair(
@@ -96,20 +87,18 @@ class StyleTraining(PartialCheckpointModule):
         """Return a window (1, 3, h, w) of the image at ``size`` px, the same of its target, and its pixels' weights."""
         network = self.generator.network
         if isinstance(network, MobileStyleGAN) and has_two_outputs(network):
-            rows, columns = _window(centre, extent, size)
+            rows, columns = window_around(centre, extent, size)
             image = network.render_window(code, rows, columns, size)
         else:  # this network renders the whole image anyway
             size = CROP_PX
-            rows, columns = _window(centre, (0.97, 0.97), size)
+            rows, columns = window_around(centre, (0.97, 0.97), size)
             image = F.interpolate(network.synthesis(code), size, mode="area")[..., rows, columns]
         target = F.avg_pool2d(to_images(portrait.pixels[None]), CROP_PX // size)[..., rows, columns]
-        return image, target.to(image), _pixel_weights(portrait, size)[rows, columns].to(image)
+        return image, target.to(image), pixel_weights(portrait, size)[rows, columns].to(image)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        groups = []
-        for weight, base in zip(self.weights, self.base.values(), strict=True):
-            rate, extra = (KERNEL_RATE, {"momentum": MOMENTUM}) if is_kernel(weight) else (RATE, {})
-            groups.append({"params": [weight], "lr": rate * base.abs().mean().item(), **extra})
+        scales = [base.abs().mean().item() for base in self.base.values()]
+        groups = relative_groups(self.weights, scales, RATE, KERNEL_RATE)
         return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
@@ -123,7 +112,19 @@ class StyleTraining(PartialCheckpointModule):
         return {name: weight.detach().cpu() - base for (name, base), weight in pairs}
 
 
-def _window(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:
+def relative_groups(
+    weights: Iterable[Tensor], scales: list[float], rate: float, kernel_rate: float
+) -> list[dict[str, Any]]:
+    """Return a group of :class:`Muon` for each tensor, at a rate relative to its scale, which varies a hundredfold."""
+    return [
+        {"params": [weight], "lr": kernel_rate * scale, "momentum": MOMENTUM}
+        if is_kernel(weight)
+        else {"params": [weight], "lr": rate * scale}
+        for weight, scale in zip(weights, scales, strict=True)
+    ]
+
+
+def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:
     """Return rows and columns around a point (x, y), reflected into the image. Both are fractions of its side."""
     sides = np.rint(size * np.array(extent))
     room = size - sides
@@ -131,7 +132,7 @@ def _window(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple
     return slice(top, top + int(sides[0])), slice(left, left + int(sides[1]))
 
 
-def _pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
+def pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
     """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
     added = 0 if portrait.added is None else torch.from_numpy(resized(portrait.added, size)[..., 0])
     weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size

@@ -85,7 +85,7 @@ def test_the_mask_takes_in_changes_that_touch_the_face_and_no_others():
     assert mask[face].min() > 0.95 and mask[ear].min() > 0.95 and mask[lamp].max() == 0
 
 
-def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
+def styled_clip(spec: LayerSpec, span: Span, frame_filter=FILTER, side=32, **stitch) -> Frames:
     """Composite a grey clip of three frames, whose first and last have a face with a dark and a light nose."""
     ids, points = np.arange(3), np.stack([POINTS] * 2)
     clip = Clip(Frames(np.stack([GREY] * 3)), ids, ids / 25, 25.0, Path("a.mp4"), "pyav", "clip")
@@ -94,7 +94,8 @@ def styled_clip(spec: LayerSpec, span: Span, **stitch) -> Frames:
     aligned = Aligned(crops, ids[::2], landmarks, quad_from_landmarks(landmarks), np.ones(2, bool), (), "aligned")
     after = Frames(np.full((2, 32, 32, 3), 100, np.uint8))
     after.array[:, 15:21, 13:19] = np.array([0, 200])[:, None, None, None]
-    edited = replace(tiny_edited("out"), frames=after, frame_ids=aligned.frame_ids, frame_filter=FILTER)
+    after = Frames(after.array.repeat(side // 32, 1).repeat(side // 32, 2))
+    edited = replace(tiny_edited("out"), frames=after, frame_ids=aligned.frame_ids, frame_filter=frame_filter)
     edited = replace(edited, unedited=replace(edited.unedited, frames=crops))
     source = LayerSource(clip, geometry_of(aligned, points), edited, edited, spec)
     layer = make_layer(source, replace(parsed().stitch, **stitch), small_context(Path(mkdtemp(dir=".")).absolute()))
@@ -115,6 +116,13 @@ def test_the_layer_filters_every_frame_and_pastes_each_face_on_its_own():
     np.testing.assert_array_equal(styled_clip(spec, Span(), recolour=False).take(1), GREY)
     np.testing.assert_array_equal(styled_clip(replace(spec, strength=0.0), Span()).take(1), GREY)
     np.testing.assert_array_equal(styled_clip(spec, Span(0.06, None, 0)).take(0), GREY)
+
+
+@pytest.mark.parametrize(("side", "is_used"), [(256, False), (512, True)])
+def test_the_styles_own_sharpening_is_for_faces_above_256_px(side, is_used):
+    spec, filters = LayerSpec("replacement", "out"), (FILTER, replace(FILTER, sharpening=0))
+    full, none = (styled_clip(spec, Span(), frame_filter, side).take(2) for frame_filter in filters)
+    assert (full.min() < none.min()) == is_used and np.array_equal(full, none) != is_used
 
 
 @pytest.fixture(autouse=True)

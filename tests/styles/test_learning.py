@@ -22,6 +22,7 @@ from tempcons.faces.raster import fill_polygon
 from tempcons.settings.frame_filter import PENCIL
 from tempcons.styles.atlas import mean_atlas, sharp_atlas, skin_tone
 from tempcons.styles.examples import align_example, align_examples
+from tempcons.styles.file import read_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
 from tempcons.styles.portrait import GRID, AlignedPortrait, PortraitFolder
@@ -136,6 +137,7 @@ def test_a_run_learns_a_style_and_leaves_a_file_that_gives_the_same_picture(phot
     settings = "inversion=encoder", f"output.root={tmp_path}/outputs", f"output.cache={tmp_path}/cache"
     learned = tempcons.edit(photo, "examples", f"edit.examples={folder}", "edit.steps=3", *settings).video
     style = learned.parent / "style.safetensors"
+    assert read_style(style, "mobile").size == 1024
     reused = tempcons.edit(photo, "nada_sketch", f"+edit.file={style}", *settings).video
     np.testing.assert_array_equal(Image.open(learned), Image.open(reused))
     assert Image.open(learned.parent / "style_preview.jpg").size == (640, 960)

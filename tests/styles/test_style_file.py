@@ -8,7 +8,8 @@ from small_family import one_edit, small_family
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError, TempconsError, WeightsError
 from tempcons.settings.cli import expand_arguments
-from tempcons.settings.frame_filter import PENCIL
+from tempcons.settings.frame_filter import FULL_SHARPENING, PENCIL
+from tempcons.stages.style_size import family_for_styles
 from tempcons.styles.file import KIND, read_style, save_style
 from tempcons.weights.assets import save_asset
 
@@ -42,7 +43,8 @@ def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
     ("kind", "header", "message"),
     [
         ("directions", {}, "is no style file"),
-        (KIND, {"format": 2}, "update tempcons"),
+        (KIND, {"format": 3}, "update tempcons"),
+        (KIND, {"size": "large"}, "is damaged"),
         (KIND, {"family": "ffhq"}, "set family=ffhq"),
         (KIND, {"frame_filter": {"sparkles": 1}}, "is damaged"),
         (KIND, {"frame_filter": {"lines": "many"}}, "from 0 to 2"),
@@ -52,6 +54,40 @@ def test_other_files_are_refused(tmp_path, kind, header, message):
     save_asset(tmp_path / "x.safetensors", {BIAS: torch.ones(1)}, kind, header)
     with pytest.raises(TempconsError, match=message):
         read_style(tmp_path / "x.safetensors", "mobile")
+
+
+def test_weights_that_were_read_are_saved_again_without_loss(tmp_path):
+    first, second = tmp_path / "first.safetensors", tmp_path / "second.safetensors"
+    kernel = torch.randn(128, 256, 1, 1) * torch.logspace(-6, 1, 128).view(-1, 1, 1, 1)
+    save_style(first, {"kernel": kernel, BIAS: torch.randn(3)}, PENCIL, "mobile")
+    save_style(second, read_style(first, "mobile").differences, PENCIL, "mobile", size=1024)
+    before, after = (read_style(path, "mobile") for path in (first, second))
+    torch.testing.assert_close(after.differences, before.differences, rtol=0, atol=0)
+    assert (before.size, after.size) == (256, 1024)
+
+
+def test_a_file_of_format_1_is_for_256_px_and_fully_sharpened(tmp_path):
+    header = {"format": 1, "family": "mobile", "frame_filter": {"smoothing": 0.1}}
+    save_asset(tmp_path / "old.safetensors", {BIAS: torch.ones(1)}, KIND, header)
+    style = read_style(tmp_path / "old.safetensors", "mobile")
+    assert style.size == 256 and style.frame_filter and style.frame_filter.sharpening == FULL_SHARPENING
+
+
+@pytest.mark.parametrize(
+    ("trained", "device", "chosen", "used", "warns"),
+    [
+        (256, "cuda", "null", 256, False),
+        (256, "cpu", "null", None, False),
+        (1024, "cuda", "null", None, False),
+        (256, "cpu", 512, 512, True),
+        (1024, "cpu", 1024, 1024, False),
+    ],
+)
+def test_a_file_is_rendered_at_the_size_that_it_was_trained_for(tmp_path, caplog, trained, device, chosen, used, warns):
+    save_style(path := tmp_path / "mine.safetensors", {BIAS: torch.ones(1)}, PENCIL, "mobile", size=trained)
+    config = parsed("edit=examples", f"edit.file={path}", f"family.size={chosen}")
+    assert family_for_styles(config, torch.device(device)).size == used
+    assert ("set family.size=256" in caplog.text) == warns
 
 
 def test_a_style_of_another_generator_is_refused(tmp_path):

@@ -13,7 +13,7 @@ from safetensors.numpy import load, save
 
 from tempcons.compositing.baking.bake import bake_surface
 from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
-from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, render_close_up
+from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, needs_close_up, render_close_up
 from tempcons.compositing.baking.glasses_fit import fit_glasses
 from tempcons.compositing.baking.keyframes import CropRenderer, Keyframes, rank_frames
 from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
@@ -84,7 +84,8 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         options = region, context.family.device, context.trainer.used_precision
         if style:
             render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, STYLE_DETAIL_SIGMA)
-            return iter(track(style.encode_heads(edited, after, render), "cutting out the edit", len(after)))
+            heads = style.encode_heads(edited, after, render, not quick and needs_close_up(source.last, keyframes))
+            return iter(track(heads, "cutting out the edit", len(after)))
         if replacement.keeps_detail(spec, config) and not quick:
             renderers = [
                 render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)

@@ -29,6 +29,12 @@ STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
 
 
+def needs_close_up(rendering: Rendering, geometry: Geometry) -> bool:
+    """Return whether the face is large, and the frames come from the generator's head."""
+    generator, is_large = rendering.generator, side_px(geometry.aligned.quads).max() > LARGE_FACE_RATIO * HEAD_SIZE
+    return isinstance(generator, MobileStyleGAN) and generator.uses_head and bool(is_large)
+
+
 def render_close_up(
     rendering: Rendering,
     geometry: Geometry,
@@ -46,8 +52,8 @@ def render_close_up(
         region: the part of the crop in which the edit is visible; the rest is upsampled from the existing frames.
         sigma: detail finer than this blur, in px, comes from the last blocks.
     """
-    generator, is_small = rendering.generator, side_px(geometry.aligned.quads).max() <= LARGE_FACE_RATIO * HEAD_SIZE
-    if not isinstance(generator, MobileStyleGAN) or not generator.uses_head or is_small:
+    generator = rendering.generator
+    if not isinstance(generator, MobileStyleGAN) or not needs_close_up(rendering, geometry):
         return partial(load_crop, rendering.frames)
     network = generator if device.type == "cpu" else copy.deepcopy(generator).to(device)
 

@@ -19,14 +19,14 @@ from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames
 from tempcons.results import Clip, Edited
-from tempcons.settings.frame_filter import FrameFilter
+from tempcons.settings.frame_filter import FULL_SHARPENING, FrameFilter
 
 MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # grid of the tone correction, and its blur on that grid
 MARGIN = 0.03  # fraction of the crop's side that is stored around the mask, for interpolation
 MIN_UNIT = 0.7  # px; finer lines and strokes would alias
 CHANGE_RAMP = 0.2, 0.35  # of logarithms of the colours: more is something that the style added or moved
 SMOOTHED_FRAMES = 8  # before and after a frame, over which that change and the tone correction are averaged
-SHARPENING, SHARPENING_SIGMA = 1.7, 1.5  # an unsharp mask, in px, against the resampling into the crop and back
+SHARPENING_SIGMA = 1.5  # px of an unsharp mask, against the resampling into the crop and back
 GROWTH_STEPS = 36  # px at OUTLINE_GRID: how far the mask follows that change away from the face
 
 
@@ -47,15 +47,19 @@ class StyleLayer:
         self.unit = max(float(np.median(side_px(geometry.aligned.quads))) / CROP_PX, MIN_UNIT)
         self.offsets = track_cells(clip.frames.stream(), self.unit) if frame_filter.hatching else None
 
-    def encode_heads(self, direct: Edited, after: Frames, render: CropRenderer) -> Iterator[bytes]:
+    def encode_heads(
+        self, direct: Edited, after: Frames, render: CropRenderer, is_close_up: bool = False
+    ) -> Iterator[bytes]:
         """Yield each frame's styled head as a PNG, with its mask as alpha.
 
         Args:
             after: the frames of the last phase.
             render: renders the same, at a higher resolution if the face is large.
+            is_close_up: whether it does.
         """
         assert direct.unedited is not None
         geometry, size = self.geometry, max(after.size[0], CROP_PX)
+        sharpening = self.filter.sharpening if is_close_up or after.size[0] >= CROP_PX else FULL_SHARPENING
         face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
         change_at = smooth_over_time(
             partial(self._change, direct.unedited.frames, direct.frames), geometry.aligned.scenes
@@ -76,7 +80,7 @@ class StyleLayer:
         correction_at = smooth_over_time(correction, geometry.aligned.scenes)
         for index in range(len(after)):
             head, opacity = render(index, size), mask_at(index)
-            head += SHARPENING * (head - blur(head, SHARPENING_SIGMA)) + resized(correction_at(index), size)
+            head += sharpening * (head - blur(head, SHARPENING_SIGMA)) + resized(correction_at(index), size)
             head += self.weight * self.filter.shading * (255 * on_paper(darkness_of(head / 255)) - head)
             image = np.dstack([head * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
             yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
