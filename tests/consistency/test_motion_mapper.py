@@ -3,7 +3,7 @@
 import torch
 from tiny import tiny_codes, tiny_generator
 
-from tempcons.consistency.motion_mapper import MotionMapper
+from tempcons.consistency.motion_mapper import STEP_VALUES, MotionMapper
 from tempcons.training.typical_codes import typical_codes
 
 
@@ -14,7 +14,7 @@ def test_mapper_starts_at_zero_and_separates_similar_codes():
     codes = tiny_codes(generator, 1) - target
     mapper = MotionMapper(codes, typical_codes(generator))
     assert not mapper(codes).any()
-    optimiser = mapper.optimiser(0.2)
+    optimiser = mapper.optimiser(0.2 * (codes[0].numel() / STEP_VALUES) ** 0.5)  # small codes move further per value
     for _ in range(60):
         optimiser.zero_grad()
         (mapper(codes) - target).square().mean().backward()

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from hydra.core.hydra_config import HydraConfig
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "train.py"
@@ -48,6 +49,7 @@ def train(arguments: list[str], capsys: pytest.CaptureFixture[str], folder: Path
     code = 0
     with pytest.MonkeyPatch.context() as patch, own_logging():
         patch.setattr(sys, "argv", [str(PROGRAM), *arguments])
+        patch.setattr(HydraConfig.instance(), "cfg", None)  # --cfg leaves it set
         patch.chdir(folder)
         try:
             runpy.run_path(str(PROGRAM), run_name="__main__")
