@@ -30,7 +30,7 @@ def test_a_new_edit_gets_a_tile(tmp_path, monkeypatch):
     (tmp_path / "edit" / "wink.yaml").write_text(
         "name: wink\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
     )
-    monkeypatch.setattr("tempcons.app.sliders.CONF", tmp_path)
+    monkeypatch.setattr("tempcons.settings.catalogue.CONF", tmp_path)
     tile = list_tiles("mobile")[-1]
     assert (tile.title, tile.section, tile.high, tile.is_filter) == ("Wink", "Face", 1, False)
 

@@ -5,9 +5,12 @@ import os
 import signal
 import subprocess
 import sys
+import time
+from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import Mock
 
+import psutil
 import pytest
 
 from tempcons import errors
@@ -66,7 +69,7 @@ def test_an_error_reaches_the_server_with_its_type(tmp_path):
 
 
 @pytest.mark.skipif(not hasattr(os, "sched_setaffinity"), reason="needs Linux's scheduler")
-@pytest.mark.parametrize(("code", "starves"), [("while True: pass", True), ("time.sleep(1.5)", False)])
+@pytest.mark.parametrize(("code", "starves"), [("while True: pass", True), ("time.sleep(600)", False)])
 def test_a_job_starves_only_if_it_wants_a_core_that_is_busy(tmp_path, monkeypatch, code, starves):
     monkeypatch.setattr(jobs, "PATIENCE_S", 0.5)
     core, command = {min(os.sched_getaffinity(0))}, [sys.executable, "-c"]
@@ -80,7 +83,11 @@ def test_a_job_starves_only_if_it_wants_a_core_that_is_busy(tmp_path, monkeypatc
             for process in busy, worker:
                 os.sched_setaffinity(process.pid, core)
             monkeypatch.setattr(subprocess, "Popen", lambda *args, **kwargs: worker)
-            assert asyncio.run(start(tmp_path, "invert").starves()) == starves
+            while not starves and psutil.Process(worker.pid).status() != psutil.STATUS_SLEEPING:
+                time.sleep(0.01)
+            watched = asyncio.wait_for(start(tmp_path, "invert").starves(), 60 if starves else 4 * jobs.PATIENCE_S)
+            with nullcontext() if starves else pytest.raises(TimeoutError):  # a sleeping one is watched on
+                assert asyncio.run(watched)
         finally:
             busy.kill()
             worker.kill()

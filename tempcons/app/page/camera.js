@@ -38,7 +38,8 @@ function stopCamera() {
   live = null;
   recorder?.stop();
   stopTracks(stream);
-  socket.close();
+  if (socket.readyState === WebSocket.CONNECTING) socket.onopen = () => socket.close(); // earlier, the browser reports an error
+  else socket.close();
 }
 
 function connect(stream) {
