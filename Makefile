@@ -56,7 +56,7 @@ $(RUNNABLE): pyproject.toml requirements.txt $(REBUILD)
 
 $(INSTALLED): $(RUNNABLE)
 	$(INSTALL) ".[dev]"
-	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
+	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
 	touch $@
 
 demo: $(RUNNABLE)

@@ -15,6 +15,7 @@ from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.parse import parse_edit
 from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.inversion.interface import Inversion
@@ -146,7 +147,7 @@ class Config:
         """Return the names of all downloads that the run needs."""
         names = self.family.official_weights(self.inversion.encoder)
         names += [name for part in self.generated_parts for name in part.official_weights()]
-        names += [FACE_MESH]
+        names += [FACE_MESH, EYE_LANDMARKS]
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights()]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))

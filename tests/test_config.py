@@ -55,7 +55,7 @@ def test_defaults_need_no_account_and_no_extra_downloads():
     config = parsed()
     assert (config.family.name, config.recipe.recipe, config.phase) == ("mobile", "tempcons", "full")
     assert (
-        config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh"]
+        config.official_weights() == ["alexnet", "mobilestylegan-ffhq", "face-mesh", "eye-landmarks"]
         and config.composed["logger"]["wandb"] == "offline"
     )
 

@@ -48,7 +48,7 @@ def test_the_papers_settings():
     pivotal = config.inversion.pivotal
     assert pivotal is not None and steps_for(150, pivotal.steps, growth=1) == 200 * 150
     needed = ["alexnet", "raft-large", "raft-small", "stylegan2-ada-ffhq", "e4e-ffhq", "styleclip-eyeglasses"]
-    assert config.official_weights() == [*needed, "face-mesh"]
+    assert config.official_weights() == [*needed, "face-mesh", "eye-landmarks"]
 
 
 @pytest.mark.parametrize(

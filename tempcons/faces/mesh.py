@@ -45,11 +45,11 @@ class FaceMesh:
             image: (H, W, 3) uint8 RGB.
             window: (2, 3) from :func:`face_window`.
         """
-        return self._infer(_window_pixels(image, window), window)
+        return self._infer(window_pixels(image, window), window)
 
     def with_mirror(self, image: np.ndarray, window: np.ndarray) -> list[tuple[np.ndarray, float]]:
         """Predict for the window and for its mirror image, where each point lands on its symmetric counterpart."""
-        pixels = _window_pixels(image, window)
+        pixels = window_pixels(image, window)
         mirrored = np.column_stack([-window[:, 0], window[:, 1], window[:, 2] + INPUT_PX * window[:, 0]])
         return [self._infer(pixels, window), self._infer(cv2.flip(pixels, 1), mirrored)]
 
@@ -60,13 +60,13 @@ class FaceMesh:
         return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
 
 
-def _window_pixels(image: np.ndarray, window: np.ndarray) -> np.ndarray:
-    """Resample a window to the network's input: (INPUT_PX, INPUT_PX, 3) float32 in [0, 1]."""
+def window_pixels(image: np.ndarray, window: np.ndarray, side: int = INPUT_PX) -> np.ndarray:
+    """Resample a window (2, 3) of a uint8 image to a network's input: (side, side, 3) float32 in [0, 1]."""
     samples = int(np.clip(np.rint(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
     matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
-    flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (INPUT_PX * samples,) * 2
+    flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (side * samples,) * 2
     crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)
-    return cv2.resize(crop, (INPUT_PX, INPUT_PX), interpolation=cv2.INTER_AREA) * np.float32(1 / 255)
+    return cv2.resize(crop, (side, side), interpolation=cv2.INTER_AREA) * np.float32(1 / 255)
 
 
 def load_face_mesh() -> FaceMesh:

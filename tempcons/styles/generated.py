@@ -49,7 +49,7 @@ class GeneratedPeople(PortraitFolder):
 
 
 def blinks(number: int) -> bool:
-    """Return whether a generated person's eyes are closed. The mesh network takes many closed eyes for open."""
+    """Return whether a generated person's eyes are closed."""
     return (number + 1) % BLINK_EVERY == 0
 
 

@@ -50,6 +50,17 @@ face-mesh:
     - "pip:mediapipe==0.10.21#mediapipe/modules/face_landmark/face_landmark.tflite"
     - https://storage.googleapis.com/mediapipe-assets/face_landmark.tflite?generation=1676316347980492
 
+eye-landmarks:
+  what: MediaPipe's iris network, for the eyelids; 2.6 MB out of a wheel of 36 MB
+  file: iris_landmark.tflite
+  when_needed: true
+  licence: Apache-2.0
+  page: https://github.com/google-ai-edge/mediapipe
+  sha256: d1744d2a09c25f501d39eba4faff47e53ecca8852c5ce19bce8eeac39357521f
+  sources:
+    - "pip:mediapipe==0.10.21#mediapipe/modules/iris_landmark/iris_landmark.tflite"
+    - https://storage.googleapis.com/mediapipe-assets/iris_landmark.tflite?generation=1662065468653224
+
 face-detector:
   what: MediaPipe's full-range face detector, for filters; 0.7 MB out of a wheel of 36 MB
   file: face_detection_full_range_sparse.tflite

@@ -20,7 +20,7 @@ from tempcons.video.buffer import FrameBuffer
 
 IRIS_RADIUS = 0.093  # an iris is 11.7 mm wide in nearly all adults, whose eyes are 63 mm apart
 PUPIL_RAMP, RIM_RAMP = (0.3, 0.5), (0.8, 1.05)  # distances from the centre, in radii
-OPENING_RAMP = 0.024, 0.034  # of :func:`mesh.opening`; the mesh leaves a slit between closed lids
+OPENING_RAMP = 0.024, 0.034  # of :func:`mesh.opening`; the tracker leaves a slit between closed lids
 SCLERA_RAMP = 0.4, 0.7  # brightness relative to white, over which a pixel is the sclera or a glint
 LID_SHADOW = 0.02  # blur of the eye's outline, along which the dye fades
 COVERAGE = 0.8  # of the dye at strength 1

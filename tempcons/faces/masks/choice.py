@@ -2,7 +2,7 @@
 
 from collections.abc import Callable
 
-from tempcons.faces import mesh
+from tempcons.faces import lids, mesh
 from tempcons.faces.masks import hands, open_parser
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.tracking import detection
@@ -12,7 +12,7 @@ from tempcons.weights.fetch import fetch_packaged
 
 def tracking_weights(commercial_use: bool) -> tuple[str, ...]:
     """Return the names of the downloads that the tracker needs."""
-    shared = mesh.WEIGHTS, detection.WEIGHTS, hands.PALM_WEIGHTS, hands.HAND_WEIGHTS
+    shared = mesh.WEIGHTS, lids.WEIGHTS, detection.WEIGHTS, hands.PALM_WEIGHTS, hands.HAND_WEIGHTS
     return (*shared, open_parser.PERSON_WEIGHTS) if commercial_use else shared
 
 

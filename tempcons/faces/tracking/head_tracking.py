@@ -18,6 +18,7 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.crop import crop_to_source, side_px, transform
 from tempcons.faces.head import Head
+from tempcons.faces.lids import refine_lids
 from tempcons.faces.masks.parsing import MASK_PX, Masks
 from tempcons.faces.template import load_template
 from tempcons.faces.tracking.mesh_tracking import (
@@ -122,7 +123,7 @@ called for the frames of one head in order, and may keep state.
 def detect_mesh(
     frame: FrameBuffer, seed: np.ndarray, is_coarse: bool = False, recent: Measurement | None = None
 ) -> MeshDetection:
-    """Predict the mesh near a ``seed`` mesh (468, 3).
+    """Predict the mesh, with its lids, near a ``seed`` mesh (468, 3).
 
     Args:
         is_coarse: the seed is only approximate, such as one from landmarks, and is refined first.
@@ -136,7 +137,8 @@ def detect_mesh(
         measurement, presence = measure_mesh(network, image.pixels, seed)
     else:
         measurement, presence = measure_mesh_once(network, image.pixels, seed, recent)
-    return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
+    points = refine_lids(image.pixels, measurement.points) if presence > ABSENT else measurement.points
+    return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, points)), presence, image)
 
 
 def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: MeshDetection | None = None) -> MeshDetection:

@@ -1,0 +1,56 @@
+"""Eyelids from MediaPipe's iris network. The face mesh alone reads a closed eye as more than half open.
+
+Source: Ablavatski et al., "Real-time Pupil Tracking from Monocular Video for Digital Puppetry", 2020. The network is
+Google's, Apache-2.0.
+"""
+
+from functools import cache
+
+import cv2
+import numpy as np
+
+from tempcons.faces import mesh
+from tempcons.faces.template import load_template
+from tempcons.weights.lite import load_lite
+
+WEIGHTS = "eye-landmarks"
+INPUT_PX = 64
+MARGIN = 2.3  # side of the network's input relative to the eye's width, as in its training
+# The points of the left eye in the network's order: the lower lid from the outer corner to the inner, then the upper.
+CONTOUR = np.array([33, 7, 163, 144, 145, 153, 154, 155, 133, 246, 161, 160, 159, 158, 157, 173])
+INNER_CORNER = 8
+WIDTH_RAMP = 0.45, 0.65  # of an eye's width seen from the front; a narrower one is turned away, and the mesh's lids stay
+SKIN_RADIUS = 0.09  # eye distances over which the skin follows a lid, so that no triangle folds
+
+
+def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Return a mesh (468, 3) whose lids are raised or lowered to where they are in a uint8 RGB image (H, W, 3).
+
+    Raises:
+        WeightsError: the network's file is missing or damaged.
+    """
+    template, points = load_template(), points.copy()
+    scale = template.pose_of(points).scale
+    for contour, side in ((CONTOUR, 1), (template.mirror[CONTOUR], -1)):  # the right eye is read in a mirror
+        outer, inner = points[contour[[0, INNER_CORNER]], :2]
+        frontal_width = scale * np.linalg.norm(np.subtract(*template.shape[contour[[0, INNER_CORNER]]]))
+        weight = np.interp(np.linalg.norm(inner - outer) / frontal_width, WIDTH_RAMP, (0, 1))
+        if not weight:
+            continue
+        across = (inner - outer) * MARGIN / INPUT_PX
+        down = side * np.array([-across[1], across[0]])
+        window = np.column_stack([across, down, (outer + inner - INPUT_PX * (across + down)) / 2])
+        rows = max(load_lite(WEIGHTS)(mesh.window_pixels(image, window, INPUT_PX)), key=np.size).reshape(-1, 3)[:, 1]
+        mesh_rows = cv2.transform(points[None, contour, :2], cv2.invertAffineTransform(window))[0, :, 1]
+        points[:, :2] += weight * np.outer(_skin_weights(side) @ (rows[: len(contour)] - mesh_rows), down)
+    return points
+
+
+@cache
+def _skin_weights(side: int) -> np.ndarray:
+    """Return (468, 16): how each point follows those of the left eye (1) or of the right (-1)."""
+    template = load_template()
+    contour = CONTOUR if side == 1 else template.mirror[CONTOUR]
+    distances = np.linalg.norm(template.shape[:, None] - template.shape[contour], axis=2) / SKIN_RADIUS
+    nearest = 1 / (distances**4 + 1e-12)
+    return np.exp(-(distances.min(1, keepdims=True) ** 2)) * nearest / nearest.sum(1, keepdims=True)
