@@ -7,6 +7,7 @@ defaults:
   - clip: demo
   - recipe: tempcons
   - inversion: joint
+  - budget: auto
   - compare: null
   # Before edit, which may select it.
   - domain: auto
@@ -36,7 +37,9 @@ every_frame: false
 excerpt_frames: 72
 # a quick preview of the whole video without the phases; a full run reuses its codes
 draft: false
-# frame id of the anchor; null: the middle frame of each scene
+# flow fields that warp the generator's frames by the motion that its codes miss, if every frame is rendered; 0: none
+residual_motion: 192
+# frame id of the anchor; null: a typical frame of each scene, or for recipe=paper the middle one
 anchor: null
 # number of rendered frames that share an anchor; null: one anchor per scene, as in the paper
 anchor_window: 200

@@ -15,10 +15,10 @@ from tempcons.errors import ConfigError
 from tempcons.settings.cli import report_errors
 from tempcons.sweep.plot import CURVES, PANELS, STAGES
 
-METRICS = ("e_warp", "e_warp_reduction", "lpips", "drift", "sharpness", "motion")
+METRICS = ("e_warp", "e_warp_reduction", "lpips", "drift", "sharpness", "motion", "followed", "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")
 # Blurring or freezing the video also lowers E_warp, so it is plotted against each cost.
-COSTS = ("lpips", "drift", "sharpness", "motion")
+COSTS = ("lpips", "drift", "sharpness", "motion", "followed")
 BARS = {
     "E_warp before and after": [f"{stage}/e_warp" for stage in STAGES],
     "reduction of E_warp in percent": ["phase1/e_warp_reduction", "phase2/e_warp_reduction"],

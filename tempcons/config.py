@@ -1,8 +1,9 @@
 """The typed configuration: built from Hydra's, and validated before any stage runs."""
 
 import dataclasses
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +29,7 @@ from tempcons.settings.components import TARGET, Component, components_in
 from tempcons.settings.folders import make_importable
 from tempcons.settings.migration import migrate
 from tempcons.settings.people import settings_per_person
-from tempcons.settings.recipes import choose_domain, plain_values, resolve_recipes
+from tempcons.settings.recipes import choose_domain, plain_values, resolve_recipes, with_budget
 from tempcons.settings.typed import build_dataclass, settings_of
 from tempcons.training.logger_settings import parse_loggers
 from tempcons.training.settings import TrainerConfig
@@ -37,7 +38,7 @@ from tempcons.video.output import RenderConfig
 from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
-DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
+DERIVED = ("composed", "others", "mesh_recipe", "on_gpu")  # fields of Config that are no settings
 
 
 @dataclass(frozen=True)
@@ -81,8 +82,9 @@ class Config:
     every_frame: bool  # False: a composited video is made from keyframes only
     excerpt_frames: int | None  # limit on the keyframes that are inverted for a person; None: invert all frames
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
-    anchor: int | None  # frame id of the anchor; None: the middle frame of each scene
+    anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
+    residual_motion: int = 0  # flow fields that give the direct edit the source's motion; 0 for none
     clip: ClipConfig
     align: AlignConfig
     family: FamilyConfig
@@ -103,6 +105,8 @@ class Config:
     dry_run: bool
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
+    # parses the settings for a run on a GPU, where ``budget=auto`` has other values
+    on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
@@ -112,6 +116,7 @@ class Config:
         if not 0 <= self.seed < 2**32:
             raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
+        check_number("residual_motion", self.residual_motion, 0)
         check_number("anchor_window", self.anchor_window, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
@@ -154,10 +159,17 @@ class Config:
 
 
 RECIPE = tuple(settings_of(Recipe))
-SETTINGS = (*RECIPE, "callbacks", "flow", "people", *(name for name in settings_of(Config) if name not in DERIVED))
+SETTINGS = (
+    *RECIPE,
+    "budget",
+    "callbacks",
+    "flow",
+    "people",
+    *(name for name in settings_of(Config) if name not in DERIVED),
+)
 
 
-def parse(config: DictConfig, folders: Sequence[Path] = ()) -> Config:
+def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False) -> Config:
     """Validate Hydra's configuration and convert it to a :class:`Config`.
 
     Editors, inversions and baselines are created here. The other components need PyTorch, and are checked when a run
@@ -165,19 +177,26 @@ def parse(config: DictConfig, folders: Sequence[Path] = ()) -> Config:
 
     Args:
         folders: the user's config folders, for the edits of a stack and the modules that targets name.
+        on_gpu: what ``budget=auto`` takes the device for. Finding out needs PyTorch, so a run does that later.
 
     Raises:
         ConfigError: the first invalid setting.
     """
-    raw, composed = read_settings(config, folders)
+    raw, composed = read_settings(config, folders, on_gpu)
     with explain_settings():
         first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
-    warn_of_edit_with_people(composed)
-    return dataclasses.replace(first, others=tuple(others))
+    if not on_gpu:
+        warn_of_edit_with_people(composed)
+    return dataclasses.replace(
+        first, others=tuple(others), on_gpu=None if on_gpu else partial(parse, config, folders, True)
+    )
 
 
-def read_settings(config: DictConfig, folders: Sequence[Path] = ()) -> tuple[dict[str, Any], dict[str, Any]]:
+def read_settings(
+    config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False
+) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return the settings unresolved, and resolved and in today's names. Their targets become importable."""
+    config = with_budget(config, on_gpu)
     composed = migrate(plain_values(config))
     for name in composed.keys() - set(SETTINGS):
         raise ConfigError("config", f"no setting {name}", near_names(str(name), SETTINGS))
@@ -204,7 +223,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
     }
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
     composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], catalogue)}
-    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "callbacks", "people")}
+    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "budget", "callbacks", "people")}
     values |= {
         "family": family,
         "edit": edit,

@@ -44,8 +44,8 @@ FLICKER_TOLERANCE = 2
 DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=both")
 # The settings of a run that the method reads, next to the recipe's.
 READ = (
-    *("phase", "seed", "anchor", "anchor_window", "domain", "flow", "trainer", "callbacks", "logger", "output.root"),
-    *("family.flow", "family.measuring_flow", "metrics.every_epochs", "metrics.gradients"),
+    *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),
+    *("output.root", "family.flow", "family.measuring_flow", "metrics.every_epochs", "metrics.gradients"),
     *("hydra.searchpath", "--config-dir"),
 )
 
@@ -157,7 +157,7 @@ def _read(settings: Sequence[str], on_gpu: bool) -> tuple[dict[str, Any], dict[s
             raise ConfigError("config", f"make_consistent has no setting {name}", near_names(name, (*RECIPE, *READ)))
     quiet = [] if any(name.startswith("logger") for name in names) else ["logger.wandb=disabled"]
     device = [] if on_gpu or "trainer" in names else ["trainer.accelerator=cpu"]
-    return read_settings(compose([*DEFAULTS, *quiet, *device, *settings]), folders_in(settings))
+    return read_settings(compose([*DEFAULTS, *quiet, *device, *settings]), folders_in(settings), on_gpu)
 
 
 def _checked_codes(codes: Tensor, anchor: int | None) -> Tensor:

@@ -169,10 +169,13 @@ def edit_person(
     return EditedPerson(composite.onto(background), composite, main, sources)
 
 
-def without_phases(edited: EditedPerson, config: Config, background: Clip, context: Context) -> Clip:
-    """Composite the ablation of an edit: the same keyframes, with layers baked from their direct edit."""
+def without_phases(
+    edited: EditedPerson, config: Config, background: Clip, context: Context, frame_ids: np.ndarray
+) -> Clip:
+    """Composite the ablation of an edit, with layers baked from the direct edit. Only ``frame_ids`` may be read."""
+    stitch, shown = config.stitch, range(frame_ids[0], frame_ids[-1] + 1)
     layers = [
-        layer if source is None else make_layer(replace(source, last=source.edited), config.stitch, context)
+        layer if source is None else make_layer(replace(source, last=source.edited, shown=shown), stitch, context)
         for layer, source in zip(edited.composite.layers, edited.sources, strict=True)
     ]
     return replace(edited.composite, layers=layers).onto(background)

@@ -222,6 +222,8 @@ class EditedVideo(Generated):
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
     openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
+    rarity: Tensor | None = None  # (T,) above 0, high for a frame whose lids and lips few others have
+    displacement: Tensor | None = None  # (T, K) how far the face has moved, as weights of the generator's flow fields
 
     @property
     def anchor(self) -> int:
@@ -234,7 +236,8 @@ class EditedVideo(Generated):
 class Edited(EditedVideo, Rendering):
     """The direct edit of a clip's face crops, in the cache. It has full strength, whatever its span."""
 
-    unedited: Rendering | None  # the rendering without the edit, which only compositing needs
+    # the rendering without the edit, if a later stage needs it; with a frame filter, its frames are held for a few
+    unedited: Rendering | None
     frame_filter: FrameFilter | None = None  # of a style that has one
 
     @classmethod
@@ -248,20 +251,16 @@ class Edited(EditedVideo, Rendering):
         """The cache key of the frames and their anchors."""
         return f"{self.folder.name}-{'-'.join(f'{w.anchor}:{w.frames.start}:{w.frames.stop}' for w in self.windows)}"
 
-    def excerpt(self, positions: range) -> Edited:
-        """Return the edit of a range of consecutive frames, which must contain the anchor."""
-        edges = sorted(
-            {0, len(positions), *(scene.start - positions.start for scene in self.scenes if scene.start in positions)}
-        )
-        scenes = tuple(range(*ends) for ends in pairwise(edges))
+    def excerpt(self, positions: Positions) -> Edited:
+        """Return the edit of the frames at ascending positions, which must contain the anchor."""
+        edges = np.searchsorted(positions, [*(scene.start for scene in self.scenes), len(self.frame_ids)]).tolist()
+        scenes = tuple(range(start, stop) for start, stop in pairwise(edges) if start < stop)
+        anchor, per_frame = list(positions).index(self.anchor), ("frame_ids", "openings", "rarity", "displacement")
         return replace(
             self.select(positions),
-            frame_ids=self.frame_ids[positions],
             unedited=self.unedited and self.unedited.select(positions),
-            openings=None if self.openings is None else self.openings[positions],
             aligned=self.aligned.select(positions),
-            windows=tuple(
-                AnchorWindow(anchor, scene) for scene in scenes if (anchor := self.anchor - positions.start) in scene
-            ),
+            windows=tuple(AnchorWindow(anchor, scene) for scene in scenes if anchor in scene),
             scenes=scenes,
+            **{name: values[positions] for name in per_frame if (values := getattr(self, name)) is not None},
         )

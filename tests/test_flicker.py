@@ -77,5 +77,6 @@ def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
 
 
 def test_phases_that_learn_nothing_lower_no_flicker(run):
-    scores = run("tempcons", "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12")
+    rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
+    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false")
     assert scores.e_warp == pytest.approx(1, abs=0.05)

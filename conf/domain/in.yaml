@@ -14,10 +14,13 @@ released_code:
 tempcons:
   target_anchor: 2.5
   target_data: 0.4
-  phase1: {steps: 36, patch: 1.0}  # the proxy is not much faster on a patch
-  phase2: {steps: 24, patch: 1.0}
+  mapper_init: solved
+  lambda_photo: 40.0
+  phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}
+  phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}"}
 # What differs for the keyframes of a layer on the mesh, which averages them (docs/layers.md).
 mesh:
   tempcons:
-    phase1: {steps: 12}
-    phase2: {steps: 14, patch: 0.625}
+    mapper_init: zero  # these frames are too unlike each other to be mixed
+    phase1: {steps: "${budget.mesh.phase1.steps}"}
+    phase2: {steps: "${budget.mesh.phase2.steps}", patch: "${budget.mesh.phase2.patch}"}

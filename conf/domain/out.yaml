@@ -12,7 +12,9 @@ released_code:  # it can't run this as released; these are the values that its s
   phase1: {lr: 1.0e-5, epochs: 5}
   phase2: {lr: 2.0e-4, epochs: 10}
 tempcons:
-  target_anchor: 7.0
-  target_data: 0.7
-  phase1: {steps: 12, patch: 0.5}
-  phase2: {steps: 80, patch: 0.5}
+  target_anchor: 2.0
+  target_data: 0.1
+  mapper_init: solved
+  lambda_photo: 80.0
+  phase1: {steps: "${budget.out.phase1.steps}", patch: "${budget.out.phase1.patch}"}
+  phase2: {steps: "${budget.out.phase2.steps}", patch: "${budget.out.phase2.patch}"}

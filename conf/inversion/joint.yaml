@@ -4,15 +4,15 @@
 _target_: tempcons.inversion.methods.Joint
 pivot: encoder
 codes:
-  steps: 26  # up to twice as many for a face with varied motion
-  rough_ratio: 3.5  # steps of the coarse pass on the low-resolution proxy, as a multiple of steps
+  steps: ${oc.select:budget.inversion.codes_steps,26}  # up to twice as many for a face with varied motion
+  rough_ratio: ${oc.select:budget.inversion.rough_ratio,3.5}  # steps of the coarse pass on the low-resolution proxy, as a multiple of steps
   components: 60
   moving_rows: 8
   lr: 6.0e-2
   motion_lr: 1.3e-2
   lambda_typical: 2.6e-2
 noise:
-  steps: 48
+  steps: ${oc.select:budget.inversion.noise_steps,48}
   sizes: [16, 32, 64]
   changes: 6
   finest_size: 128

@@ -4,17 +4,19 @@
 # ${oc.select:NAME,VALUE} is VALUE unless the edit's or the family's file has its own.
 recipe: tempcons
 alpha: ${oc.select:edit.recipes.tempcons.alpha,0.04}
-lambda_photo: 40.0
+lambda_photo: ${domain.tempcons.lambda_photo}
 lambda_eps: 1.0  # the paper's 10 also stills the head
 lambda_rf: 0.1
 lambda_r: 50.0
 lambda_m: 0.0
 lambda_target: 200.0
-lambda_sharp: 8.0
+lambda_sharp: 12.0
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${domain.tempcons.target_data}
 pairs: both
 fixed_anchor: false
+typical_anchor: true
+rare_frames: true
 pairs_per_step: 1
 regularise_every: 4
 first_layer: ${oc.select:family.recipes.tempcons.first_layer,5}
@@ -24,14 +26,16 @@ visibility: 10.0
 outside_power: 1.0
 detach_masks: true
 mapper: motion
-mapper_init: zero
-thumbnails: true
+mapper_init: ${domain.tempcons.mapper_init}
+thumbnails: ${budget.thumbnails}
+refit_motion: true
 phase1:
   lr: ${oc.select:edit.recipes.tempcons.phase1_lr,6.0}
   epochs: 2
   schedule: cosine
   kernel_lr: null
   steps: ${domain.tempcons.phase1.steps}
+  growth: ${budget.growth}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase1.patch}}
 phase2:
   lr: 1.0e-3
@@ -39,4 +43,5 @@ phase2:
   schedule: cosine
   kernel_lr: 2.0e-2
   steps: ${domain.tempcons.phase2.steps}
+  growth: ${budget.growth}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase2.patch}}

@@ -58,21 +58,34 @@ def start_worker() -> None:
     logging.disable(logging.INFO)
 
 
+def shared_settings(out: Path) -> list[str]:
+    """Return the settings that all runs have."""
+    return [setting("output.cache", out / "cache"), "logger.wandb=disabled", "metrics.every_epochs=0"]
+
+
+def in_parallel(job: Job, jobs: plan.Jobs, out: Path) -> None:
+    """Do jobs with one core for each."""
+    with ProcessPoolExecutor(min(MAX_WORKERS, available_cpus()), get_context("spawn"), start_worker) as pool:
+        list(pool.map(once, [job] * len(jobs), jobs.values(), (out / name for name in jobs)))
+
+
+def measure_runs(groups: Sequence[plan.Jobs], out: Path) -> None:
+    """Do runs, given in groups that share an inversion."""
+    runs = {name: [*settings, *shared_settings(out)] for group in groups for name, settings in group.items()}
+    # The first run of a group makes the inversion that the others would wait for.
+    firsts = (next(iter(group)) for group in sorted(groups, key=len, reverse=True))
+    in_parallel(run_pipeline, {name: runs[name] for name in chain(firsts, runs)}, out)
+
+
 def measure(clips: Path, scale: plan.Scale, out: Path, against: str | None) -> None:
     """Measure quality with one core for each job, then speed with all cores.
 
     Raises:
         TempconsError: a clip is missing, which is checked first, or a job fails.
     """
-    shared = [setting("output.cache", out / "cache"), "logger.wandb=disabled", "metrics.every_epochs=0"]
-    groups, commands = plan.runs(clips, scale), plan.commands(clips, scale, out, shared)
+    groups, commands = plan.runs(clips, scale), plan.commands(clips, scale, out, shared_settings(out))
     timings = plan.timings(clips, scale, out, against)
-    runs = {name: [*settings, *shared] for group in groups for name, settings in group.items()}
-    # The first run of a group makes the inversion that the others would wait for.
-    firsts = (next(iter(group)) for group in sorted(groups, key=len, reverse=True))
-    runs = {name: runs[name] for name in chain(firsts, runs)}
-    with ProcessPoolExecutor(min(MAX_WORKERS, available_cpus()), get_context("spawn"), start_worker) as pool:
-        for job, jobs in ((run_pipeline, runs), (run_python, commands)):
-            list(pool.map(once, [job] * len(jobs), jobs.values(), (out / name for name in jobs)))
+    measure_runs(groups, out)
+    in_parallel(run_python, commands, out)
     for name, arguments in timings.items():
         once(run_python, arguments, out / name)

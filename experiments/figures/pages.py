@@ -35,12 +35,17 @@ def describe_machine() -> str:
     return f"{available_cpus()} cores ({processor}) and {gpu}, with `trainer.precision={trainer.used_precision}`"
 
 
-def fill_pages(pages: Iterable[Path], figures: Mapping[str, str]) -> None:
-    """Replace the contents of the pages' blocks. Raises InputError, and writes nothing, unless the names match."""
+def fill_pages(pages: Iterable[Path], figures: Mapping[str, str], keep_others: bool = False) -> None:
+    """Replace the contents of the pages' blocks. Raises InputError, and writes nothing, unless the names match.
+
+    Args:
+        keep_others: blocks without a figure stay as they are.
+    """
     texts = {page: page.read_text(encoding="utf-8") for page in pages}
-    if unmatched := {name for text in texts.values() for name in BLOCK.findall(text)} ^ set(figures):
+    blocks = {name for text in texts.values() for name in BLOCK.findall(text)}
+    if unmatched := set(figures) - blocks if keep_others else set(figures) ^ blocks:
         finding = f"blocks and figures differ in {', '.join(sorted(unmatched))}"
         raise InputError("figures", finding, "give each figure a block: <!-- figures: NAME -->, then <!-- end -->")
+    filled = {name: f"<!-- figures: {name} -->\n{figure}\n<!-- end -->" for name, figure in figures.items()}
     for page, text in texts.items():
-        filled = BLOCK.sub(lambda block: f"<!-- figures: {block[1]} -->\n{figures[block[1]]}\n<!-- end -->", text)
-        page.write_text(filled, encoding="utf-8")
+        page.write_text(BLOCK.sub(lambda block: filled.get(block[1], block[0]), text), encoding="utf-8")

@@ -23,6 +23,13 @@ PUBLISHED = {
     "eyeglasses": ("people/eyeglasses_source-eyeglasses", "paper", "stit"),
     "elf": ("styles/elf_source-nada_elf", "paper", "dvp"),
 }
+# The style of each whole clip, and its further settings.
+WHOLE = {
+    "ravdess_sad": ["edit=nada_sketch"],
+    "lively": ["edit=nada_elf", "clip.num_frames=120"],
+    "slow_blink": ["edit=nada_pixar"],
+    "speaker": ["edit=nada_zombie"],
+}
 FOREIGN_EDITS = "colorised", "white_balance"
 
 Jobs = dict[str, list[str]]
@@ -54,10 +61,16 @@ def excerpt(clips: Path, name: str, frames: int) -> list[str]:
     return settings_of([name, f"clip.start={SPEECH_START.get(name, 0)}"], clips, frames)
 
 
+def whole_runs(clips: Path) -> list[Jobs]:
+    """Return the settings of the runs on whole clips, the longest first."""
+    return [{f"whole/{name}": [setting("clip.path", find_clip(clips, name)), *WHOLE[name]]} for name in reversed(WHOLE)]
+
+
 def runs(clips: Path, scale: Scale) -> list[Jobs]:
     """Return the settings of all runs, in groups that share an inversion."""
     listed, data = read_pairs(PAIRS), excerpt(clips, "princess_source", scale.frames)
-    groups = [{f"people/{name}": settings_of(listed[name], clips, PAIR_FRAMES)} for name in listed]
+    groups = whole_runs(clips)
+    groups += [{f"people/{name}": settings_of(listed[name], clips, PAIR_FRAMES)} for name in listed]
     for clip in scale.style_clips:
         frames = excerpt(clips, clip, STYLE_FRAMES)
         groups.append({f"styles/{clip}-{style}": [*frames, f"edit={style}"] for style in STYLES})

@@ -85,6 +85,32 @@ def ablation_table(out: Path, seeds: Sequence[int]) -> str:
     return markdown("edit, `phase`", rows)
 
 
+def whole_table(out: Path) -> str:
+    """Format the runs on whole clips; an arrow leads from the direct edit through phase 1 to phase 2."""
+    runs = {}
+    for clip, (edit, *_) in plan.WHOLE.items():
+        metrics = _metrics(out / "whole" / clip)
+        stages = {name: metrics[name] for name in ("direct", "phase1", "phase2")}
+        runs[f"{clip}, {edit.removeprefix('edit=')}"] = {
+            (name, stage): row[name] / stages["direct"][name] - 1 if name == "e_warp" else row[name]
+            for name in ("e_warp", "lpips", "sharpness", "followed", "blinks")
+            for stage, row in stages.items()
+        }
+    table = pd.DataFrame(runs, dtype=float).T
+    table.loc["median"] = table.median()
+    rows = {
+        str(name): {
+            "E_warp, phase 1": f"{row['e_warp']['phase1']:+.0%}",
+            "both": f"{row['e_warp']['phase2']:+.0%}",
+            "lpips": f"{row['lpips']['phase2']:.3f}",
+            "sharpness": row["sharpness"]["phase2"],
+            **{key: " → ".join(map(_cell, row[key].dropna())) or "-" for key in ("followed", "blinks")},
+        }
+        for name, row in table.iterrows()
+    }
+    return markdown("clip, style", rows)
+
+
 def delivered_row(folders: Sequence[Path]) -> dict[str, Any]:
     """Return the medians of runs' delivered videos, with the flicker without and with the phases."""
     direct, result = (

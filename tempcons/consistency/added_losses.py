@@ -12,6 +12,8 @@ from tempcons.consistency.settings import PHASE_NAMES, LossConfig, Recipe
 from tempcons.errors import ConfigError
 from tempcons.training.losses import sharpness_loss
 
+GRAIN_WEIGHT = 0.3  # of added detail, relative to lost detail
+
 
 class AddedLoss(nn.Module, ABC):
     """A term that is added to the paper's losses. It follows the phase to its device, and its weights stay frozen.
@@ -33,16 +35,16 @@ class TargetLoss(AddedLoss):
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
         target = stack_pair(batch["target"])
         distance = pair.distance(target).mean()
-        if "openings" in batch:
-            return distance + opening_loss(pair.images, target, stack_pair(batch["openings"]))
+        if "eyes_and_mouth" in batch:
+            return distance + opening_loss(pair.images, target, stack_pair(batch["eyes_and_mouth"]))
         return distance
 
 
 class SharpnessLoss(AddedLoss):
-    """The local detail that is lost, relative to the direct edit."""
+    """The local detail that is lost or added, relative to the direct edit."""
 
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
-        return sharpness_loss(pair.images, stack_pair(batch["direct"]))
+        return sharpness_loss(pair.images, stack_pair(batch["direct"]), GRAIN_WEIGHT)
 
 
 def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:

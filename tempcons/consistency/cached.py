@@ -14,7 +14,7 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.target import target_frames
 from tempcons.context import Context
-from tempcons.frames import Frames
+from tempcons.frames import Frames, Positions
 from tempcons.results import Edited, Rendering
 from tempcons.video.render import render_frames
 from tempcons.weights.stored import save_codes, save_generator, saved_codes, saved_generator
@@ -25,10 +25,12 @@ ONLY_PHASE2 = (
     *("lambda_r", "lambda_m", "outside_power", "regularise_every"),
     *("first_layer", "last_layer", "frozen_share", "phase2"),
 )
+# Settings that neither reads: a label, and what a run does before and after them.
+NOT_IN_KEY = ("recipe", "typical_anchor", "refit_motion")
 
 
 def run_phases(
-    phase: str, edited: Edited, recipe: Recipe, context: Context, measured: range | None = None
+    phase: str, edited: Edited, recipe: Recipe, context: Context, measured: Positions | None = None
 ) -> dict[str, Rendering]:
     """Run the phases that ``phase`` selects, or take them from the cache; see :meth:`Phases.run`.
 
@@ -47,10 +49,10 @@ class CachedPhases(Phases):
 
     video: Edited
     context: Context
-    measured: range
+    measured: list[int]
 
     @classmethod
-    def of(cls, edited: Edited, recipe: Recipe, context: Context, measured: range | None = None) -> "CachedPhases":
+    def of(cls, edited: Edited, recipe: Recipe, context: Context, measured: Positions | None = None) -> "CachedPhases":
         """Take the networks, the trainer and the loggers from a run's context."""
         shared = ("trainer", "seed", "loggers", "metrics_every", "log_id", "log_gradients")
         return cls(
@@ -58,7 +60,7 @@ class CachedPhases(Phases):
             recipe=recipe,
             networks=context.family,
             context=context,
-            measured=measured or range(len(edited.codes)),
+            measured=list(map(int, range(len(edited.codes)) if measured is None else measured)),
             **{name: getattr(context, name) for name in shared},
         )
 
@@ -69,7 +71,7 @@ class CachedPhases(Phases):
         return {
             "edited": self.video.key,
             "domain": self.video.domain,
-            "recipe": {name: value for name, value in settings.items() if name not in (*unused, "recipe")},
+            "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"estimates": bool(self.metrics_every), "gradients": self.log_gradients},  # cached with the result
             "trainer": self.trainer.cache_key(),

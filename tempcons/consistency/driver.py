@@ -23,6 +23,7 @@ from tempcons.consistency.mask_images import MaskImages
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
 from tempcons.consistency.target import target_frames
 from tempcons.frames import Frames
 from tempcons.networks.phase_networks import PhaseNetworks
@@ -30,7 +31,7 @@ from tempcons.networks.thumbnail import Thumbnails
 from tempcons.results import EditedVideo, Generated
 from tempcons.training.callbacks import EpochRecord
 from tempcons.training.fit import fit
-from tempcons.training.settings import TrainerConfig
+from tempcons.training.settings import TrainerConfig, steps_for
 from tempcons.video.render import render_frames
 
 
@@ -84,13 +85,22 @@ class Phases:
         """The frames for the target loss; None if the recipe has none, as the paper's."""
         return target_frames(self.video, self.recipe, self.networks) if self.recipe.lambda_target else None
 
+    def solved_residuals(self) -> Tensor | None:
+        """Return the changes (T, L, D) of the codes that phase 1 starts at; None unless the recipe solves for them."""
+        recipe = self.recipe
+        if recipe.mapper_init != "solved" or recipe.mapper != "motion" or self.target is None or not recipe.alpha:
+            return None
+        # A change alpha f(W) costs lambda_rf / alpha of its size (Eq. 2, 4).
+        ridge = RIDGE_SCALE * recipe.lambda_rf / recipe.alpha
+        return solve_residuals(self.video, self.target, self.networks.flow_size, ridge)
+
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
         video, recipe, networks = self.video, self.recipe, self.networks
         torch.manual_seed(self.seed)  # earlier stages may have been cached, which leaves another random state
         use_proxy = recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size
         proxy = networks.thumbnails(video.generator) if use_proxy else None
-        mapper = build_mapper(video, recipe) if mapper is None else mapper
+        mapper = build_mapper(video, recipe, self.solved_residuals()) if mapper is None else mapper
         module = LatentMLPPhase(video.generator, mapper, networks.perceptual, recipe, proxy)
         module.flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
         return module
@@ -108,9 +118,8 @@ class Phases:
     def pairs(self, codes: Tensor | None = None) -> AnchorPairDataModule:
         """Create the data module for these codes (T, L, D); None takes the direct edit's."""
         codes, recipe = self.video.codes if codes is None else codes, self.recipe
-        return AnchorPairDataModule(
-            self.video, codes, recipe.pairs, self.target, recipe.pairs_per_step, self.seed, self.trainer.workers
-        )
+        options = recipe.pairs_per_step, self.seed, self.trainer.workers, recipe.rare_frames
+        return AnchorPairDataModule(self.video, codes, recipe.pairs, self.target, *options)
 
     def fit(self, module: ConsistencyPhase, codes: Tensor, folder: Path) -> None:
         """Train a phase on the codes (T, L, D) that it renders, and leave it on the CPU.
@@ -130,5 +139,6 @@ class Phases:
             CurveRecord(self.log_id, name, folder, metrics, self.log_gradients),
             EpochRecord(folder),
         ]
+        steps = settings.steps and max(settings.steps, steps_for(len(codes), settings.steps, settings.growth))
         label, logger = f"{name} ({self.recipe.recipe})", self.loggers(name)
-        fit(module, pairs, folder, self.trainer, label, settings.epochs, -1, settings.steps, callbacks, logger)
+        fit(module, pairs, folder, self.trainer, label, settings.epochs, -1, steps, callbacks, logger)

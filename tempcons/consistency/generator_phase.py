@@ -52,7 +52,7 @@ class GeneratorTunePhase(ConsistencyPhase):
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_II = L_photo + lambda_eps L_eps + lambda_r L_r + lambda_M L_M (Eq. 5); out-of-domain no L_M (Eq. 8)."""
         r = self.recipe
-        patch, batch = self.next_patch(batch)  # the entire crop in the paper
+        patch, batch = self.next_patch(batch, batch_idx)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W, fixed
         images = self.generator.render_window(codes, *patch.window(self.generator.size))  # G(W), as tuned so far
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
@@ -64,14 +64,16 @@ class GeneratorTunePhase(ConsistencyPhase):
         if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
             losses["m"] = r.lambda_m * outside_mask_loss(flow.input_distance, flow.difference, r.outside_power)
         if r.lambda_r:
-            losses["r"] = r.lambda_r * self.lazy_regularisation(codes, patch)  # Eq. 7
+            losses["r"] = r.lambda_r * self.lazy_regularisation(codes)  # Eq. 7
         return self.sum_and_log(losses)
 
-    def lazy_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:
+    def lazy_regularisation(self, codes: Tensor) -> Tensor:
         """Return n L_r at every n-th step and 0 at the others, where n is ``regularise_every``."""
         interval = self.recipe.regularise_every
         if self.global_step % interval:
             return codes.new_zeros(())
+        # Its own sequence of patches: every n-th of the steps' might always miss the same corners.
+        patch = TrainingPatch.at_step(self.global_step // interval, self.settings.patch, self.flow_masks.size)
         return interval * self.local_regularisation(codes, patch)
 
     def local_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:

@@ -82,7 +82,7 @@ class LatentMLPPhase(ConsistencyPhase):
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
         r = self.recipe
-        patch, batch = self.next_patch(self.at_rendered_size(batch))  # the entire crop in the paper
+        patch, batch = self.next_patch(self.at_rendered_size(batch), batch_idx)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W
         residual = self.mapper(codes)  # f(W)
         refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
@@ -113,10 +113,11 @@ class LatentMLPPhase(ConsistencyPhase):
         return self.build_optimiser(self.mapper)
 
 
-def build_mapper(edited: EditedVideo, recipe: Recipe) -> nn.Module:
-    """Create the untrained MLP that the recipe selects."""
+def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = None) -> nn.Module:
+    """Create the untrained MLP that the recipe selects; see :class:`MotionMapper` for ``start``."""
     generator = edited.generator
     if recipe.mapper == "motion":
         rows = UPDATED_ROWS if isinstance(generator, FaceGenerator) else generator.n_latent
-        return MotionMapper(edited.codes, typical_codes(generator), recipe.mapper_init, rows)
-    return LevelsMapper(generator.style_dim, generator.n_latent, init=recipe.mapper_init)
+        return MotionMapper(edited.codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start)
+    rows = generator.n_latent - generator.spare_row
+    return LevelsMapper(generator.style_dim, rows, init="random" if recipe.mapper_init == "random" else "zero")

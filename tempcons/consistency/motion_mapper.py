@@ -2,6 +2,7 @@
 
 The codes of a clip are nearly identical, so an MLP on the raw codes gives nearly the same residual for all frames. This
 MLP takes their principal components instead. It is trained with preconditioned gradients, as in the inversion.
+Those steps meet few frames of a long clip, so further hidden units can start it at given residuals for all of them.
 """
 
 import math
@@ -10,6 +11,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from tempcons.frames import evenly_spaced
 from tempcons.training.preconditioner import Preconditioner
 from tempcons.training.typical_codes import WhitenedLatentSpace
 
@@ -20,6 +22,10 @@ GRADIENT_HISTORY = 128  # gradients that the preconditioner stores
 WARM_UP = 8  # steps until the preconditioner has seen enough gradients
 STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
 STEP_VALUES = UPDATED_ROWS * 512  # if the residuals have this many values; fewer move further
+TUNED_ALPHA = 0.04  # the alpha at which that holds; with any other, a step moves the codes just as far
+# Of the units that give the start: principal components in and out, units for each frame, and in all.
+START_COMPONENTS, UNITS_PER_FRAME, MAX_START_UNITS = 256, 3, 3072
+MAX_PCA_FRAMES = 512
 
 
 class MotionMapper(nn.Module):
@@ -29,15 +35,23 @@ class MotionMapper(nn.Module):
         codes: (T, L, D) codes of the clip, from which the principal components are computed.
         typical: the whitened latent space in which the output weights are learned.
         init: "zero", or "random" to start with small residuals.
-        rows: the leading rows of the codes that are updated.
+        rows: the leading rows of the codes that are trained.
+        alpha: the step size of the code update (Eq. 2).
+        start: (T, L, D) changes of the codes that the untrained MLP gives; None for none.
     """
 
     def __init__(
-        self, codes: Tensor, typical: WhitenedLatentSpace, init: str = "zero", rows: int = UPDATED_ROWS
+        self,
+        codes: Tensor,
+        typical: WhitenedLatentSpace,
+        init: str = "zero",
+        rows: int = UPDATED_ROWS,
+        alpha: float = TUNED_ALPHA,
+        start: Tensor | None = None,
     ) -> None:
         super().__init__()
-        centred = (codes - codes.mean(0)).flatten(1)
-        _, singular_values, axes = torch.linalg.svd(centred, full_matrices=False)
+        centred, self.gain = (codes - codes.mean(0)).flatten(1), TUNED_ALPHA / alpha if alpha else 1.0
+        singular_values, axes = principal_axes(centred)
         axes = axes[:COMPONENTS].T / singular_values[:COMPONENTS].clamp_min(1e-2).sqrt()  # half whitened
         self.mean, self.typical = nn.Buffer(codes.mean(0)), typical
         self.axes = nn.Buffer(axes / (centred @ axes).norm(dim=1).mean().clamp_min(1e-2))
@@ -46,15 +60,47 @@ class MotionMapper(nn.Module):
             torch.randn(HIDDEN_UNITS, *codes[0, :rows].shape) * (STEP_SIZE if init == "random" else 0)
         )
         self.preconditioner = Preconditioner(typical, self.output.shape[1], GRADIENT_HISTORY)
+        self.start = None if start is None or not alpha else FittedLayers(centred, start.flatten(1) / alpha)
 
     def forward(self, codes: Tensor) -> Tensor:
         with torch.autocast(codes.device.type, enabled=False):
-            scores = F.pad((codes - self.mean).flatten(1) @ self.axes, (0, 1), value=0.5)
+            centred = (codes - self.mean).flatten(1)
+            scores = F.pad(centred @ self.axes, (0, 1), value=0.5)
             whitened_residual = torch.tensordot(F.normalize((scores @ self.hidden).tanh()), self.output, dims=1)
-            residual = self.preconditioner(whitened_residual) @ self.typical.axes.T
-        return F.pad(residual, (0, 0, 0, len(self.mean) - residual.shape[1]))
+            residual = self.gain * self.preconditioner(whitened_residual) @ self.typical.axes.T
+            residual = F.pad(residual, (0, 0, 0, len(self.mean) - residual.shape[1]))
+            return residual if self.start is None else residual + self.start(centred).view_as(residual)
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
         """Return plain SGD, because Adam would undo the preconditioning."""
         # The preconditioned gradient has length 1 / sqrt(n) for n values, and a step is equally long for any n.
         return torch.optim.SGD(self.parameters(), lr * STEP_SIZE * math.sqrt(STEP_VALUES * self.output[0].numel()) / 2)
+
+
+class FittedLayers(nn.Module):
+    """A random hidden layer, and an output layer that least squares fits to map inputs (T, N) to outputs (T, M)."""
+
+    def __init__(self, inputs: Tensor, outputs: Tensor) -> None:
+        super().__init__()
+        singular_values, axes = (values[:START_COMPONENTS] for values in principal_axes(inputs))
+        axes = axes.T / singular_values.clamp_min(1e-3 * singular_values[0] + 1e-6)
+        units = min(UNITS_PER_FRAME * len(inputs), MAX_START_UNITS)
+        self.axes = nn.Buffer(axes / (inputs @ axes).norm(dim=1).mean().clamp_min(1e-6))
+        self.hidden, self.bias = nn.Buffer(torch.randn(axes.shape[1], units)), nn.Buffer(torch.randn(units))
+        self.basis = nn.Buffer(principal_axes(outputs)[1][:START_COMPONENTS].clone())
+        features = self.features(inputs)
+        gram = features.T @ features + 1e-3 * len(inputs) * torch.eye(units)
+        self.output = nn.Buffer(torch.linalg.solve(gram, features.T @ (outputs @ self.basis.T)))
+
+    def features(self, inputs: Tensor) -> Tensor:
+        """Return the hidden units (B, H) of inputs (B, N)."""
+        return (inputs @ self.axes @ self.hidden + self.bias).tanh()
+
+    def forward(self, inputs: Tensor) -> Tensor:
+        return self.features(inputs) @ self.output @ self.basis
+
+
+def principal_axes(values: Tensor) -> tuple[Tensor, Tensor]:
+    """Return the singular values (K,) and axes (K, N) of evenly spaced rows of (T, N), the largest first."""
+    _, singular_values, axes = torch.linalg.svd(values[evenly_spaced(len(values), MAX_PCA_FRAMES)], full_matrices=False)
+    return singular_values, axes

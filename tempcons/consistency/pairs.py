@@ -1,6 +1,6 @@
 """Frame pairs from a cached edited video (Xu 2022, Section 3.2, "Frame sampling")."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 import pytorch_lightning as pl
@@ -8,7 +8,8 @@ import torch
 from torch import Tensor
 from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
-from tempcons.consistency.openings import opening_visibility
+from tempcons.consistency.openings import opening_mask, opening_visibility
+from tempcons.consistency.patches import is_face_step
 from tempcons.frames import Frames
 from tempcons.results import AnchorWindow, EditedVideo
 from tempcons.training.gpu import gpu_problem
@@ -18,6 +19,7 @@ Pair = tuple[int, int]
 
 # How often each anchor pair occurs in an epoch. Neighbouring frames differ little, so they give less training signal.
 ANCHOR_REPEATS = {"anchor": 1, "neighbour": 0, "both": 2}
+GOLDEN_RATIO = (1 + 5**0.5) / 2
 
 
 def anchor_pairs(windows: Sequence[AnchorWindow]) -> list[Pair]:
@@ -59,7 +61,26 @@ class PairDataset(Dataset):
         if self.openings is not None:
             openings = self.openings[pair]
             images["openings"] = opening_visibility(openings, openings.flip(0), images["direct"].shape[-1])
+            images["eyes_and_mouth"] = opening_mask(openings, images["direct"].shape[-1])
         return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
+
+
+class RaritySampler(DistributedSampler):
+    """Shuffles the N pairs, except in the steps that see the face: these draw theirs by ``weights`` (N,)."""
+
+    def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
+        super().__init__(dataset, world_size, rank, seed=seed)
+        self.cumulative, self.batch = weights.double().cumsum(0) / weights.double().sum(), batch
+
+    def __iter__(self) -> Iterator[int]:
+        random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
+        fraction = torch.rand((), generator=random).item()
+        for position, index in enumerate(super().__iter__()):
+            if is_face_step(position // self.batch):
+                fraction = (fraction + GOLDEN_RATIO) % 1  # unlike independent draws, these miss no kind of frame
+                yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
+            else:
+                yield index
 
 
 class AnchorPairDataModule(pl.LightningDataModule):
@@ -67,7 +88,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
     ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. A
-    style's batch also has the mask ``openings`` (B, 2, 1, H, W), see :mod:`.openings`.
+    style's batch also has the masks ``openings`` and ``eyes_and_mouth`` (B, 2, 1, H, W), see :mod:`.openings`.
 
     Args:
         edited: the direct edit.
@@ -77,6 +98,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         pairs_per_step: batch size B per device.
         seed: seed of the shuffling. The order depends only on seed and epoch, so a resumed run sees the same pairs.
         workers: number of data loader processes.
+        rare_frames: every third step takes pairs by the ``rarity`` of their second frame, if the edit has one.
     """
 
     def __init__(
@@ -88,17 +110,23 @@ class AnchorPairDataModule(pl.LightningDataModule):
         pairs_per_step: int = 1,
         seed: int = 0,
         workers: int = 0,
+        rare_frames: bool = False,
     ) -> None:
         super().__init__()
         self.dataset = PairDataset(edited, codes, pairs, target)
         self.pairs_per_step, self.seed, self.workers = pairs_per_step, seed, workers
+        self.rarity = edited.rarity if rare_frames else None
 
     def train_dataloader(self) -> DataLoader:
         world_size, rank = (self.trainer.world_size, self.trainer.global_rank) if self.trainer else (1, 0)
+        sampler: DistributedSampler = DistributedSampler(self.dataset, world_size, rank, seed=self.seed)
+        if self.rarity is not None and len(self.dataset):
+            weights = self.rarity[[frame for _, frame in self.dataset.pairs]]
+            sampler = RaritySampler(self.dataset, world_size, rank, self.seed, weights, self.pairs_per_step)
         return DataLoader(
             self.dataset,
             batch_size=self.pairs_per_step,
-            sampler=DistributedSampler(self.dataset, world_size, rank, seed=self.seed),
+            sampler=sampler,
             num_workers=self.workers,
             pin_memory=gpu_problem() is None,
             persistent_workers=self.workers > 0,

@@ -10,11 +10,16 @@ from torch import Tensor
 
 CELLS = 16  # patches lie on a grid with this many cells on a side, so that they have whole pixels at each resolution
 MIN_FLOW_PX = 64  # a smaller patch leaves too little context for the flow and for LPIPS
-# Where successive patches lie: rows and columns as fractions of the room that a patch has. The corners tile the crop,
-# because a part that goes unseen for many steps drifts. Eyes and mouth, whose motion is the hardest to keep, are where
-# the tiles meet, so they get every third step.
-FACE = 0.75, 0.5
-POSITIONS = (0, 0), (1, 1), FACE, (0, 1), (1, 0), FACE
+# Where patches lie: rows and columns as fractions of the room that a patch has. The corners tile the crop, because a
+# part that goes unseen for many steps drifts. Eyes and mouth, whose motion is the hardest to keep, are where the tiles
+# meet, so they get every third step.
+CORNERS, FACE = ((0, 0), (1, 1), (0, 1), (1, 0)), (0.75, 0.5)
+FACE_EVERY = 3
+
+
+def is_face_step(step: int) -> bool:
+    """Return whether the patch of this step of an epoch shows eyes and mouth."""
+    return step % FACE_EVERY == FACE_EVERY - 1
 
 
 @dataclass(frozen=True)
@@ -26,10 +31,11 @@ class TrainingPatch:
     side: int = CELLS
 
     @classmethod
-    def at_step(cls, step: int, fraction: float, flow_size: int) -> "TrainingPatch":
-        """Return a step's patch: this fraction of the crop's side, but at least MIN_FLOW_PX at the flow's size."""
+    def at_step(cls, step: int, fraction: float, flow_size: int, epoch: int = 0) -> "TrainingPatch":
+        """Return the patch of an epoch's step: a fraction of the side, but at least MIN_FLOW_PX at the flow's size."""
         side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
-        top, left = (round(position * (CELLS - side)) for position in POSITIONS[step % len(POSITIONS)])
+        corner = CORNERS[(epoch + step - step // FACE_EVERY) % len(CORNERS)]
+        top, left = (round(position * (CELLS - side)) for position in (FACE if is_face_step(step) else corner))
         return cls(top, left, side)
 
     def window(self, size: int) -> tuple[slice, slice]:

@@ -62,9 +62,9 @@ class ConsistencyPhase(PartialCheckpointModule):
         """Like :meth:`render`, with a thread for each frame, which is faster on a CPU."""
         return torch.cat(list(in_threads(self.render, codes.to(self.device).split(1), self.device)))
 
-    def next_patch(self, batch: Batch) -> tuple[TrainingPatch, Batch]:
+    def next_patch(self, batch: Batch, batch_idx: int) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""
-        patch = TrainingPatch.at_step(self.global_step, self.settings.patch, self.flow_masks.size)
+        patch = TrainingPatch.at_step(batch_idx, self.settings.patch, self.flow_masks.size, self.current_epoch)
         return patch, {name: patch.crop(values) if values.ndim == 5 else values for name, values in batch.items()}
 
     def flow_and_masks(

@@ -46,6 +46,7 @@ class PhaseSettings:
     kernel_lr: float | None = None
     steps: int | None = None  # maximum number of optimiser steps per epoch; None: no limit
     patch: float = 1.0  # side of the square that a step renders of both frames, as a fraction of theirs
+    growth: float = 0.0  # ``steps`` holds for 32 frames, and grows with this power of their number
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -67,6 +68,9 @@ class Recipe:
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
     # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
     fixed_anchor: bool = False
+    typical_anchor: bool = False  # a run's anchor is a typical, sharp frame with open eyes; otherwise the middle one
+    rare_frames: bool = False  # every third step takes frames by the rarity of their lids and lips
+    refit_motion: bool = False  # after phase 2, a run fits a style's residual motion again
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
@@ -75,8 +79,9 @@ class Recipe:
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
-    # initialisation of the MLP: "zero" (phase 1 starts at the direct edit) or "random"
-    mapper_init: Literal["zero", "random"]
+    # initialisation of the MLP: "zero" (phase 1 starts at the direct edit), "random", or "solved" (at the
+    # residuals of :mod:`.solved_residuals`, given a target and the "motion" mapper; otherwise as "zero")
+    mapper_init: Literal["zero", "random", "solved"]
     mapper: Literal["levels", "motion"] = "levels"  # MLP input: raw codes (the paper), or their principal components
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
@@ -99,5 +104,6 @@ class Recipe:
             check_number(f"{name}.lr", phase.lr, 0, above=True)
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps or 1, 1)
+            check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")

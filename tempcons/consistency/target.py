@@ -13,6 +13,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.consistency.along_flow import PairsAlongFlow
+from tempcons.consistency.openings import opening_visibility
 from tempcons.consistency.pairs import neighbour_pairs
 from tempcons.consistency.settings import Recipe
 from tempcons.frames import Frames, store_frames
@@ -42,8 +43,8 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
     Each window is solved separately at the flow's resolution. Overlapping windows are cross-faded.
     """
     size, count = networks.flow_size, len(edited.frames)
-    change, weights = torch.zeros(count, 3, size, size, dtype=torch.float16), torch.zeros(count, 1, 1, 1)
-    for window in edited.windows:
+    change = torch.zeros(count, 3, size, size, dtype=torch.float16)
+    for window, fade in zip(edited.windows, window_weights(edited), strict=True):
         span = slice(window.frames.start, window.frames.stop)
         direct, source = (
             downscale_video(frames, span, size).to(networks.device) for frames in (edited.frames, edited.aligned)
@@ -52,10 +53,20 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
         loss_weights = recipe.target_anchor, recipe.target_data
         openings = None if edited.openings is None else edited.openings[span]
         video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, openings)
-        fade = torch.arange(1, len(direct) + 1).minimum(torch.arange(len(direct), 0, -1)).view(-1, 1, 1, 1)
-        change[span] += (fade * (video - direct).cpu()).half()
-        weights[span] += fade
-    return change.div_(weights)
+        correction = (video - direct).cpu()
+        if openings is not None:  # the frames of a blink or a syllable are alike enough to be averaged with each other
+            correction *= opening_visibility(openings, openings[[anchor]].expand_as(openings), size)
+        change[span] += (fade.view(-1, 1, 1, 1) * correction).half()
+    return change
+
+
+def window_weights(edited: EditedVideo) -> list[Tensor]:
+    """Return the weights (T,) of each window's frames, which cross-fade where windows overlap and add up to 1."""
+    spans, total = [window.frames for window in edited.windows], torch.zeros(len(edited.frames))
+    ramps = [torch.arange(1, len(span) + 1).minimum(torch.arange(len(span), 0, -1)) for span in spans]
+    for span, ramp in zip(spans, ramps, strict=True):
+        total[span] += ramp
+    return [ramp / total[span] for span, ramp in zip(spans, ramps, strict=True)]
 
 
 def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:

@@ -4,6 +4,7 @@ import copy
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import torch
 from torch import Tensor
 
@@ -19,6 +20,7 @@ from tempcons.video.render import render_frames
 from tempcons.weights.assets import load_state, save_state
 
 NOISE_WEIGHT_FILE = "kept_noise.safetensors"
+STYLE_STRIDE = 4  # a style needs the unedited frames only for a mask that is averaged over many more
 
 
 def edit(
@@ -78,15 +80,23 @@ def edit(
     folder = context.cache.get("edit", depends, make)
     base, codes, generator = apply_edits(folder)
     edited = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
-    unedited = _render_unedited(base, latents.codes, edited.key, context) if with_unedited else None
+    stride = 1 if edits[0].frame_filter is None else STYLE_STRIDE
+    held = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
+    unedited = _render_unedited(base, latents.codes, held, edited.key, context) if with_unedited else None
     return Edited.of(
         edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )
 
 
-def _render_unedited(generator: ImageGenerator, codes: Tensor, edit_key: str, context: Context) -> Rendering:
+def _render_unedited(
+    generator: ImageGenerator, codes: Tensor, held: np.ndarray, edit_key: str, context: Context
+) -> Rendering:
+    """Render the frames at the indices ``held`` (T,), each only once."""
+    rendered, positions = np.unique(held, return_inverse=True)
+
     def make(folder: Path) -> None:
-        render_frames(generator, codes, folder / "frames.npy", context.family.device)
+        render_frames(generator, codes[rendered], folder / "frames.npy", context.family.device)
 
     folder = context.cache.get("unedited", {"edit": edit_key}, make)
-    return Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
+    frames = Frames.open(folder / "frames.npy", positions)
+    return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)

@@ -19,7 +19,10 @@ MARGIN = 2.3  # side of the network's input relative to the eye's width, as in i
 # The points of the left eye in the network's order: the lower lid from the outer corner to the inner, then the upper.
 CONTOUR = np.array([33, 7, 163, 144, 145, 153, 154, 155, 133, 246, 161, 160, 159, 158, 157, 173])
 INNER_CORNER = 8
-WIDTH_RAMP = 0.45, 0.65  # of an eye's width seen from the front; a narrower one is turned away, and the mesh's lids stay
+WIDTH_RAMP = (
+    0.45,
+    0.65,
+)  # of an eye's width seen from the front; a narrower one keeps the mesh's lids
 SKIN_RADIUS = 0.09  # eye distances over which the skin follows a lid, so that no triangle folds
 
 

@@ -8,6 +8,8 @@ from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 
 GRID = 256  # px of the crop in which the mesh is measured
+OPEN_PERCENTILE = 75  # of the gaps of the lids: the usual one
+SIMILAR_GAPS = 0.03, 0.012, 0.012  # differences of the gaps of mouth and eyes, in face heights
 
 
 def measure_openings(geometry: Geometry) -> Tensor:
@@ -18,3 +20,19 @@ def measure_openings(geometry: Geometry) -> Tensor:
         for contour in mesh.OPENINGS
     ]
     return torch.from_numpy(np.stack([np.column_stack(part) for part in parts], axis=1)).float()
+
+
+def opening_rarity(openings: Tensor) -> Tensor:
+    """Return (T,) for :func:`measure_openings`: the inverse of how many frames have about the same gaps."""
+    gaps = openings[..., 4] / openings.new_tensor(SIMILAR_GAPS)
+    return 1 / torch.cat([torch.exp(-torch.cdist(chunk, gaps).square()).sum(1) for chunk in gaps.split(256)])
+
+
+def lid_gaps(points: np.ndarray) -> np.ndarray:
+    """Return the mean gap (T,) of both eyes in meshes (T, 468, 3), in face heights."""
+    return (mesh.opening(points, mesh.LEFT_EYE) + mesh.opening(points, mesh.RIGHT_EYE)) / 2
+
+
+def closed_eyes(gaps: np.ndarray) -> np.ndarray:
+    """Return (T,) bool for a person's :func:`lid_gaps`: whether the eyes are less than half as open as usual."""
+    return gaps < np.percentile(gaps, OPEN_PERCENTILE) / 2

@@ -19,10 +19,11 @@ from tempcons.inversion.frame_data import frame_loader
 from tempcons.inversion.joint_codes import Pass, project_clip, resume_draft
 from tempcons.inversion.learned_noise import fit_noise
 from tempcons.inversion.pivotal import PivotalTuning
-from tempcons.inversion.settings import JointConfig, NoiseConfig, PivotalConfig, steps_for
+from tempcons.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.results import Aligned, Latents
 from tempcons.training.fit import fit
+from tempcons.training.settings import steps_for
 from tempcons.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
 log = logging.getLogger(__name__)

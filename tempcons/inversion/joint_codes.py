@@ -26,7 +26,7 @@ from tempcons.inversion.face_distance import INNER, expression_distance, face_di
 from tempcons.inversion.frame_data import MAX_FIT_FRAMES, farthest_point_sample, frame_loader, oversample_rare_frames
 from tempcons.inversion.glasses import glasses_prior
 from tempcons.inversion.motion import motion_rank, motion_scores
-from tempcons.inversion.settings import JointConfig, steps_for
+from tempcons.inversion.settings import JointConfig
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
@@ -34,6 +34,7 @@ from tempcons.runtime.threads import sum_in_threads
 from tempcons.training.fit import LAST_CHECKPOINT, fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.preconditioner import Preconditioner
+from tempcons.training.settings import steps_for
 from tempcons.training.typical_codes import WhitenedLatentSpace, atypicality, typical_codes
 from tempcons.warp import downscale
 from tempcons.weights.assets import load_state, save_state

@@ -20,12 +20,13 @@ from tempcons.context import Context
 from tempcons.errors import ConfigError
 from tempcons.frames import Frames
 from tempcons.inversion.frame_data import EPOCH_STEPS, MAX_FIT_FRAMES, farthest_point_sample
-from tempcons.inversion.settings import NoiseConfig, steps_for
+from tempcons.inversion.settings import NoiseConfig
 from tempcons.networks import perceptual
 from tempcons.networks.generator import FaceGenerator, Features
 from tempcons.networks.thumbnail import FEATURE_SIZE, Thumbnails
 from tempcons.training.fit import fit
 from tempcons.training.module import PartialCheckpointModule, scheduled
+from tempcons.training.settings import steps_for
 from tempcons.warp import downscale
 
 # All frames use the same noise, so it is fitted to the most diverse ones only.

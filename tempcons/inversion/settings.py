@@ -5,11 +5,6 @@ from dataclasses import dataclass
 from tempcons.errors import check_number
 
 
-def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
-    """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
-    return max(1, round(steps * (frames / 32) ** growth))
-
-
 @dataclass(frozen=True)
 class JointConfig:
     """Joint optimisation of all codes of a clip (:mod:`tempcons.inversion.joint_codes`)."""

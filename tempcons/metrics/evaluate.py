@@ -69,6 +69,7 @@ class Evaluator:
         anchor: index of the anchor frame.
         cuts: indices of frames that start a new scene; pairs across a cut are skipped.
         flow_size: maximum longer side in px for flow and warping errors; larger frames are area-downscaled.
+        gaps: in a sample of a clip, the indices of frames that are no neighbours of the one before.
 
     Raises:
         InputError: the anchor is out of range.
@@ -83,6 +84,7 @@ class Evaluator:
         cuts: Collection[int] = (),
         flow_size: int | None = None,
         device: torch.device | str = "cpu",
+        gaps: Collection[int] = (),
     ) -> None:
         if not 0 <= anchor < len(direct):
             raise InputError(
@@ -91,7 +93,7 @@ class Evaluator:
         self.direct, self.flows, self.perceptual = direct, flows, perceptual
         self.flow_size, self.device = flow_size, device
         pairs = {
-            "e_warp": [(t, t + 1) for t in range(len(direct) - 1)],
+            "e_warp": [(t, t + 1) for t in range(len(direct) - 1) if t + 1 not in gaps],
             "e_long": [(anchor, t) for t in range(anchor % LONG_STEP, len(direct), LONG_STEP) if t != anchor],
         }
         self.pairs = {
@@ -181,7 +183,14 @@ class Evaluator:
         return images[:1], images[1:]
 
 
-def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> dict[str, VideoMetrics]:
+def neighbours_of(edited: Edited, gaps: Collection[int] = ()) -> list[tuple[int, int]]:
+    """Return the pairs of frames that E_warp is measured on; see :class:`Evaluator`."""
+    return [(t, t + 1) for scene in edited.scenes for t in scene[:-1] if t + 1 not in gaps]
+
+
+def measure(
+    edited: Edited, videos: Mapping[str, Frames], context: Context, gaps: Sequence[int] = ()
+) -> dict[str, VideoMetrics]:
     """Measure ``videos``, which must include "direct". Each is cached separately, so a sweep's jobs share them."""
     family, direct, anchor = context.family, edited.frames, edited.anchor
     cuts = [scene.start for scene in edited.scenes[1:]]
@@ -189,12 +198,13 @@ def measure(edited: Edited, videos: Mapping[str, Frames], context: Context) -> d
         "direct": direct.digest,
         "anchor": anchor,
         "cuts": cuts,
+        "gaps": gaps,
         "flow_size": family.flow_size,
         **family.cache_key("measuring_flow", "second_flow", "perceptual"),
     }
 
     flows = [flow for flow in (family.measuring_flow, family.second_flow) if flow is not None]
-    evaluator = Evaluator(direct, flows, family.perceptual, anchor, cuts, family.flow_size, family.device)
+    evaluator = Evaluator(direct, flows, family.perceptual, anchor, cuts, family.flow_size, family.device, gaps)
 
     def measure_video(name: str, frames: Frames) -> VideoMetrics:
         def make(_: Path) -> dict[str, Any]:
@@ -227,6 +237,8 @@ def metric_conditions(edited: Edited, family: Family) -> dict[str, Any]:
         **dict.fromkeys(("lpips", "distance"), f"{family.perceptual.name}, to the direct edit"),
         "drift": "LPIPS between the generator before and after phase 2, on codes near the clip's",
         "sharpness": "variance of the Laplacian, relative to the direct edit",
+        "followed": "the part of the source's motion in the face that the video has too, along Farneback's flow",
+        "blinks": "how far the lids close where the source's eyes are closed, relative to the source",
         "motion": "mean length of visible flow, relative to the direct edit",
     }
 

@@ -11,13 +11,15 @@ from rich.table import Table
 
 from tempcons.metrics.evaluate import VideoMetrics
 from tempcons.metrics.identity import IDENTITY
+from tempcons.metrics.kept_motion import KEPT_MOTION
 
 COLUMNS = ("e_warp", "e_long", "lpips", "sharpness", "motion")
 
 
 def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return the standard columns, plus the drift and identity columns if they were measured."""
-    return [*COLUMNS, *(name for name in ("drift", *IDENTITY) if any(name in row for row in rows.values()))]
+    """Return the standard columns, plus those of kept motion, drift and identity if they were measured."""
+    optional = *KEPT_MOTION, "drift", *IDENTITY
+    return [*COLUMNS, *(name for name in optional if any(name in row for row in rows.values()))]
 
 
 def print_table(

@@ -17,6 +17,7 @@ from torch.utils.checkpoint import checkpoint
 
 from tempcons.errors import ConfigError, check_shape
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
+from tempcons.networks.residual_motion import warp_images
 
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
 
@@ -76,11 +77,14 @@ class FaceGenerator(ImageGenerator):
         input, conv1: the first layers of the synthesis network.
         channels: number of feature channels by resolution in px.
         noises: holds the noise maps.
+        motion: the flow fields of a clip (:mod:`.residual_motion`), or None. Like the fitted noise, they belong to the
+            clip, and apply only with the stored noise.
     """
 
     input: ConstantInput
     conv1: Any
     channels: dict[int, int]
+    motion: Tensor | None
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
         super().__init__(size, n_latent, style_dim)
@@ -88,6 +92,7 @@ class FaceGenerator(ImageGenerator):
         widths = [self.z_dim] + [style_dim] * n_mlp
         layers = [EqualLinear(a, b, lr_mul=0.01, activate=True) for a, b in pairwise(widths)]
         self.style = nn.Sequential(PixelNorm(), *layers)
+        self.register_buffer("motion", None)
 
     @property
     def config(self) -> dict[str, Any]:
@@ -103,7 +108,11 @@ class FaceGenerator(ImageGenerator):
             ValueError: the codes have the wrong shape.
         """
         check_shape(w, (None, self.n_latent, self.style_dim), "W+ codes")
-        return self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w)
+        return self.warped(self.to_image(self._features_from_input(w, self._noises(w, noise), self.size), w), w, noise)
+
+    def warped(self, images: Tensor, w: Tensor, noise: Noise = "const") -> Tensor:
+        """Warp full images (B, 3, S, S) of codes (B, L, D) by the clip's residual motion, if it has any."""
+        return warp_images(images, self.motion if noise == "const" else None, w[:, -1])
 
     @property
     def num_layers(self) -> int:
@@ -120,7 +129,7 @@ class FaceGenerator(ImageGenerator):
 
     def synthesis_from(self, features: Features, w: Tensor) -> Tensor:
         """Render the images of :meth:`synthesis` from intermediate features."""
-        return self.to_image(self.features(w, self.size, features), w)
+        return self.warped(self.to_image(self.features(w, self.size, features), w), w)
 
     def _features_from_input(self, w: Tensor, noises: Sequence[Tensor | None], size: int) -> Features:
         return self.run_blocks((self.conv1(self.input(len(w)).to(w.dtype), w[:, 0], noises[0]),), w, noises, size)

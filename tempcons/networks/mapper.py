@@ -23,7 +23,7 @@ class LevelsMapper(nn.Module):
 
     Args:
         style_dim: length D of a row.
-        n_latent: number of rows L; levels without rows (fine, for L <= 8) have no parameters.
+        n_latent: number of leading rows that get a residual; levels without rows (fine, for L <= 8) have no parameters.
         levels: the enabled keys of ``LEVELS``, for rows 0-3, 4-7 and from 8.
         init: "random", or "zero" for residuals near zero.
     """
@@ -37,7 +37,11 @@ class LevelsMapper(nn.Module):
     ) -> None:
         super().__init__()
         self.style_dim, self.n_latent = style_dim, n_latent
-        self.levels = {name: rows for name, rows in LEVELS.items() if name in levels and n_latent > rows.start}
+        self.levels = {
+            name: slice(*rows.indices(n_latent))
+            for name, rows in LEVELS.items()
+            if name in levels and n_latent > rows.start
+        }
         for name in self.levels:
             layers = [EqualLinear(style_dim, style_dim, lr_mul=0.01, activate=True) for _ in range(4)]
             layers[-1].weight.data *= ZERO_SCALE if init == "zero" else 1.0

@@ -20,6 +20,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features, Noise
+from tempcons.networks.residual_motion import Window, render_warped
 from tempcons.networks.styled_mix import styled_mix
 
 HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # px, channels
@@ -32,8 +33,6 @@ SLOW_LR_MUL = 0.1
 RECEPTIVE_MARGIN = 2  # px of a block's input: one for its two convolutions, and one for all later layers
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
 HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # from the four bands to 2x2 pixels
-
-Window = tuple[slice, slice]  # rows and columns
 
 
 def inverse_haar(bands: Tensor) -> Tensor:
@@ -233,8 +232,12 @@ class MobileStyleGAN(FaceGenerator):
         """
         size = size or self.size
         last = BEFORE_HEAD if self.uses_head and size == HEAD_SIZE else min(size, max(self.channels))
-        x, window = self.window_features(w, rows, columns, size, last, noise, start)
-        return self._image(x, w, last, size)[(..., *window)]
+
+        def render(rows: slice, columns: slice) -> Tensor:
+            x, inner = self.window_features(w, rows, columns, size, last, noise, start)
+            return self._image(x, w, last, size)[(..., *inner)]
+
+        return render_warped(render, self.motion if noise == "const" else None, w[:, -1], (rows, columns), size)
 
     def window_features(
         self,

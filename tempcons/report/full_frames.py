@@ -24,15 +24,20 @@ MAX_WARP_PAIRS = 16  # of these frames, for E_warp; unlike flicker, it needs the
 PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
 
 
+def compared_range(steps: StepResults) -> range:
+    """Return the positions in the clip of the frames around the anchor, on which composited clips are compared."""
+    frame_ids = steps.person.clip.frame_ids
+    middle = int(np.searchsorted(frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
+    return centred_range(middle, len(frame_ids), MAX_COMPARED_FRAMES)
+
+
 def compare_composited(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
-    """Compare composited clips with the source on the frames around the anchor; see :func:`compare_full_frames`.
+    """Compare composited clips with the source on their :func:`compared_range`; see :func:`compare_full_frames`.
 
     Args:
         edits: clips by name; each has all frames of the source.
     """
-    person = steps.person
-    middle = int(np.searchsorted(person.clip.frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
-    span = centred_range(middle, len(person.clip.frame_ids), MAX_COMPARED_FRAMES)
+    person, span = steps.person, compared_range(steps)
     clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
     geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}

@@ -55,10 +55,11 @@ class StepResults:
     """Results of the steps of a run."""
 
     person: Person
-    edited: Edited  # the frames that are measured
+    edited: Edited  # the frames of the videos
     phases: Mapping[str, Rendering]  # by name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
     metrics: Mapping[str, VideoMetrics]  # of these videos and of the controls
+    measured: int  # frames; of a long clip, only a sample
 
 
 @dataclass(frozen=True)
@@ -125,7 +126,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
         videos={"input": steps.edited.aligned, **steps.videos},
         fps=steps.person.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
         metrics=steps.metrics,
-        conditions=metric_conditions(steps.edited, context.family),
+        conditions=metric_conditions(steps.edited, context.family) | {"frames": steps.measured},
         manifest=provenance(config, steps.person.clip, context),
         settings=config.composed,
         slice_row=config.metrics.slice_row,

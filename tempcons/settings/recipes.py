@@ -1,16 +1,17 @@
-"""Resolve the recipes' values, which are interpolations of the domain, the edit and the family."""
+"""Resolve the recipes' values, which are interpolations of the budget, the domain, the edit and the family."""
 
+import copy
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from omegaconf import DictConfig, OmegaConf
+from omegaconf import DictConfig, OmegaConf, open_dict, read_write
 from omegaconf.errors import OmegaConfBaseException
 
-from tempcons.errors import ConfigError
+from tempcons.errors import ConfigError, near_names
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.migration import without_tables
 
-AUTO = "auto"  # the domain of an edit that selects none; it has the values of "in"
+AUTO = "auto"  # the budget by device; also the domain of an edit that selects none, with the values of "in"
 PHASE_SECTIONS = ("phase1", "phase2")
 
 
@@ -36,6 +37,22 @@ def choose_domain(given: dict[str, Any] | None, of_editor: str) -> dict[str, Any
     if of_editor == "in":
         return given | {"name": "in"}
     return _merged(Catalogue().load("domain", of_editor), _changes(given, Catalogue().load("domain", AUTO)))
+
+
+def with_budget(config: DictConfig, on_gpu: bool) -> DictConfig:
+    """Return settings whose ``budget`` suits the device: ``auto`` is thorough on a GPU, with the user's changes."""
+    raw: Any = OmegaConf.to_container(config)
+    if "budget" not in raw:  # a primary config of an earlier release
+        return OmegaConf.create(raw | {"budget": Catalogue().load("budget", "quick")})
+    if not isinstance(given := raw["budget"], dict):
+        raise ConfigError("config", f"budget = {given!r}", near_names(str(given), Catalogue().names("budget")))
+    if given.get("name") != AUTO:
+        return config
+    chosen = Catalogue().load("budget", "thorough" if on_gpu else "standard")
+    config = copy.deepcopy(config)
+    with open_dict(config), read_write(config):
+        config.budget = _merged(chosen, _changes(given, Catalogue().load("budget", AUTO)))
+    return config
 
 
 def resolve_recipes(

@@ -1,24 +1,32 @@
 """Evaluating a run: the aligned keyframes against baselines, and the composited video against its ablation."""
 
+import logging
 from collections.abc import Sequence
 from pathlib import Path
+
+import numpy as np
 
 from tempcons.baselines.controls import controls
 from tempcons.config import Config
 from tempcons.consistency.cached import run_phases
 from tempcons.context import Context
+from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames
 from tempcons.metrics.drift import generator_drift
-from tempcons.metrics.evaluate import measure
+from tempcons.metrics.evaluate import measure, neighbours_of
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.identity import with_identity
+from tempcons.metrics.kept_motion import with_kept_motion
 from tempcons.person import without_phases
-from tempcons.report.full_frames import compare_composited
+from tempcons.report.full_frames import compare_composited, compared_range
 from tempcons.report.report import Run, StepResults, collect_report
 from tempcons.results import Edited, Latents
+from tempcons.stages.anchors import with_anchors
 from tempcons.stages.job import Job
-from tempcons.stages.keyframes import measured_part
+from tempcons.stages.measured_frames import measured_indices, measured_part
 from tempcons.stages.people import PersonEdit, composited_clip
+
+log = logging.getLogger(__name__)
 
 
 def evaluate(edits: Sequence[PersonEdit], job: Job) -> Run | None:
@@ -33,33 +41,48 @@ def evaluate(edits: Sequence[PersonEdit], job: Job) -> Run | None:
 def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
     config, context = edit.config, job.context
-    edited, phases = measured_part(edit.keyframes, config)
+    whole, person = edit.keyframes, edit.person
+    geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
+    indices = measured_indices(whole.edited, geometry, config)
+    edited, phases = measured_part(whole, indices)
+    geometry, gaps = geometry.select(indices), (np.flatnonzero(np.diff(indices) > 1) + 1).tolist()
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
-    baselines = run_baselines(config, edited, edit.person.latents, context.without_logging())
+    baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
-    metrics = measure(edited, measured, context)
+    metrics = measure(edited, measured, context, gaps)
+    if config.renders_every_frame:  # keyframes are too far apart for either
+        pairs = neighbours_of(edited, gaps)
+        metrics = with_kept_motion(metrics, measured, geometry, pairs, edited.aligned, context.cache)
     if "phase2" in phases:
         metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
     if job.face_network is not None:
         device = context.family.device
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
-    return StepResults(edit.person, edited, phases, {**baselines, **videos}, metrics)
+    if gaps:  # a sample is no video to watch
+        log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
+        videos = {"direct": whole.edited.frames, "phase2": whole.last.frames}
+        return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
+    return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
 
 
 def evaluate_composited(results: StepResults, edits: Sequence[PersonEdit], job: Job) -> dict[Path, Metrics]:
     """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
-    direct, context = job.clip, job.context.without_logging()
+    direct, context, span = job.clip, job.context.without_logging(), compared_range(results)
     for config, _, _, composited in edits:
         assert composited is not None
-        direct = without_phases(composited, config, direct, context)
+        direct = without_phases(composited, config, direct, context, job.clip.frame_ids[span])
     return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, job.context)
 
 
-def run_baselines(config: Config, edited: Edited, latents: Latents, context: Context) -> dict[str, Frames]:
+def run_baselines(
+    config: Config, edited: Edited, geometry: Geometry, latents: Latents, context: Context
+) -> dict[str, Frames]:
     """Run the baselines and the recipe in ``config.compare``, and return their frames by name."""
     videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
     if config.compare is not None:
         phase = "both" if config.phase == "direct" else config.phase
-        *_, last = run_phases(phase, edited, config.compare, context).values()
+        *_, last = run_phases(
+            phase, with_anchors(edited, geometry, config.compare, config), config.compare, context
+        ).values()
         videos[f"recipe_{config.compare.recipe}"] = last.frames
     return videos

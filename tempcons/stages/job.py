@@ -60,6 +60,8 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
     source = read_clip(config.clip, cache)
     family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
+    budget = config.composed["budget"].get("name")
+    log.info("device: %s, generator: %d px, budget: %s", device.type, family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")

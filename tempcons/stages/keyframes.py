@@ -5,19 +5,22 @@ from dataclasses import replace
 import numpy as np
 
 from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.image_ops import blur
 from tempcons.compositing.replacement.propagation import dense_keyframes
+from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.faces.openings import measure_openings
-from tempcons.frames import centred_range
-from tempcons.person import Person, Rendered
+from tempcons.editing.residual_motion import SourceMotion, free_entries
+from tempcons.faces.geometry import Geometry
+from tempcons.faces.openings import measure_openings, opening_rarity
+from tempcons.person import Person
 from tempcons.results import Edited
 
 DRAFT_SPACING = 3.0  # factor on the keyframe spacing of a draft's replacement layer
-MAX_MEASURED = 32  # keyframes that are evaluated, unless every frame is rendered
+FACE_MARGIN, FACE_FEATHER = 0.05, 0.03  # of the region that follows the source, as fractions of the side
 
 
 def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
@@ -47,23 +50,29 @@ def direct_edit(
         for_layer: also render them without the edit, as a layer is baked from both.
     """
     keyframes = person.select(indices)
+    is_whole = config.renders_every_frame and len(indices) == len(person.geometry) and not config.draft
+    follows_source = is_whole and config.residual_motion > 0 and free_entries(person.latents.generator) > 0
+    with_unedited = for_layer or (follows_source and edit_config.domain == "in")
     edited = edit(
-        keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window, for_layer
+        keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window, with_unedited
     )
-    is_style = edited.domain == "out" and config.phase != "direct"  # other edits keep the source's eyes and mouth
-    return replace(edited, domain=config.domain, openings=measure_openings(keyframes.geometry) if is_style else None)
+    if follows_source:
+        edited = source_motion(keyframes.geometry, config, context).for_direct_edit(edited)
+    if config.phase == "direct":
+        return replace(edited, domain=config.domain)
+    openings, is_style = measure_openings(keyframes.geometry), edited.domain == "out"
+    # Other edits than styles keep the source's eyes and mouth, or may cover them.
+    return replace(
+        edited, domain=config.domain, openings=openings if is_style else None, rarity=opening_rarity(openings)
+    )
 
 
-def measured_range(edited: Edited, config: Config) -> range:
-    """Return the indices of the keyframes that are evaluated, centred on the anchor."""
-    count = len(edited.frame_ids)
-    return centred_range(edited.anchor, count, count if config.renders_every_frame else MAX_MEASURED)
+def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:
+    """Return what gives renderings of all frames the motion of their face."""
 
+    def face(index: int, size: int) -> np.ndarray:
+        region = dilated(region_mask(geometry, index, size, "face"), FACE_MARGIN)
+        occluded = dilated(occlusion_mask(geometry, index, size) > 0.5, FACE_MARGIN)  # it must not follow a hand
+        return blur((region & ~occluded).astype(np.float32), FACE_FEATHER * size)
 
-def measured_part(rendered: Rendered, config: Config) -> Rendered:
-    """Restrict keyframes to their :func:`measured_range`. The frames of phase 1 are restricted already."""
-    measured = measured_range(rendered.edited, config)
-    if len(measured) == len(rendered.edited.frame_ids):
-        return rendered
-    phases = {name: phase.select(measured) if name == "phase2" else phase for name, phase in rendered.phases.items()}
-    return Rendered(rendered.edited.excerpt(measured), phases)
+    return SourceMotion(geometry.aligned, face, geometry.key, config.residual_motion, context.cache)

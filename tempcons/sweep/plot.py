@@ -16,7 +16,9 @@ PANELS = {
     "drift": "drift of the generator (LPIPS)",
     "sharpness": "sharpness (direct edit: 1)",
     "motion": "motion (direct edit: 1)",
+    "followed": "motion that is followed (source: 1)",
 }
+OPTIONAL = ("drift", "followed")  # panels that are left out if no job has the metric
 # Logged key -> title, for the sweep's report and the W&B dashboard.
 CURVES = {
     "estimate/e_warp": "E_warp, estimated on two pairs",
@@ -51,7 +53,9 @@ def plot_settings(table: pd.DataFrame) -> Figure:
     table = table.fillna(dict.fromkeys(settings, "default"))
     values = list(table[first].unique())
     lines = table.groupby(others, sort=False) if others else [((), table)]
-    panels = {metric: title for metric, title in PANELS.items() if table[metric].notna().any() or metric != "drift"}
+    panels = {
+        metric: title for metric, title in PANELS.items() if table[metric].notna().any() or metric not in OPTIONAL
+    }
     figure = Figure(figsize=(13, 5), layout="constrained")
     grid = figure.add_gridspec(2, 4, width_ratios=(2, 1, 1, 1))
     small = {metric: figure.add_subplot(grid[index // 3, 1 + index % 3]) for index, metric in enumerate(panels)}

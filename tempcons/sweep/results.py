@@ -21,6 +21,7 @@ from tempcons.training.logger_settings import CURVES_FILE
 # change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
+METRIC_COLUMNS += ["followed", "blinks"]
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 

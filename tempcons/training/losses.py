@@ -1,5 +1,6 @@
 """Losses for tuning a generator on a clip, used by pivotal tuning and the phases."""
 
+import torch
 import torch.nn.functional as F
 from torch import Tensor
 
@@ -23,17 +24,17 @@ def local_regularisation_loss(distance: Tensor, old: Tensor, new: Tensor) -> Ten
     return 0.1 * (distance.mean() + (old - new).square().mean())
 
 
-def sharpness_loss(images: Tensor, reference: Tensor) -> Tensor:
+def sharpness_loss(images: Tensor, reference: Tensor, excess: float = 0.0) -> Tensor:
     """Return the local detail that images (B, 3, H, W) lack, relative to a reference. Not in the paper.
 
     Detail is the root mean square Laplacian over blocks of 8 x 8 px. It must be where the reference has it, but need
     not match pixel by pixel. The images are first averaged over 2 x 2 px; otherwise a generator would satisfy the loss
-    with a checkerboard.
+    with a checkerboard. ``excess`` is the weight of more detail than the reference has.
     """
     smoothed = (F.avg_pool2d(x, 2, stride=1) for x in (images, reference))
     detail, target = (F.avg_pool2d(laplacian(x).square().mean(1, keepdim=True), 8) for x in smoothed)
-    missing = F.relu(target.sqrt() - (detail + 1e-8).sqrt())
-    return missing.mean() / target.sqrt().mean().clamp_min(1e-6)
+    missing = target.sqrt() - (detail + 1e-8).sqrt()
+    return torch.maximum(missing, -excess * missing).mean() / target.sqrt().mean().clamp_min(1e-6)
 
 
 def laplacian(images: Tensor) -> Tensor:

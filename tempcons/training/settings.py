@@ -17,6 +17,11 @@ Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
 
 
+def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
+    """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
+    return max(1, round(steps * (frames / 32) ** growth))
+
+
 def autocast(device: torch.device, precision: Precision) -> torch.autocast:
     """Return an autocast context, to use the trainer's precision outside of training."""
     import torch

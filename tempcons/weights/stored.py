@@ -59,4 +59,5 @@ def _build(config: dict[str, Any], tensors: dict[str, Tensor]) -> FaceGenerator:
     generator = NETWORKS[kind](**settings | {"channels": channels})
     for name in dict(generator.noises.named_buffers()):
         setattr(generator.noises, name, tensors[f"noises.{name}"].cpu())  # a fitted noise map has another shape
+    generator.motion = tensors["motion"].cpu().clone() if "motion" in tensors else None
     return generator

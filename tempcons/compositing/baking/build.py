@@ -52,6 +52,7 @@ class LayerSource:
     edited: Edited  # the direct edit of the keyframes
     last: Rendering  # the keyframes after the last phase, or ``edited`` if no phase runs
     spec: LayerSpec
+    shown: range | None = None  # the ids of the only frames that will be rendered; None for all
 
 
 def make_layer(source: LayerSource, config: StitchConfig, context: Context, quick: bool = False) -> ClipLayer:
@@ -79,16 +80,19 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         assert edited.unedited is not None
         renderers: list[CropRenderer] = [partial(load_crop, edited.unedited.frames), partial(load_crop, after)]
         size = after.size[0]
-        region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
-        region = "head" if style and region == "face" else region  # its mask may take in the ears
-        options = region, context.family.device, context.trainer.used_precision
+        options = context.family.device, context.trainer.used_precision
         if style:
-            render = renderers[1] if quick else render_close_up(source.last, keyframes, *options, STYLE_DETAIL_SIGMA)
-            heads = style.encode_heads(edited, after, render, not quick and needs_close_up(source.last, keyframes))
+
+            def close_up(mask_at: Callable[[int], np.ndarray]) -> CropRenderer:
+                return render_close_up(source.last, keyframes, mask_at, *options, STYLE_DETAIL_SIGMA)
+
+            is_close_up = not quick and needs_close_up(source.last, keyframes)
+            heads = style.encode_heads(edited, after, close_up if is_close_up else None, source.shown)
             return iter(track(heads, "cutting out the edit", len(after)))
+        region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
         if replacement.keeps_detail(spec, config) and not quick:
             renderers = [
-                render_close_up(rendering, keyframes, *options) for rendering in (edited.unedited, source.last)
+                render_close_up(rendering, keyframes, region, *options) for rendering in (edited.unedited, source.last)
             ]
             size = max(size, CLOSE_UP_SIZE)
         size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # at most the face's own size
@@ -100,6 +104,7 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
 
     depends: dict[str, Any] = {"stitch": asdict(config), "spec": asdict(spec), "quick": quick, "geometry": geometry.key}
     depends |= {"before": edited.key, "after": after_key, "precision": context.trainer.used_precision}
+    depends |= {"shown": source.shown} if style else {}
     entries, key = _store_in_cache(make_entries, depends, context)
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses

@@ -6,6 +6,7 @@ Only the part of the crop that an edit may change is rendered this way.
 """
 
 import copy
+from collections.abc import Callable
 from functools import partial
 
 import cv2
@@ -27,6 +28,7 @@ LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because t
 STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
 # px of the feature map; a mask's border may move this far to meet an edge.
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
+MIN_OPACITY = 0.05  # below it, finer detail doesn't show
 
 
 def needs_close_up(rendering: Rendering, geometry: Geometry) -> bool:
@@ -38,7 +40,7 @@ def needs_close_up(rendering: Rendering, geometry: Geometry) -> bool:
 def render_close_up(
     rendering: Rendering,
     geometry: Geometry,
-    region: Region,
+    region: Region | Callable[[int], np.ndarray],
     device: torch.device,
     precision: Precision = "32-true",
     sigma: float = LIGHT_SIGMA,
@@ -49,7 +51,8 @@ def render_close_up(
 
     Args:
         geometry: geometry of the rendering's frames.
-        region: the part of the crop in which the edit is visible; the rest is upsampled from the existing frames.
+        region: the part of the crop in which the edit is visible, or its opacity (S, S) by a frame's index; the rest is
+            upsampled from the existing frames.
         sigma: detail finer than this blur, in px, comes from the last blocks.
     """
     generator = rendering.generator
@@ -60,7 +63,7 @@ def render_close_up(
     @torch.no_grad()
     def render(index: int, size: int) -> np.ndarray:
         coarse = rendering.frames.take(index).astype(np.float32)
-        rows, columns = region_window(geometry, index, region)
+        rows, columns = mask_window(region(index)) if callable(region) else region_window(geometry, index, region)
         with autocast(device, precision):
             image = network.render_window(rendering.codes[[index]].to(device), rows, columns, SIZE)[0].clamp(-1, 1)
         fine = ((image + 1) * 127.5).permute(1, 2, 0).cpu().numpy()
@@ -73,7 +76,13 @@ def render_close_up(
 
 def region_window(geometry: Geometry, index: int, region: Region) -> tuple[slice, slice]:
     """Return the rows and columns, at ``SIZE`` px, that contain a region."""
-    left, top, width, height = cv2.boundingRect(region_mask(geometry, index, BEFORE_HEAD, region).astype(np.uint8))
-    edges = SIZE // BEFORE_HEAD * np.array([top - MARGIN, top + height + MARGIN, left - MARGIN, left + width + MARGIN])
+    return mask_window(region_mask(geometry, index, BEFORE_HEAD, region), MARGIN)
+
+
+def mask_window(mask: np.ndarray, margin: int = 2) -> tuple[slice, slice]:
+    """Return the rows and columns, at ``SIZE`` px, that contain a mask (S, S) and a margin in px of the feature map."""
+    small = cv2.resize(mask.astype(np.float32), (BEFORE_HEAD, BEFORE_HEAD), interpolation=cv2.INTER_AREA)
+    left, top, width, height = cv2.boundingRect((small > MIN_OPACITY).astype(np.uint8))
+    edges = SIZE // BEFORE_HEAD * np.array([top - margin, top + height + margin, left - margin, left + width + margin])
     top, bottom, left, right = edges.clip(0, SIZE).tolist()
     return slice(top, bottom), slice(left, right)

@@ -9,8 +9,8 @@ from tempcons.compositing.image_ops import GRID, blur, disc, ramp
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.openings import OPEN_PERCENTILE
 
-OPEN_PERCENTILE = 75  # percentile of a scene's eye openings that counts as the person's normal opening
 OPENING_RAMP = 0.5, 0.7  # fraction of the normal opening: closed below the first value, open above the second
 EYE_DILATION, FEATHER_SIGMA = 21, 2.5  # px at GRID; an eye that is rendered wide open is larger than the source's
 

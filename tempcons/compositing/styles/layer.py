@@ -29,6 +29,8 @@ SMOOTHED_FRAMES = 8  # before and after a frame, over which that change and the 
 SHARPENING_SIGMA = 1.5  # px of an unsharp mask, against the resampling into the crop and back
 GROWTH_STEPS = 36  # px at OUTLINE_GRID: how far the mask follows that change away from the face
 
+CloseUp = Callable[[Callable[[int], np.ndarray]], CropRenderer]
+
 
 class StyleLayer:
     """Cuts out and renders one person in a style.
@@ -48,18 +50,18 @@ class StyleLayer:
         self.offsets = track_cells(clip.frames.stream(), self.unit) if frame_filter.hatching else None
 
     def encode_heads(
-        self, direct: Edited, after: Frames, render: CropRenderer, is_close_up: bool = False
+        self, direct: Edited, after: Frames, close_up: CloseUp | None = None, shown: range | None = None
     ) -> Iterator[bytes]:
         """Yield each frame's styled head as a PNG, with its mask as alpha.
 
         Args:
             after: the frames of the last phase.
-            render: renders the same, at a higher resolution if the face is large.
-            is_close_up: whether it does.
+            close_up: for a large face, creates a renderer of the same at a higher resolution, within the given masks.
+            shown: frames with other ids get no bytes; None for all.
         """
         assert direct.unedited is not None
         geometry, size = self.geometry, max(after.size[0], CROP_PX)
-        sharpening = self.filter.sharpening if is_close_up or after.size[0] >= CROP_PX else FULL_SHARPENING
+        sharpening = self.filter.sharpening if close_up or after.size[0] >= CROP_PX else FULL_SHARPENING
         face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
         change_at = smooth_over_time(
             partial(self._change, direct.unedited.frames, direct.frames), geometry.aligned.scenes
@@ -78,7 +80,11 @@ class StyleLayer:
             return border_correction(surroundings, load_crop(after, index, MEMBRANE_PX), mask_at(index))
 
         correction_at = smooth_over_time(correction, geometry.aligned.scenes)
-        for index in range(len(after)):
+        render = close_up(mask_at) if close_up else partial(load_crop, after)
+        for index, frame_id in enumerate(direct.frame_ids.tolist()):
+            if shown is not None and frame_id not in shown:
+                yield b""
+                continue
             head, opacity = render(index, size), mask_at(index)
             head += sharpening * (head - blur(head, SHARPENING_SIGMA)) + resized(correction_at(index), size)
             head += self.weight * self.filter.shading * (255 * on_paper(darkness_of(head / 255)) - head)
@@ -119,6 +125,7 @@ class StyleLayer:
 
     def _change(self, unedited: Frames, direct: Frames, index: int) -> np.ndarray:
         """Return a mask at ``OUTLINE_GRID`` of where the style does more to a frame than its filter does."""
+        index = int(np.searchsorted(unedited.positions, unedited.positions[index]))  # where a held frame starts
         crops = self._filter_crop(unedited, index), load_crop(direct, index, OUTLINE_GRID)
         sigma = 1 + 4 * self.filter.lines  # the generator draws each line a little differently
         filtered, styled = (np.log(blur(resized(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops)

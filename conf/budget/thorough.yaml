@@ -1,0 +1,13 @@
+# Entire crops, no low-resolution proxy, and more steps. On a CPU it takes about five times as long as standard.
+defaults: [standard, _self_]
+name: thorough
+inversion: {codes_steps: 120, noise_steps: 96, rough_ratio: 0.0}
+thumbnails: false
+in:
+  phase2: {steps: 72}
+out:
+  phase1: {steps: 12, patch: 1.0}
+  phase2: {steps: 150, patch: 1.0}
+mesh:
+  phase1: {steps: 24}
+  phase2: {steps: 28, patch: 1.0}

@@ -1,0 +1,158 @@
+"""Give the direct edit the motion that its codes miss, which would show as wobble against the source.
+
+The inversion follows about two thirds of a face's motion, and a style's features lag further. Frames that are warped by
+flows r_t move as the source does if
+
+    r_t+1 - r_t = their own flow to the next frame - the source's.
+
+Each flow is between two frames of one video, so a drawing is never matched to a photograph. The errors of the flows
+would add up, so r_t is also pulled towards 0. The generator keeps the warp (:mod:`tempcons.networks.residual_motion`).
+"""
+
+import copy
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TypeVar
+
+import cv2
+import numpy as np
+import torch
+from scipy.linalg import solveh_banded
+from torch import Tensor
+
+from tempcons.cache import Cache
+from tempcons.frames import Frames, evenly_spaced, write_frames
+from tempcons.networks.generator import FaceGenerator, require_stylegan
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.residual_motion import warp_images
+from tempcons.results import Aligned, Edited, Rendering
+from tempcons.runtime.progress import track
+from tempcons.runtime.streams import opencv_in_one_thread
+from tempcons.runtime.threads import in_threads
+from tempcons.weights.assets import load_state, save_state
+
+SIZE, GRID = 256, 64  # px at which flow is estimated, and at which it is stored
+FLOW_SIGMA = 1.5  # px at SIZE
+PULL = 0.03  # weight of r_t^2; a correction fades within about six frames
+MAX_PCA_FRAMES = 200
+FIELD_SCALE = GRID / 100  # a weight of 1 moves the pixels by about a hundredth of the side
+MOTION_FILE = "motion.safetensors"
+
+FaceMask = Callable[[int, int], np.ndarray]  # a frame's index and a side in px, to weights (side, side) in [0, 1]
+AnyRendering = TypeVar("AnyRendering", bound=Rendering)
+
+
+def free_entries(generator: ImageGenerator) -> int:
+    """Return how many entries of a code's last row drive neither noise maps nor flow fields."""
+    if not isinstance(generator, FaceGenerator) or not generator.spare_row:
+        return 0
+    fields = 0 if generator.motion is None else len(generator.motion)
+    return generator.style_dim - fields - max(len(maps) - 1 for maps in generator.const_noises())
+
+
+@dataclass(frozen=True)
+class SourceMotion:
+    """Makes renderings of consecutive frames move as their source does."""
+
+    source: Aligned
+    face: FaceMask  # where they follow it
+    face_key: str  # for the cache
+    components: int  # flow fields to add, if the codes have room for as many
+    cache: Cache
+
+    def for_direct_edit(self, edited: Edited) -> Edited:
+        """Return the direct edit with the source's motion.
+
+        An in-domain edit may change the motion on purpose, as glasses don't blink. Its flow is therefore measured on
+        ``edited.unedited``, which is warped too.
+        """
+        unedited = edited.unedited if edited.domain == "in" else None
+        if (folder := self._fit(unedited or edited)) is None:
+            return edited
+        unedited = self._warp(unedited, folder) if unedited else edited.unedited
+        displacement = load_state(folder / MOTION_FILE)[0]["displacement"]
+        return replace(self._warp(edited, folder), unedited=unedited, displacement=displacement)
+
+    def for_phase(self, result: Rendering) -> Rendering:
+        """Return the result of a phase with the motion that it lost, as further flow fields. It keeps its folder."""
+        folder = self._fit(result)
+        return result if folder is None else replace(self._warp(result, folder), folder=result.folder)
+
+    def _fit(self, rendering: Rendering) -> Path | None:
+        components = min(self.components, free_entries(rendering.generator))
+        if not components or len(rendering.codes) < 2:
+            return None
+
+        def make(folder: Path) -> None:
+            fit = fit_motion(rendering.frames, self.source.frames, self.source.scenes, self.face, components)
+            save_state(folder / MOTION_FILE, dict(zip(("fields", "weights", "displacement"), fit, strict=True)), {})
+
+        return self.cache.get(
+            "motion", {"of": rendering.folder.name, "face": self.face_key, "fields": components}, make
+        )
+
+    def _warp(self, rendering: AnyRendering, fit: Path) -> AnyRendering:
+        motion, frames = load_state(fit / MOTION_FILE)[0], rendering.frames
+        fields, weights = motion["fields"], motion["weights"]
+
+        def make(folder: Path) -> None:
+            images = (warp_images(frames.images([index]), fields, weights[[index]]) for index in range(len(frames)))
+            write_frames(folder / "frames.npy", (len(frames), *frames.size), images)
+
+        folder = self.cache.get("warped", {"of": rendering.folder.name, "motion": fit.name}, make)
+        generator, codes = (
+            copy.deepcopy(require_stylegan(rendering.generator, "residual_motion")),
+            rendering.codes.clone(),
+        )
+        generator.motion = fields if generator.motion is None else torch.cat([fields, generator.motion])
+        codes[:, -1, -len(generator.motion) :][:, : len(fields)] = weights
+        return replace(
+            rendering, codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder
+        )
+
+
+def fit_motion(
+    rendered: Frames, source: Frames, scenes: Sequence[range], face: FaceMask, components: int
+) -> tuple[Tensor, Tensor, Tensor]:
+    """Fit the flows that make square frames move as the source's do.
+
+    Returns:
+        K flow fields (K, 2, GRID, GRID) in fractions of the side; their weights (T, K) for each frame; and how far the
+        source's face has moved in each frame, as such weights (T, K).
+    """
+
+    def steps(index: int) -> np.ndarray:
+        own, wanted = (_flow_to_next(frames, index) for frames in (rendered, source))
+        return (np.stack([own - wanted, wanted]) * face(index, GRID)[..., None] / SIZE).reshape(2, -1)
+
+    flows = np.zeros((len(source), 2, 2 * GRID**2), np.float32)  # at first the right-hand sides of the normal equations
+    indices = [index for scene in scenes for index in scene[:-1]]
+    with opencv_in_one_thread():  # as in DISFlow
+        for index, step in zip(
+            indices, track(in_threads(steps, indices), "fitting the motion", len(indices)), strict=True
+        ):
+            flows[index] -= step
+            flows[index + 1] += step
+    for scene in (scene for scene in scenes if len(scene) > 1):
+        bands = np.array([[-1], [2 + PULL]], np.float32).repeat(len(scene), 1)
+        bands[1, [0, -1]] -= 1
+        for columns in np.array_split(flows[scene.start : scene.stop].reshape(len(scene), -1), 16, axis=1):
+            columns[:] = solveh_banded(bands, columns)
+    sample = torch.from_numpy(flows[evenly_spaced(len(flows), MAX_PCA_FRAMES)]).flatten(0, 1)
+    axes = torch.linalg.svd(sample, full_matrices=False)[2][:components]
+    weights, moved = (torch.from_numpy(flows) @ axes.T / FIELD_SCALE).unbind(1)
+    fields = FIELD_SCALE * axes.unflatten(1, (GRID, GRID, 2)).permute(0, 3, 1, 2)
+    return fields.contiguous(), weights.contiguous(), moved.contiguous()
+
+
+def _flow_to_next(frames: Frames, index: int) -> np.ndarray:
+    """Return the flow (GRID, GRID, 2) in px at SIZE."""
+    first, second = (
+        cv2.resize(cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY), (SIZE, SIZE), interpolation=cv2.INTER_AREA)
+        for frame in frames.take([index, index + 1])
+    )
+    network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
+    network.setVariationalRefinementIterations(0)  # it smooths away the small motions of cheeks and lips
+    flow = cv2.GaussianBlur(network.calc(first, second, None), (0, 0), FLOW_SIGMA)  # type: ignore[call-overload]
+    return cv2.resize(flow, (GRID, GRID), interpolation=cv2.INTER_AREA)

@@ -1,0 +1,72 @@
+"""A warp at a generator's output, which gives its frames the motion that the codes miss.
+
+A clip has K flow fields (K, 2, G, G), in fractions of the image's side. A frame's flow is their sum, weighted by the
+last K entries of its code. :mod:`tempcons.editing.residual_motion` fits both.
+"""
+
+import math
+from collections.abc import Callable
+
+import torch
+import torch.nn.functional as F
+from torch import Tensor
+
+Window = tuple[slice, slice]  # rows and columns
+
+LANCZOS_TAPS = 4  # on each side
+MARGIN = LANCZOS_TAPS + 1  # px that the interpolation reads around a position
+
+
+def warp_images(images: Tensor, fields: Tensor | None, weights: Tensor) -> Tensor:
+    """Warp full images (B, 3, S, S); see :func:`render_warped`."""
+    whole = slice(None), slice(None)
+    return render_warped(lambda *window: images[(..., *window)], fields, weights, whole, images.shape[-1])
+
+
+def render_warped(
+    render: Callable[[slice, slice], Tensor], fields: Tensor | None, weights: Tensor, window: Window, size: int
+) -> Tensor:
+    """Render a window (B, 3, h, w) of images that are warped by their flow. The flow gets no gradient.
+
+    Args:
+        render: renders rows and columns of the images before the warp.
+        fields: the clip's flow fields; None for no warp.
+        weights: (B, K or more) the last row of the codes.
+        size: side of the full images in px.
+    """
+    if fields is None:
+        return render(*window)
+    window = slice(*window[0].indices(size)[:2]), slice(*window[1].indices(size)[:2])
+    with torch.autocast(weights.device.type, enabled=False):
+        coarse = torch.tensordot(weights.detach()[:, -len(fields) :].float(), fields, dims=1)
+        flow = size * F.interpolate(coarse, size, mode="bilinear")[(..., *window)]
+    reach = MARGIN + math.ceil(flow.abs().nan_to_num(0, 0, 0).max().item())
+    rows, columns = (slice(max(0, part.start - reach), min(size, part.stop + reach)) for part in window)
+    images = render(rows, columns)
+    with torch.autocast(weights.device.type, enabled=False):
+        y, x = (
+            torch.arange(part.start - outer.start, part.stop - outer.start, device=weights.device)
+            for part, outer in zip(window, (rows, columns), strict=True)
+        )
+        return _resample(images.float(), x + flow[:, 0], y[:, None] + flow[:, 1])
+
+
+def _resample(images: Tensor, x: Tensor, y: Tensor) -> Tensor:
+    """Sample images (B, C, H, W) at positions (B, h, w) in px; whole pixels are exact.
+
+    Bicubic interpolation alone would take a fifth of the sharpness, and more or less of it from frame to frame.
+    """
+    doubled = _with_midpoints(_with_midpoints(images).mT).mT
+    grid = torch.stack([2 * x / (images.shape[-1] - 1), 2 * y / (images.shape[-2] - 1)], dim=-1) - 1
+    return F.grid_sample(doubled, grid, "bicubic", "border", align_corners=True)
+
+
+def _with_midpoints(images: Tensor) -> Tensor:
+    """Insert a column between each two of images (B, C, H, W), by Lanczos interpolation; the result has 2W - 1."""
+    width, distances = images.shape[-1], torch.arange(-LANCZOS_TAPS, LANCZOS_TAPS) + 0.5
+    kernel = torch.sinc(distances) * torch.sinc(distances / LANCZOS_TAPS)
+    padded = F.pad(images, (LANCZOS_TAPS - 1, LANCZOS_TAPS, 0, 0), "replicate")
+    midpoints = torch.zeros_like(images)
+    for tap, weight in enumerate((kernel / kernel.sum()).tolist()):
+        midpoints = midpoints.add(padded[..., tap : tap + width], alpha=weight)
+    return torch.stack([images, midpoints], dim=-1).flatten(-2)[..., :-1]
