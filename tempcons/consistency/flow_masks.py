@@ -109,7 +109,9 @@ class FlowMaskCallback(pl.Callback):
             small_difference = downscale(difference, pair.size)
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
         if openings is not None:
-            visible = visible * downscale(openings, pair.size)
+            openings = downscale(openings, pair.size)
+            # LPIPS looks far beyond a pixel, so the mask alone would still pull a closed eye towards the open one.
+            visible, warped = visible * openings, openings * warped + (1 - openings) * pair.small
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 

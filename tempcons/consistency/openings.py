@@ -9,7 +9,7 @@ from torch import Tensor
 
 GAP_RAMP = 0.008, 0.02  # change of a gap in face heights: jitter of the mesh below, occlusion above
 OPENING_WEIGHT = 16.0  # of eyes and mouth in the target loss, relative to the others
-MARGIN = 0.02, 0.03  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
+MARGIN = 0.03, 0.04  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
 
 
 def opening_visibility(own: Tensor, other: Tensor, size: int) -> Tensor:

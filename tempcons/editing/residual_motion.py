@@ -35,6 +35,7 @@ from tempcons.weights.assets import load_state, save_state
 SIZE, GRID = 256, 64  # px at which flow is estimated, and at which it is stored
 FLOW_SIGMA = 1.5  # px at SIZE
 PULL = 0.03  # weight of r_t^2; a correction fades within about six frames
+REFIT_GAIN = 0.6  # what a second fit finds is partly the flow's noise, and all of it would add jitter
 MAX_PCA_FRAMES = 200
 FIELD_SCALE = GRID / 100  # a weight of 1 moves the pixels by about a hundredth of the side
 MOTION_FILE = "motion.safetensors"
@@ -77,7 +78,7 @@ class SourceMotion:
     def for_phase(self, result: Rendering) -> Rendering:
         """Return the result of a phase with the motion that it lost, as further flow fields. It keeps its folder."""
         folder = self._fit(result)
-        return result if folder is None else replace(self._warp(result, folder), folder=result.folder)
+        return result if folder is None else replace(self._warp(result, folder, REFIT_GAIN), folder=result.folder)
 
     def _fit(self, rendering: Rendering) -> Path | None:
         components = min(self.components, free_entries(rendering.generator))
@@ -92,15 +93,15 @@ class SourceMotion:
             "motion", {"of": rendering.folder.name, "face": self.face_key, "fields": components}, make
         )
 
-    def _warp(self, rendering: AnyRendering, fit: Path) -> AnyRendering:
+    def _warp(self, rendering: AnyRendering, fit: Path, gain: float = 1.0) -> AnyRendering:
         motion, frames = load_state(fit / MOTION_FILE)[0], rendering.frames
-        fields, weights = motion["fields"], motion["weights"]
+        fields, weights = motion["fields"], gain * motion["weights"]
 
         def make(folder: Path) -> None:
             images = (warp_images(frames.images([index]), fields, weights[[index]]) for index in range(len(frames)))
             write_frames(folder / "frames.npy", (len(frames), *frames.size), images)
 
-        folder = self.cache.get("warped", {"of": rendering.folder.name, "motion": fit.name}, make)
+        folder = self.cache.get("warped", {"of": rendering.folder.name, "motion": fit.name, "gain": gain}, make)
         generator, codes = (
             copy.deepcopy(require_stylegan(rendering.generator, "residual_motion")),
             rendering.codes.clone(),
