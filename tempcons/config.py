@@ -222,7 +222,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
         "edit": raw["edit"] | {"recipes": edit.recipes},
     }
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
-    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], catalogue)}
+    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
     values = {name: value for name, value in composed.items() if name not in (*RECIPE, "budget", "callbacks", "people")}
     values |= {
         "family": family,
@@ -248,15 +248,19 @@ def build_recipe(values: dict[str, Any]) -> Recipe:
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")
 
 
-def with_pivots(inversion: dict[str, Any] | str, catalogue: Catalogue, where: str = "inversion") -> dict[str, Any]:
+def with_pivots(
+    inversion: dict[str, Any] | str, budget: dict[str, Any], catalogue: Catalogue, where: str = "inversion"
+) -> dict[str, Any]:
     """Replace the name of an option, for an inversion or the ``pivot`` of ours, by that option's settings."""
     if isinstance(inversion, str):
         if inversion not in (known := catalogue.names("inversion")):
             raise ConfigError("config", f"{where} = {inversion!r}", near_names(inversion, known))
-        inversion = catalogue.load("inversion", inversion)
+        option = OmegaConf.create({"budget": budget, "inversion": catalogue.load("inversion", inversion)})
+        inversion = plain_values(option)["inversion"]
+        assert isinstance(inversion, dict)
         make_importable((component.target for component in components_in(inversion)), catalogue.folders)
     if "pivot" in inversion and _is_pivoted(inversion, where):
-        return inversion | {"pivot": with_pivots(inversion["pivot"], catalogue, f"{where}.pivot")}
+        return inversion | {"pivot": with_pivots(inversion["pivot"], budget, catalogue, f"{where}.pivot")}
     return inversion
 
 

@@ -28,12 +28,12 @@ from tempcons import pipeline
 from tempcons.editing.edit import edit
 from tempcons.errors import WeightsError
 from tempcons.inversion.methods import PTI
-from tempcons.inversion.settings import steps_for
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
 from tempcons.networks.latent_transformer import LatentTransformer
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
 from tempcons.results import Edited
+from tempcons.training.settings import steps_for
 from tempcons.weights import registry
 from tempcons.weights.settings import ENCODERS
 from tempcons.weights.stored import saved_codes

@@ -3,4 +3,4 @@ defaults: [quick, _self_]
 name: standard
 growth: 0.4
 out:
-  phase1: {steps: 4}  # its solved start does most of the work
+  phase1: {steps: 6}  # its solved start does most of the work

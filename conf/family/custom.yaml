@@ -10,4 +10,7 @@ flow: {_target_: tempcons.weights.flow.pretrained_raft, weights: flow, size: nul
 measuring_flow: {_target_: tempcons.networks.flow.DISFlow}
 second_flow: null
 recipes:
-  tempcons: {first_layer: 0, patch: 1.0}  # all layers are tuned, and a module renders entire images anyway
+  tempcons:
+    first_layer: 0
+    patch: 1.0  # a module renders entire images anyway
+    target_data: 0.7  # closer to the direct edit, as no warp gives back the motion that the flow misses

@@ -7,12 +7,13 @@ alpha: ${oc.select:edit.recipes.tempcons.alpha,0.04}
 lambda_photo: ${domain.tempcons.lambda_photo}
 lambda_eps: 1.0  # the paper's 10 also stills the head
 lambda_rf: 0.1
-lambda_r: 50.0
+lambda_r: 20.0
+weight_decay: 1.2e-4
 lambda_m: 0.0
 lambda_target: 200.0
-lambda_sharp: 12.0
+lambda_sharp: ${domain.tempcons.lambda_sharp}
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
-target_data: ${domain.tempcons.target_data}
+target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
 pairs: both
 fixed_anchor: false
 typical_anchor: true
@@ -41,7 +42,8 @@ phase2:
   lr: 1.0e-3
   epochs: 1
   schedule: cosine
-  kernel_lr: 2.0e-2
+  kernel_lr: ${domain.tempcons.phase2.kernel_lr}
+  noise_lr: ${domain.tempcons.phase2.noise_lr}
   steps: ${domain.tempcons.phase2.steps}
   growth: ${budget.growth}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase2.patch}}

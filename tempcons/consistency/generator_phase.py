@@ -1,7 +1,9 @@
 """Phase 2: fine-tune the generator, with the latent codes of phase 1 fixed (Xu 2022, Section 3.3)."""
 
 import copy
+import math
 from collections.abc import Callable
+from typing import Any
 
 import torch
 from torch import Tensor
@@ -13,6 +15,7 @@ from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
 from tempcons.errors import ConfigError
+from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.training.losses import nearby_codes
@@ -47,6 +50,10 @@ class GeneratorTunePhase(ConsistencyPhase):
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
+        # Weights serve all frames and places alike. These maps let a blink stay while the rest is steadied.
+        self.noises = []
+        if recipe.phase2.noise_lr and isinstance(self.generator, FaceGenerator):
+            self.noises = self.generator.unfreeze_moving_noises()
         self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
@@ -88,6 +95,21 @@ class GeneratorTunePhase(ConsistencyPhase):
         distance = RenderedPair(tuned_images, self.generator.size, self.lpips).distance(original_images.clamp(-1, 1))
         return local_regularisation_loss(distance, original_images, tuned_images)
 
+    def optimizer_step(self, epoch: int, batch_idx: int, optimizer: Any, optimizer_closure: Any = None) -> None:
+        """Take a step, then decay the weights towards the original ones, in proportion to ``lambda_r``.
+
+        Muon's steps are equally long whatever the loss, so a larger L_r alone makes the generator drift no less.
+        Source: decoupled decay as in Loshchilov and Hutter 2019, towards the start as in Li et al. 2018 (L2-SP).
+        """
+        super().optimizer_step(epoch, batch_idx, optimizer, optimizer_closure)
+        group = optimizer.param_groups[0]
+        if rate := self.recipe.weight_decay * self.recipe.lambda_r * group["lr"] / group["initial_lr"]:
+            tuned = dict(self.generator.named_parameters())
+            with torch.no_grad():
+                for name, original in self.original.named_parameters():
+                    if tuned[name].requires_grad and not name.startswith("noises."):
+                        tuned[name].lerp_(original, 1 - math.exp(-rate))
+
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
         """Render (B, L, D) codes with the generator's current weights."""
@@ -97,7 +119,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         if not any(parameter.requires_grad for parameter in self.generator.parameters()):
             hint = "lower first_layer or frozen_share, or set phase=latent"
             raise ConfigError("phase2", f"none of the generator's {self.generator.num_layers} layers is tuned", hint)
-        return self.build_optimiser(self.generator)
+        return self.build_optimiser(self.generator, self.noises)
 
 
 def last_tuned_layer(generator: ImageGenerator, recipe: Recipe, in_domain: bool) -> int | None:

@@ -1,5 +1,6 @@
 """Base class of both phases: flow and masks of a rendered pair, the total loss and the optimiser."""
 
+from collections.abc import Sequence
 from typing import ClassVar
 
 import torch
@@ -91,10 +92,17 @@ class ConsistencyPhase(PartialCheckpointModule):
         self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
         return loss
 
-    def build_optimiser(self, network: nn.Module) -> OptimizerLRScheduler:
-        """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels."""
-        settings, trained = self.settings, [parameter for parameter in network.parameters() if parameter.requires_grad]
+    def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:
+        """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels.
+
+        Args:
+            noises: parameters of the network that have the learning rate ``noise_lr``.
+        """
+        settings, noise_ids = self.settings, set(map(id, noises))
+        trained = [weight for weight in network.parameters() if weight.requires_grad and id(weight) not in noise_ids]
         scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning refuses to clip for a fused one
-        optimiser = Muon(parameter_groups(trained, settings.lr, settings.kernel_lr, *scale), settings.lr, fused=fused)
+        groups = parameter_groups(trained, settings.lr, settings.kernel_lr, *scale)
+        groups += [{"params": list(noises), "lr": settings.noise_lr}] if noises else []
+        optimiser = Muon(groups, settings.lr, fused=fused)
         return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)

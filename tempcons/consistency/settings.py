@@ -46,6 +46,7 @@ class PhaseSettings:
     kernel_lr: float | None = None
     steps: int | None = None  # maximum number of optimiser steps per epoch; None: no limit
     patch: float = 1.0  # side of the square that a step renders of both frames, as a fraction of theirs
+    noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
     growth: float = 0.0  # ``steps`` holds for 32 frames, and grows with this power of their number
 
 
@@ -73,6 +74,8 @@ class Recipe:
     refit_motion: bool = False  # after phase 2, a run fits a style's residual motion again
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
+    # rate at which each step of phase 2 takes the weights back to the original ones, for each unit of lambda_r
+    weight_decay: float = 0.0
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
     frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain
@@ -104,6 +107,7 @@ class Recipe:
             check_number(f"{name}.lr", phase.lr, 0, above=True)
             check_number(f"{name}.epochs", phase.epochs, 0)
             check_number(f"{name}.steps", phase.steps or 1, 1)
+            check_number(f"{name}.noise_lr", phase.noise_lr, 0)
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")

@@ -190,6 +190,13 @@ class FaceGenerator(ImageGenerator):
                 learned.append(maps)
         return learned
 
+    def unfreeze_moving_noises(self) -> list[nn.Parameter]:
+        """Make the noise maps trainable that have motion components, and return them."""
+        moving = {f"noise_{index}": maps for index, maps in enumerate(self.const_noises()) if len(maps) > 1}
+        for name, maps in moving.items():
+            setattr(self.noises, name, nn.Parameter(maps.detach()))
+        return [getattr(self.noises, name) for name in moving]
+
     def mapping(self, z: Tensor, truncation: float = 1.0, mean: Tensor | None = None) -> Tensor:
         """Map noise (B, z_dim) to codes (B, L, D); truncation 1 leaves them as they are, 0 gives the mean code (D,)."""
         w = self.style(z)

@@ -90,10 +90,11 @@ def test_the_warp_is_stored_with_the_generator(tmp_path, moving, base_moves):
 def test_codes_and_generator_render_the_warped_frames_also_after_a_second_fit(tmp_path):
     generator = MobileStyleGAN(SIZE, CHANNELS, STYLE_DIM, n_mlp=2, n_latent=9).requires_grad_(False)  # one row is spare
     edited = replace(tiny_edited("out"), codes=tiny_codes(generator))
-    generator.output.weight.mul_(0.3 / generator.synthesis(edited.codes).abs().max())  # the frames are clamped
+    generator.convolutions()[-1].noise["weight"].fill_(100.0)  # a texture
+    generator.output.weight.mul_(0.5 / generator.synthesis(edited.codes[:1]).abs().max())  # the frames are clamped
     frames = render_frames(generator, edited.codes[:1].expand_as(edited.codes), None, torch.device("cpu"))
     still = replace(edited, generator=generator, codes=edited.codes[:1].repeat(5, 1, 1), frames=frames)
-    source = Frames(np.stack([cv2.resize(frame, (SIZE, SIZE)) for frame in swaying(SWAY[:5], sigma=10).array]))
+    source = Frames(np.stack([cv2.resize(frame, (SIZE, SIZE)) for frame in swaying(3 * SWAY[:5], sigma=10).array]))
     motion = SourceMotion(SimpleNamespace(frames=source, scenes=[range(5)]), everywhere, "face", 4, Cache(tmp_path))
     direct = motion.for_direct_edit(still)
     assert not np.array_equal(direct.frames.array, frames.array)

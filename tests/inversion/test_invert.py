@@ -23,10 +23,11 @@ from tempcons.inversion.learned_noise import LearnedNoise, encode_motion, length
 from tempcons.inversion.methods import PTI, Encoder, Joint, Projection
 from tempcons.inversion.motion import MAX_MOTION_RANK, motion_rank, motion_scores
 from tempcons.inversion.projection import projector_lr_factor
-from tempcons.inversion.settings import PivotalConfig, ProjectionConfig, steps_for
+from tempcons.inversion.settings import PivotalConfig, ProjectionConfig
 from tempcons.results import Aligned, Latents
 from tempcons.training.callbacks import SaveEpoch
 from tempcons.training.preconditioner import DAMPING, Preconditioner
+from tempcons.training.settings import steps_for
 from tempcons.training.typical_codes import WhitenedLatentSpace
 
 
