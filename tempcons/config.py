@@ -38,7 +38,7 @@ from tempcons.video.output import RenderConfig
 from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
-DERIVED = ("composed", "others", "mesh_recipe", "on_gpu")  # fields of Config that are no settings
+DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
 
 
 @dataclass(frozen=True)
@@ -105,8 +105,8 @@ class Config:
     dry_run: bool
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
-    # parses the settings for a run on a GPU, where ``budget=auto`` has other values
-    on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, compare=False, repr=False)
+    # parses the settings for a run on a GPU, where ``budget=auto`` has other values; a changed copy has none
+    on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
@@ -185,11 +185,11 @@ def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False
     raw, composed = read_settings(config, folders, on_gpu)
     with explain_settings():
         first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
+    parsed = dataclasses.replace(first, others=tuple(others))
     if not on_gpu:
         warn_of_edit_with_people(composed)
-    return dataclasses.replace(
-        first, others=tuple(others), on_gpu=None if on_gpu else partial(parse, config, folders, True)
-    )
+        object.__setattr__(parsed, "on_gpu", partial(parse, config, folders, on_gpu=True))
+    return parsed
 
 
 def read_settings(

@@ -9,19 +9,17 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.config import Config
-from tempcons.consistency.cached import run_phases
 from tempcons.context import Context
 from tempcons.person import Person, Rendered, invert_person
 from tempcons.planning.plan import PlannedLayer, choose_recipe
 from tempcons.runtime.latest import point_latest
-from tempcons.stages.anchors import with_anchors
 from tempcons.stages.delivery import deliver, print_summary, save_report
 from tempcons.stages.editors import prepare_editors
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
-from tempcons.stages.keyframes import direct_edit, keyframe_indices, source_motion
-from tempcons.stages.measured_frames import measured_indices
+from tempcons.stages.keyframes import direct_edit, keyframe_indices
 from tempcons.stages.people import PersonEdit, apply_edit, configs_per_person
+from tempcons.stages.phases import run_recipe
 
 log = logging.getLogger(__name__)
 
@@ -64,10 +62,4 @@ def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None
         recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
         log.info("edit: %s, as %s layer from %d keyframes", edit.name, layer.spec.kind, len(indices))
     edited = direct_edit(person, edit, indices, config, context, for_layer=layer is not None)
-    geometry = person.geometry.select(indices)
-    edited = with_anchors(edited, geometry, recipe, config)
-    measured = measured_indices(edited, geometry, config)
-    phases = run_phases(config.phase, edited, recipe, context, measured)
-    if recipe.refit_motion and "phase2" in phases and edited.domain == "out" and edited.displacement is not None:
-        phases["phase2"] = source_motion(geometry, config, context).for_phase(phases["phase2"])
-    return Rendered(edited, phases)
+    return run_recipe(config.phase, edited, person.geometry.select(indices), recipe, config, context)  # phases 1, 2

@@ -221,7 +221,7 @@ class EditedVideo(Generated):
     aligned: Frames  # the source frames, aligned with the edited ones
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
-    openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for a style's visibility masks
+    openings: Tensor | None = None  # (T, 3, 5) the source's lips and lids, for the visibility masks
     rarity: Tensor | None = None  # (T,) above 0, high for a frame whose lids and lips few others have
     displacement: Tensor | None = None  # (T, K) how far the face has moved, as weights of the generator's flow fields
 

@@ -175,6 +175,7 @@ def test_the_budget_follows_the_device_unless_it_is_chosen():
     on_gpu, thorough = automatic.on_gpu(), compose("edit=nada_sketch", "budget=thorough")
     assert (on_gpu.recipe, on_gpu.inversion) == (thorough.recipe, thorough.inversion)
     assert on_gpu.recipe.phase2.patch == on_gpu.mesh_recipe.phase2.patch == 1 and not on_gpu.recipe.thumbnails
+    assert replace(automatic, seed=1).on_gpu is None  # parsing again would lose the change
     assert chosen.on_gpu().recipe == chosen.recipe and not chosen.recipe.phase2.growth
 
 

@@ -32,7 +32,7 @@ CODE_BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.MULTILINE | re.DOTALL)
 SOURCE_SUFFIXES = (".py", ".yaml", ".js", ".html", ".toml")
 # Fields of Config that are derived, or that the reference lists as groups.
 NOT_SETTINGS = {"composed", "others", "mesh_recipe", "recipe", "compare", "baselines", "logger", "inversion.pivot"}
-NOT_SETTINGS |= {"on_gpu", "edit.span", "edit.definition", "edit.trained", "edit.weights", "edit.first_layer"}
+NOT_SETTINGS |= {"edit.span", "edit.definition", "edit.trained", "edit.weights", "edit.first_layer"}
 NOT_SETTINGS |= {"trainer.arguments", "trainer.callbacks", "trainer.root_dir", "inversion", "family.flow.network"}
 # Settings that are converted before they reach a dataclass.
 CONVERTED = {"budget", "people", "callbacks", "inversion.pivot", "inversion._target_", "family.generator", "losses"}

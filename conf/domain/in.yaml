@@ -16,7 +16,6 @@ tempcons:
   target_data: 0.4
   mapper_init: solved
   lambda_photo: 40.0
-  lambda_sharp: 8.0
   phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}
   phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}", kernel_lr: 0.02, noise_lr: null}
 # What differs for the keyframes of a layer on the mesh, which averages them (docs/layers.md).

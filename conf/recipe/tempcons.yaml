@@ -11,7 +11,7 @@ lambda_r: 20.0
 weight_decay: 1.2e-4
 lambda_m: 0.0
 lambda_target: 200.0
-lambda_sharp: ${domain.tempcons.lambda_sharp}
+lambda_sharp: 16.0
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
 pairs: both

@@ -64,13 +64,16 @@ class CachedPhases(Phases):
             **{name: getattr(context, name) for name in shared},
         )
 
+    @property
+    def _video_key(self) -> dict[str, Any]:
+        return {"edited": self.video.key, "domain": self.video.domain, "openings": self.video.openings is not None}
+
     def key(self, phase: str) -> dict[str, Any]:
         """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""
         unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
         settings = asdict(replace(self.recipe, losses={}))
         return {
-            "edited": self.video.key,
-            "domain": self.video.domain,
+            **self._video_key,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
             "curve": {"estimates": bool(self.metrics_every), "gradients": self.log_gradients},  # cached with the result
@@ -87,7 +90,7 @@ class CachedPhases(Phases):
         def make(folder: Path) -> None:
             target_frames(self.video, self.recipe, self.networks, folder / "frames.npy")
 
-        depends = {"edited": self.video.key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
+        depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
         folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
         return Frames.open(folder / "frames.npy")
 

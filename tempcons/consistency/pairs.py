@@ -87,8 +87,9 @@ class AnchorPairDataModule(pl.LightningDataModule):
     """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
-    ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. A
-    style's batch also has the masks ``openings`` and ``eyes_and_mouth`` (B, 2, 1, H, W), see :mod:`.openings`.
+    ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. If the
+    edit has ``openings``, there also are the masks ``openings`` and ``eyes_and_mouth`` (B, 2, 1, H, W), see
+    :mod:`.openings`.
 
     Args:
         edited: the direct edit.

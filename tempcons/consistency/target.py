@@ -42,7 +42,7 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
 
     Each window is solved separately at the flow's resolution. Overlapping windows are cross-faded.
     """
-    size, count = networks.flow_size, len(edited.frames)
+    size, count, is_style = networks.flow_size, len(edited.frames), edited.domain == "out"
     change = torch.zeros(count, 3, size, size, dtype=torch.float16)
     for window, fade in zip(edited.windows, window_weights(edited), strict=True):
         span = slice(window.frames.start, window.frames.stop)
@@ -52,7 +52,7 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
         anchor = window.anchor - span.start
         loss_weights = recipe.target_anchor, recipe.target_data
         openings = None if edited.openings is None else edited.openings[span]
-        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, openings)
+        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, openings, is_style)
         correction = (video - direct).cpu()
         if openings is not None:  # the frames of a blink or a syllable are alike enough to be averaged with each other
             correction *= opening_visibility(openings, openings[[anchor]].expand_as(openings), size)
@@ -101,6 +101,7 @@ def consistent_video(
     weight_anchor: float,
     weight_data: float,
     openings: Tensor | None = None,
+    is_style: bool = True,
 ) -> Tensor:
     """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
 
@@ -114,12 +115,13 @@ def consistent_video(
         anchor: index of the anchor frame.
         flow: flow network.
         weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
-        openings: (T, 3, 5) a style's lips and lids, whose motion is kept; see also :func:`flow_guide`.
+        openings: (T, 3, 5) the source's lips and lids, whose motion is kept.
+        is_style: with ``openings``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
     """
     count = len(direct)
     if count == 1:
         return direct
-    guide = direct if openings is None else flow_guide(direct, source, openings)
+    guide = flow_guide(direct, source, openings) if is_style and openings is not None else direct
     terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
     batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
     warps = list(

@@ -53,6 +53,11 @@ class VideoMetrics:
     per_frame: list[dict[str, Any]]
     problem: str = ""  # why nothing could be measured; empty on success
 
+    def on_frames(self, frame_ids: Sequence[int]) -> VideoMetrics:
+        """Return a copy with a row for each of these frames; it is empty for one that wasn't measured."""
+        rows = {row["frame"]: row for row in self.per_frame}
+        return replace(self, per_frame=[rows.get(frame_id, {"frame": frame_id}) for frame_id in frame_ids])
+
     def relative_to(self, direct: VideoMetrics) -> VideoMetrics:
         """Return a copy with ``motion`` and ``sharpness`` relative to the direct edit."""
         absolute_keys = {"motion": "motion_px", "sharpness": "sharpness_abs"}

@@ -8,7 +8,6 @@ import numpy as np
 
 from tempcons.baselines.controls import controls
 from tempcons.config import Config
-from tempcons.consistency.cached import run_phases
 from tempcons.context import Context
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames
@@ -21,10 +20,10 @@ from tempcons.person import without_phases
 from tempcons.report.full_frames import compare_composited, compared_range
 from tempcons.report.report import Run, StepResults, collect_report
 from tempcons.results import Edited, Latents
-from tempcons.stages.anchors import with_anchors
 from tempcons.stages.job import Job
 from tempcons.stages.measured_frames import measured_indices, measured_part
 from tempcons.stages.people import PersonEdit, composited_clip
+from tempcons.stages.phases import run_recipe
 
 log = logging.getLogger(__name__)
 
@@ -50,7 +49,7 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
     metrics = measure(edited, measured, context, gaps)
-    if config.renders_every_frame:  # keyframes are too far apart for either
+    if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on keyframes
         pairs = neighbours_of(edited, gaps)
         metrics = with_kept_motion(metrics, measured, geometry, pairs, edited.aligned, context.cache)
     if "phase2" in phases:
@@ -61,6 +60,7 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     if gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
         videos = {"direct": whole.edited.frames, "phase2": whole.last.frames}
+        metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
         return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
     return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
 
@@ -81,8 +81,6 @@ def run_baselines(
     videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
     if config.compare is not None:
         phase = "both" if config.phase == "direct" else config.phase
-        *_, last = run_phases(
-            phase, with_anchors(edited, geometry, config.compare, config), config.compare, context
-        ).values()
-        videos[f"recipe_{config.compare.recipe}"] = last.frames
+        compared = run_recipe(phase, edited, geometry, config.compare, config, context)
+        videos[f"recipe_{config.compare.recipe}"] = compared.last.frames
     return videos

@@ -60,11 +60,10 @@ def direct_edit(
         edited = source_motion(keyframes.geometry, config, context).for_direct_edit(edited)
     if config.phase == "direct":
         return replace(edited, domain=config.domain)
-    openings, is_style = measure_openings(keyframes.geometry), edited.domain == "out"
-    # Other edits than styles keep the source's eyes and mouth, or may cover them.
-    return replace(
-        edited, domain=config.domain, openings=openings if is_style else None, rarity=opening_rarity(openings)
-    )
+    openings = measure_openings(keyframes.geometry)
+    shows_openings = edited.domain == "out" or is_whole  # layers from keyframes keep the source's eyes and mouth
+    edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
+    return replace(edited, openings=openings) if shows_openings else edited
 
 
 def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:

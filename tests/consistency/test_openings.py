@@ -32,3 +32,12 @@ def test_the_target_keeps_a_wink_that_hardly_shows_in_dim_footage():
     kept, damped = (consistent_video(direct, 0.02 * direct, 2, ZeroFlow(), 7.0, 0.7, lids) for lids in (wink(5), None))
     assert kept[1][LEFT].mean() == pytest.approx(0.3, abs=0.02) and damped[1][LEFT].mean() < 0.15
     torch.testing.assert_close(kept[RIGHT], damped[RIGHT])
+
+
+def test_a_closed_eye_is_no_difference_for_the_pixels_around_it():
+    images = torch.zeros(2, 3, SIZE, SIZE)
+    images[1][LEFT] = 0.8
+    pair = RenderedPair(images, SIZE, tiny_lpips())
+    openings = opening_visibility(wink(2), wink(2).flip(0), SIZE)
+    flow = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings)
+    assert pair.distance_map(flow.warped).max() < 1e-6

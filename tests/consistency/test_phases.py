@@ -1,14 +1,17 @@
 """One step of each phase against reference versions of Eq. 3, 5 and 8, and which weights get gradients."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 import torch
 from tiny import (
+    CPU,
     SIZE,
     ZeroFlow,
     sample_codes,
+    tiny_codes,
     tiny_edited,
     tiny_generator,
     tiny_lpips,
@@ -22,10 +25,11 @@ from tempcons.consistency.generator_phase import GeneratorTunePhase, last_tuned_
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.consistency.pairs import AnchorPairDataModule, Batch, stack_pair
 from tempcons.consistency.phase import ConsistencyPhase
-from tempcons.consistency.settings import Recipe
+from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
 from tempcons.results import Domain
+from tempcons.training.fit import fit
 from tempcons.training.module import lr_factor
 from tempcons.warp import round_trip_error, warp
 
@@ -229,3 +233,32 @@ def test_flow_is_computed_at_its_own_resolution():
 def test_learning_rate_warms_up_and_decays():
     assert [lr_factor(step, 100, "constant") for step in (0, 4, 99)] == pytest.approx([0.2, 1, 1])
     assert [lr_factor(step, 100, "cosine") for step in (50, 100)] == pytest.approx([0.5, 0])
+
+
+def tune(generator, recipe, folder):
+    edited = replace(tiny_edited("out"), generator=generator, codes=tiny_codes(generator))
+    phase = GeneratorTunePhase(generator, sample_codes, 1.0, tiny_lpips(), recipe, False)
+    phase.flow_masks = FlowMaskCallback(ZeroFlow(), SIZE, recipe)
+    fit(phase, AnchorPairDataModule(edited, edited.codes), folder, CPU, "phase2", epochs=3)
+    return phase.generator
+
+
+def test_more_lambda_r_moves_the_weights_less_under_muon(tmp_path):
+    generator, distances = tiny_generator(), []
+    for lambda_r in 20.0, 200.0, 2000.0:
+        recipe = tiny_recipe(lambda_r=lambda_r, weight_decay=1e-3, phase2=PhaseSettings(1e-3, 3, kernel_lr=0.02))
+        tuned = tune(generator, recipe, tmp_path / str(lambda_r))
+        pairs = zip(tuned.parameters(), generator.parameters(), strict=True)
+        distances.append(sum((new - old).square().sum().item() for new, old in pairs))
+    assert distances[0] > 2 * distances[1] > 4 * distances[2] > 0
+
+
+@pytest.mark.parametrize("noise_lr", [None, 0.01])
+def test_moving_noise_maps_are_tuned_only_with_their_learning_rate(tmp_path, noise_lr):
+    generator = tiny_mobile()
+    generator.learn_noises([16], 2)
+    tuned = tune(generator, tiny_recipe(phase2=PhaseSettings(1e-3, 3, noise_lr=noise_lr)), tmp_path)
+    changed = [
+        len(old) for old, new in zip(generator.const_noises(), tuned.const_noises(), strict=True) if not old.equal(new)
+    ]
+    assert changed == ([3] if noise_lr else [])

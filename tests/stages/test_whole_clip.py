@@ -19,8 +19,8 @@ from tempcons.faces.openings import closed_eyes, lid_gaps, opening_rarity
 from tempcons.frames import Frames
 from tempcons.metrics.kept_motion import kept_motion
 from tempcons.results import anchor_windows
-from tempcons.stages.anchors import with_anchors
 from tempcons.stages.measured_frames import measured_indices
+from tempcons.stages.phases import with_anchors
 from tempcons.video.clip import read_clip
 
 

@@ -1,4 +1,4 @@
-"""Choosing the anchors of a recipe. The other frames are pulled towards theirs, so a blink or a blur would spread."""
+"""The phases on a face, with what a recipe does around them: choosing anchors, and fitting the motion again."""
 
 from dataclasses import replace
 
@@ -6,10 +6,26 @@ import numpy as np
 
 from tempcons.compositing.baking.keyframes import FRONTAL_SINE, frame_quality
 from tempcons.config import Config
+from tempcons.consistency.cached import run_phases
 from tempcons.consistency.settings import Recipe
+from tempcons.context import Context
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
+from tempcons.person import Rendered
 from tempcons.results import Edited, anchor_windows
+from tempcons.stages.keyframes import source_motion
+from tempcons.stages.measured_frames import measured_indices
+
+
+def run_recipe(
+    phase: str, edited: Edited, geometry: Geometry, recipe: Recipe, config: Config, context: Context
+) -> Rendered:
+    """Run the phases that ``phase`` selects on a direct edit, given the geometry of its frames."""
+    edited = with_anchors(edited, geometry, recipe, config)
+    phases = run_phases(phase, edited, recipe, context, measured_indices(edited, geometry, config))
+    if recipe.refit_motion and "phase2" in phases and edited.domain == "out" and edited.displacement is not None:
+        phases["phase2"] = source_motion(geometry, config, context).for_phase(phases["phase2"])
+    return Rendered(edited, phases)
 
 
 def with_anchors(edited: Edited, geometry: Geometry, recipe: Recipe, config: Config) -> Edited:
@@ -27,7 +43,10 @@ def with_anchors(edited: Edited, geometry: Geometry, recipe: Recipe, config: Con
 
 
 def typical_frame(geometry: Geometry) -> int:
-    """Return the index of a still, unoccluded frame with open eyes, whose pose and mouth are near the median."""
+    """Return the index of a still, unoccluded frame with open eyes, whose pose and mouth are near the median.
+
+    All frames are pulled towards the anchor, so its blink or blur would spread.
+    """
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL_SINE
     features = np.column_stack([2 * views, mesh.expression(geometry.points)])
     distances = np.square(features - np.median(features, axis=0)).sum(1)
