@@ -20,6 +20,7 @@ from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.results import Rendering
+from tempcons.runtime.allocator import release_freed_memory
 from tempcons.training.settings import Precision, autocast
 
 SIZE = 512  # px
@@ -28,6 +29,7 @@ LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because t
 STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
 # px of the feature map; a mask's border may move this far to meet an edge.
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
+RELEASE_EVERY = 16  # frames; windows of ever new sizes fragment the heap, by gigabytes on a long clip
 MIN_OPACITY = 0.05  # below it, finer detail doesn't show
 
 
@@ -62,6 +64,8 @@ def render_close_up(
 
     @torch.no_grad()
     def render(index: int, size: int) -> np.ndarray:
+        if index % RELEASE_EVERY == RELEASE_EVERY - 1:
+            release_freed_memory()
         coarse = rendering.frames.take(index).astype(np.float32)
         rows, columns = mask_window(region(index)) if callable(region) else region_window(geometry, index, region)
         with autocast(device, precision):
