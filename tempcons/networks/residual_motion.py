@@ -14,6 +14,7 @@ from torch import Tensor
 Window = tuple[slice, slice]  # rows and columns
 
 LANCZOS_TAPS = 4  # on each side
+CELLS = 32  # windows are rendered on this grid, as PyTorch keeps megabytes of kernels for each size that it has met
 MARGIN = LANCZOS_TAPS + 1  # px that the interpolation reads around a position
 
 
@@ -41,7 +42,7 @@ def render_warped(
         coarse = torch.tensordot(weights.detach()[:, -len(fields) :].float(), fields, dims=1)
         flow = size * F.interpolate(coarse, size, mode="bilinear")[(..., *window)]
     reach = MARGIN + math.ceil(flow.abs().nan_to_num(0, 0, 0).max().item())
-    rows, columns = (slice(max(0, part.start - reach), min(size, part.stop + reach)) for part in window)
+    rows, columns = (_widened(part, reach, size) for part in window)
     images = render(rows, columns)
     with torch.autocast(weights.device.type, enabled=False):
         y, x = (
@@ -49,6 +50,11 @@ def render_warped(
             for part, outer in zip(window, (rows, columns), strict=True)
         )
         return _resample(images.float(), x + flow[:, 0], y[:, None] + flow[:, 1])
+
+
+def _widened(part: slice, reach: int, size: int) -> slice:
+    cell = max(1, size // CELLS)
+    return slice(max(0, (part.start - reach) // cell * cell), min(size, math.ceil((part.stop + reach) / cell) * cell))
 
 
 def _resample(images: Tensor, x: Tensor, y: Tensor) -> Tensor:

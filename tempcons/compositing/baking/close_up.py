@@ -29,7 +29,7 @@ LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because t
 STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
 # px of the feature map; a mask's border may move this far to meet an edge.
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
-RELEASE_EVERY = 16  # frames; windows of ever new sizes fragment the heap, by gigabytes on a long clip
+RELEASE_EVERY = 16  # frames; windows of changing sizes fragment the heap
 MIN_OPACITY = 0.05  # below it, finer detail doesn't show
 
 
