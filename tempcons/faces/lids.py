@@ -4,8 +4,6 @@ Source: Ablavatski et al., "Real-time Pupil Tracking from Monocular Video for Di
 Google's, Apache-2.0.
 """
 
-from functools import cache
-
 import cv2
 import numpy as np
 
@@ -23,11 +21,12 @@ WIDTH_RAMP = (
     0.45,
     0.65,
 )  # of an eye's width seen from the front; a narrower one keeps the mesh's lids
-SKIN_RADIUS = 0.09  # eye distances over which the skin follows a lid, so that no triangle folds
 
 
 def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Return a mesh (468, 3) whose lids are raised or lowered to where they are in a uint8 RGB image (H, W, 3).
+
+    No other point moves: the head's pose is fitted to the skin around the eyes, and must not nod with a blink.
 
     Raises:
         WeightsError: the network's file is missing or damaged.
@@ -45,15 +44,5 @@ def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
         window = np.column_stack([across, down, (outer + inner - INPUT_PX * (across + down)) / 2])
         rows = max(load_lite(WEIGHTS)(mesh.window_pixels(image, window, INPUT_PX)), key=np.size).reshape(-1, 3)[:, 1]
         mesh_rows = cv2.transform(points[None, contour, :2], cv2.invertAffineTransform(window))[0, :, 1]
-        points[:, :2] += weight * np.outer(_skin_weights(side) @ (rows[: len(contour)] - mesh_rows), down)
+        points[contour, :2] += weight * np.outer(rows[: len(contour)] - mesh_rows, down)
     return points
-
-
-@cache
-def _skin_weights(side: int) -> np.ndarray:
-    """Return (468, 16): how each point follows those of the left eye (1) or of the right (-1)."""
-    template = load_template()
-    contour = CONTOUR if side == 1 else template.mirror[CONTOUR]
-    distances = np.linalg.norm(template.shape[:, None] - template.shape[contour], axis=2) / SKIN_RADIUS
-    nearest = 1 / (distances**4 + 1e-12)
-    return np.exp(-(distances.min(1, keepdims=True) ** 2)) * nearest / nearest.sum(1, keepdims=True)

@@ -34,7 +34,8 @@ class AlignedPortrait:
     def of(cls, pixels: np.ndarray, points: np.ndarray | None = None) -> AlignedPortrait:
         """Parse an aligned face, and fit its mesh unless it is given."""
         if points is None:
-            points = find_mesh(RgbBuffer(pixels), ALIGNED_LANDMARKS * CROP_PX).measurement.points
+            detection = find_mesh(RgbBuffer(pixels), ALIGNED_LANDMARKS * CROP_PX)
+            points = detection.measurement.points + detection.lid_offsets()
         return cls(pixels, points, parse(load_parser(len(WideMasks._fields)), resized(pixels, MASK_PX)))
 
     @property

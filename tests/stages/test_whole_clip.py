@@ -15,7 +15,9 @@ from tempcons.cache import Cache
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.faces import mesh
 from tempcons.faces.align import track_face
+from tempcons.faces.lids import refine_lids
 from tempcons.faces.openings import closed_eyes, lid_gaps, opening_rarity
+from tempcons.faces.template import load_template
 from tempcons.frames import Frames
 from tempcons.metrics.kept_motion import kept_motion
 from tempcons.results import anchor_windows
@@ -54,6 +56,15 @@ def long_edit(count):
 
 def test_the_tracker_closes_the_lids_in_a_blink(blinking):
     assert {8, 9, 10} <= set(np.flatnonzero(closed_eyes(lid_gaps(blinking.points)))) <= set(range(6, 14))
+
+
+def test_lids_leave_the_pose_as_it_is(talking):
+    points = with_blink(talking.in_crop(0, 256)[None], [0])[0]
+    opened = refine_lids(talking.aligned.frames.take(0), points)
+    assert lid_gaps(opened[None]) > 0.04 > lid_gaps(points[None])
+    np.testing.assert_allclose(
+        *(load_template().pose_of(one).to_image(np.eye(3)) for one in (points, opened)), atol=1e-6
+    )
 
 
 def test_a_frozen_video_has_neither_motion_nor_blinks(blinking):

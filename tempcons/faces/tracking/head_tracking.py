@@ -106,6 +106,13 @@ class MeshDetection:
     presence: float  # the network's probability that there is a face
     image: HeadImage
 
+    def lid_offsets(self) -> np.ndarray:
+        """Return what moves the mesh's lids to the image's, (468, 3) in frame pixels; 0 if there is no face."""
+        points, image = self.measurement.points, self.image
+        if self.presence <= ABSENT:
+            return np.zeros_like(points)
+        return map_mesh(image.to_frame, refine_lids(image.pixels, map_mesh(image.from_frame, points))) - points
+
     def is_at(self, other: MeshDetection) -> bool:
         """Return whether two meshes of one frame are less than an eye distance apart, and thus on the same face."""
         offset = (self.measurement.points - other.measurement.points)[:, :2].mean(0)
@@ -123,7 +130,7 @@ called for the frames of one head in order, and may keep state.
 def detect_mesh(
     frame: FrameBuffer, seed: np.ndarray, is_coarse: bool = False, recent: Measurement | None = None
 ) -> MeshDetection:
-    """Predict the mesh, with its lids, near a ``seed`` mesh (468, 3).
+    """Predict the mesh near a ``seed`` mesh (468, 3).
 
     Args:
         is_coarse: the seed is only approximate, such as one from landmarks, and is refined first.
@@ -137,8 +144,7 @@ def detect_mesh(
         measurement, presence = measure_mesh(network, image.pixels, seed)
     else:
         measurement, presence = measure_mesh_once(network, image.pixels, seed, recent)
-    points = refine_lids(image.pixels, measurement.points) if presence > ABSENT else measurement.points
-    return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, points)), presence, image)
+    return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
 
 
 def find_mesh(frame: FrameBuffer, landmarks: np.ndarray, tracked: MeshDetection | None = None) -> MeshDetection:
@@ -171,6 +177,7 @@ class _Observation:
     masks: np.ndarray  # the parser's output
     mask_sum: np.ndarray  # weighted sum of the masks of nearby frames
     weight_sum: np.ndarray
+    lid_offsets: np.ndarray  # added after the smoothing, so that a blink neither lags nor moves the rest of the head
 
 
 class HeadTracker:
@@ -196,7 +203,8 @@ class HeadTracker:
         weights = masks[..., 0].ravel() + np.float32(1e-3)
         light = (weights @ crop.reshape(-1, 3).astype(np.float32) / weights.sum() + 1).astype(np.float64)
         sums = masks.copy(), np.ones((MASK_PX, MASK_PX), np.float32)
-        new = _Observation(measurement, quad, light, detection.image.flow_crop(quad), log_colours(crop), masks, *sums)
+        crops = detection.image.flow_crop(quad), log_colours(crop)
+        new = _Observation(measurement, quad, light, *crops, masks, *sums, detection.lid_offsets())
         step = None
         if self._recent:
             old = self._recent[-1]
@@ -226,8 +234,8 @@ class HeadTracker:
             # Rounded to the 8 bits that are stored, so that a stored head renders like this one.
             factor = 255 / observation.weight_sum
             masks = Masks(*(np.rint(factor * channel) / 255 for channel in cv2.split(observation.mask_sum)))
-            confidence = observation.measurement.confidence
-            heads.append(Head(meshes[index], velocity, confidence, observation.quad, observation.light, masks))
+            points, confidence = meshes[index] + observation.lid_offsets, observation.measurement.confidence
+            heads.append(Head(points, velocity, confidence, observation.quad, observation.light, masks))
         return heads
 
 
