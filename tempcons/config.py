@@ -38,6 +38,7 @@ from tempcons.video.output import RenderConfig
 from tempcons.weights.settings import FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
+DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
 DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
 
 
@@ -234,8 +235,8 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
         "trainer": TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
         "logger": parse_loggers(composed.get("logger") or {}),
     }
-    if isinstance(values.get("compare"), dict):  # a comparison renders every frame, whatever its recipe sets
-        values["compare"] = {name: value for name, value in values["compare"].items() if name != "every_frame"}
+    if isinstance(values.get("compare"), dict):  # a comparison starts from the run's direct edit of every frame
+        values["compare"] = {name: value for name, value in values["compare"].items() if name not in DIRECT_EDIT}
     if values.setdefault("baselines", {}):
         from tempcons.baselines.methods import parse_baselines  # loads PyTorch
 

@@ -24,7 +24,7 @@ CALIBRATION = "lambda_photo=10", "lambda_eps=1", "lambda_m=0.5", "last_layer=6",
 RECIPES = {  # shortened
     "tempcons": ("phase2.steps=20",),
     "paper": ("phase1.epochs=1", "phase2.epochs=4"),
-    "released_code": ("phase1.epochs=1", "phase2.epochs=4", *CALIBRATION),
+    "released_code": ("phase1.epochs=1", "phase2.epochs=8", *CALIBRATION),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation

@@ -2,6 +2,7 @@
 # Settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41). conf/domain has those that differ by domain.
 recipe: released_code
 every_frame: true
+residual_motion: 0  # it has none, and with these values hardly improves on frames that have
 alpha: ${oc.select:edit.recipes.released_code.alpha,0.04}
 lambda_photo: 1.0
 lambda_eps: 10.0
