@@ -199,6 +199,7 @@ RENAMED = {
     "pipeline": {
         "leads_to_run": "runtime.latest.leads_to_run",
         "run_baselines": "stages.evaluation.run_baselines",
+        "run_phases": "consistency.cached.run_phases",
     },
     "results": {"key_of_some": "subset_key", "seconds_of": "parse_seconds"},
     "runtime.threads": {
