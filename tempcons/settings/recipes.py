@@ -13,6 +13,7 @@ from tempcons.settings.migration import without_tables
 
 AUTO = "auto"  # the budget by device; also the domain of an edit that selects none, with the values of "in"
 PHASE_SECTIONS = ("phase1", "phase2")
+GROWTH = "${budget.growth}"  # of a phase that takes it from the budget
 
 
 def plain_values(config: DictConfig, throw_on_missing: bool = True) -> dict[str, Any]:
@@ -69,6 +70,9 @@ def resolve_recipes(
     domain = _merged(raw["domain"], raw["domain"].get("mesh") or {}) if on_mesh else raw["domain"]
     selectors = [*selectors, *(["mesh"] if on_mesh else []), domain["name"]]
     chosen = without_tables({name: raw[name] for name in names if name in raw}, selectors, PHASE_SECTIONS)
+    for section in (chosen.get(name) for name in PHASE_SECTIONS):
+        if isinstance(section, dict) and isinstance(section.get("steps"), int) and section.get("growth") == GROWTH:
+            section["growth"] = 0.0  # only the budget's steps grow with the clip, not a number that the user has set
     if isinstance(raw.get("compare"), dict):
         chosen["compare"] = without_tables(raw["compare"], selectors, PHASE_SECTIONS)
     chosen["domain"] = domain
