@@ -10,6 +10,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import psutil
 import pytest
 
 if TYPE_CHECKING:
@@ -77,7 +78,7 @@ class Chromium:
         """
         end = time.monotonic() + TIMEOUT_S
         while not self.page.evaluate(condition):
-            assert time.monotonic() < end, f"waited in vain for {condition}"
+            assert time.monotonic() < end, f"waited in vain for {condition}; {_busiest_processes()}"
             self.page.wait_for_timeout(100)
 
     def upload(self, selector: str, path: Path) -> None:
@@ -107,3 +108,10 @@ class Chromium:
         """End the browser."""
         self._browser.close()
         self._playwright.stop()
+
+
+def _busiest_processes() -> str:
+    """Name the processes that have used the most processor time, which may have starved the page's workers."""
+    found = [process.info for process in psutil.process_iter(["cpu_times", "nice", "cmdline"])]
+    found = sorted((info for info in found if info["cpu_times"]), key=lambda info: -info["cpu_times"].user)[:6]
+    return str([(round(info["cpu_times"].user), info["nice"], (info["cmdline"] or [])[:4]) for info in found])

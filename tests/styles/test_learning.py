@@ -19,16 +19,18 @@ from tempcons.editing.adaptation import add_difference
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon
+from tempcons.faces.tracking.head_tracking import find_mesh
 from tempcons.settings.frame_filter import PENCIL
 from tempcons.styles.atlas import mean_atlas, sharp_atlas, skin_tone
 from tempcons.styles.examples import align_example, align_examples
 from tempcons.styles.file import read_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
-from tempcons.styles.portrait import GRID, AlignedPortrait, PortraitFolder
+from tempcons.styles.portrait import ALIGNED_LANDMARKS, GRID, AlignedPortrait, PortraitFolder
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import restyle_mesh, transfer_style
 from tempcons.training.fit import fit
+from tempcons.video.buffer import RgbBuffer
 from tempcons.weights.assets import load_asset
 
 CHEEKS = [50, 280]
@@ -124,7 +126,8 @@ def test_a_bundled_style_keeps_the_skin_tone_and_closes_its_eyes(base, photos, n
     shut = generator.render(code + 1.2 * load_asset("directions").tensors["closed_eyes"])
     tones = [skin_tone(face.image, face.points).mean() for face in (awake, photos[0])]
     assert tones[0] == pytest.approx(tones[1], rel=0.15)
-    eyes = eyes_of(awake.points)
+    # The mesh's own eyes: the iris network's lids cut off most of the zombie's pale pupils.
+    eyes = eyes_of(find_mesh(RgbBuffer(awake.pixels), ALIGNED_LANDMARKS * GRID).measurement.points)
     assert shut[eyes][:, 2].std() < 0.7 * awake.pixels[eyes][:, 2].std()  # lids have neither pupils nor whites
 
 

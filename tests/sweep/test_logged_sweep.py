@@ -34,7 +34,8 @@ def metrics_of(folder: Path) -> dict:
 
 
 def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
-    ended = train(["-m", "lambda_r=50,200", "alpha=0.04,0.12", "sweep.name=s", *quick], capsys, tmp_path)
+    settings = [*quick, "mapper_init=zero"]  # so that the curves begin at the direct edit
+    ended = train(["-m", "lambda_r=50,200", "alpha=0.04,0.12", "sweep.name=s", *settings], capsys, tmp_path)
     assert ended.code == 0, ended.err
     sweep, first_phase = tmp_path / "outputs" / "sweeps" / "s", {}
     jobs = read_jobs(sweep)
