@@ -14,7 +14,7 @@ from tempcons.person import Person, Rendered, invert_person
 from tempcons.planning.plan import PlannedLayer, choose_recipe
 from tempcons.runtime.latest import point_latest
 from tempcons.stages.delivery import deliver, print_summary, save_report
-from tempcons.stages.editors import prepare_editors
+from tempcons.stages.editors import adapt_editors, prepare_editors
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
 from tempcons.stages.keyframes import direct_edit, keyframe_indices
@@ -42,6 +42,7 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         for person_config in configs_per_person(job):
             person_config = prepare_editors(person_config, job)  # such as learning a style
             person = invert_person(person_config, job.clip, job.context, for_any_edit=False)  # track, align, invert
+            person_config = adapt_editors(person_config, person, job)
             edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
         files = deliver(edits, job)  # video, filter
         report = evaluate(edits, job)  # baselines, metrics
@@ -61,5 +62,6 @@ def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None
         edit, indices = layer.edit, keyframe_indices(person, layer.spec, config)
         recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
         log.info("edit: %s, as %s layer from %d keyframes", edit.name, layer.spec.kind, len(indices))
-    edited = direct_edit(person, edit, indices, config, context, for_layer=layer is not None)
+    replaces_face = layer is not None and layer.spec.kind == "replacement"
+    edited = direct_edit(person, edit, indices, config, context, layer is not None, replaces_face)
     return run_recipe(config.phase, edited, person.geometry.select(indices), recipe, config, context)  # phases 1, 2

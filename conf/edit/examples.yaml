@@ -1,4 +1,4 @@
-# A style that is learned from portraits, once for all clips (docs/styles.md). The run leaves it as style.safetensors.
+# A style that is learned from portraits (docs/styles.md). The run leaves it as style.safetensors.
 defaults:
   - override /domain@_global_.domain: out
 name: examples
@@ -7,4 +7,5 @@ layer: replacement
 examples: null
 file: null
 steps: 400
+clip_steps: null  # further steps with the frames of the clip; null: 30 % of steps
 _target_: tempcons.editing.editors.ExampleStyle

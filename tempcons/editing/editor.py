@@ -8,13 +8,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
-from tempcons.results import Domain
+from tempcons.results import Domain, Latents
 from tempcons.settings.frame_filter import FrameFilter
 
 if TYPE_CHECKING:
     from torch import Tensor
 
     from tempcons.context import Context
+    from tempcons.faces.geometry import Geometry
     from tempcons.family import Family
     from tempcons.networks.image_generator import ImageGenerator
 
@@ -50,6 +51,14 @@ class Editor(ABC):
 
         Args:
             folder: of the run's outputs; None if nothing is to be written.
+        """
+        return self
+
+    def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
+        """Return the editor to load for one inverted person. A run calls this on the result of :meth:`prepare`.
+
+        Args:
+            geometry: of the inverted frames.
         """
         return self
 

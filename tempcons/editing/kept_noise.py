@@ -37,6 +37,12 @@ def generator_for_edit(
     return attenuate_noise(latents.generator, family.generator, noise_weight(config, latents, family, change_of))
 
 
+def with_style_noise(latents: Latents, family: Family) -> Latents:
+    """Return an inversion whose learned noise is as weak as under a style at its usual strength."""
+    kept = torch.full((1, 1, 1, 1), STYLE_NOISE_WEIGHT)
+    return replace(latents, generator=attenuate_noise(latents.generator, family.generator, kept))
+
+
 def noise_weight(
     config: EditConfig, latents: Latents, family: Family, change_of: ChangeFunction | None = None
 ) -> Tensor:

@@ -43,11 +43,13 @@ def direct_edit(
     config: Config,
     context: Context,
     for_layer: bool = True,
+    replaces_face: bool = False,
 ) -> Edited:
     """Edit the aligned frames at ``indices`` frame by frame, and add what the phases need to know of the face.
 
     Args:
         for_layer: also render them without the edit, as a layer is baked from both.
+        replaces_face: the layer shows the generator's eyes and mouth; one on the mesh keeps the source's.
     """
     keyframes = person.select(indices)
     is_whole = config.renders_every_frame and len(indices) == len(person.geometry) and not config.draft
@@ -61,7 +63,7 @@ def direct_edit(
     if config.phase == "direct":
         return replace(edited, domain=config.domain)
     openings = measure_openings(keyframes.geometry)
-    shows_openings = edited.domain == "out" or is_whole  # layers from keyframes keep the source's eyes and mouth
+    shows_openings = edited.domain == "out" or is_whole or replaces_face
     edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
     return replace(edited, openings=openings) if shows_openings else edited
 

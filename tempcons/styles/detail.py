@@ -18,18 +18,12 @@ from tempcons.compositing.styles.frame_filter import CROP_PX, luma
 from tempcons.faces import mesh
 from tempcons.frames import to_frames
 from tempcons.networks.flow import DISFlow
-from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
-from tempcons.networks.perceptual import FeatureDistance
-from tempcons.styles.generated import NoisyGenerator
-from tempcons.styles.portrait import PortraitFolder
-from tempcons.styles.training import pixel_weights, relative_groups, window_around
+from tempcons.styles.training import PeopleTraining, pixel_weights, window_around
 from tempcons.training.losses import laplacian, sharpness_loss
-from tempcons.training.module import PartialCheckpointModule, scheduled
-from tempcons.training.muon import Muon
 
 FULL_SIZE = 2 * CROP_PX  # px of the generator's largest images
-RATE, KERNEL_RATE = 8e-3, 16e-3  # see relative_groups
+RATE, KERNEL_RATE = 8e-3, 16e-3  # see PeopleTraining.optimiser
 WINDOW, WINDOW_SPREAD = (0.375, 0.375), 0.18  # fractions of the side: extent of a step, and its distance from the nose
 # The features of a person take 16 MB, and longer than a step. So steps draw from a pool of people that changes slowly.
 POOL, STEPS_PER_PERSON = 24, 10
@@ -46,6 +40,7 @@ LAMBDA_L1, LAMBDA_SHARP, LAMBDA_GRID, LAMBDA_GRAIN, LAMBDA_BANDS = 1.0, 0.4, 20.
 class Person(NamedTuple):
     """What the steps need of one person. Images are (1, 3, S, S) in [-1, 1]."""
 
+    code: Tensor  # (1, L, D)
     features: Tensor  # (1, C, BEFORE_HEAD, BEFORE_HEAD)
     coarse: Tensor  # the head's image
     fine: Tensor  # the same at CROP_PX, with the detail of the target
@@ -53,37 +48,20 @@ class Person(NamedTuple):
     nose: np.ndarray  # (2,) x and y as fractions of the side
 
 
-class DetailTraining(PartialCheckpointModule):
+class DetailTraining(PeopleTraining):
     """Fits a window of one person's image per step: to the head's image at 256 px, and to their target at 512 px.
 
-    There are no targets at 1024 px. The wavelet bands for that size learn to interpolate the image of 512 px.
-    The data depend only on the seed and the step, so a resumed run sees the same.
-
-    Args:
-        generator: a MobileStyleGAN with a head; a copy of it is trained, after :meth:`add_differences`.
-        codes: (N, L, D) of the generated people.
-        targets: the same people in the style.
+    The generator is a MobileStyleGAN with a head, and is trained after :meth:`add_differences`. There are no targets
+    at 1024 px. The wavelet bands for that size learn to interpolate the image of 512 px.
     """
 
-    trained = ("weights",)
-
-    def __init__(
-        self,
-        generator: FaceGenerator,
-        codes: Tensor,
-        targets: PortraitFolder,
-        lpips: FeatureDistance,
-        steps: int,
-        seed: int = 0,
-    ) -> None:
-        super().__init__()
-        self.generator, self.lpips = NoisyGenerator(generator), lpips
-        self.codes, self.targets, self.steps, self.seed = codes, targets, steps, seed
-        weights = detail_weights(self.network)
-        self.base = {name: weight.clone() for name, weight in weights.items()}
-        self.weights = nn.ParameterList(weights.values()).requires_grad_(True)
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
         self.start: dict[str, Tensor] = {}
         self.person = lru_cache(POOL + 8)(self._prepare)
+
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        return detail_weights(self.network)
 
     @property
     def network(self) -> MobileStyleGAN:
@@ -92,11 +70,11 @@ class DetailTraining(PartialCheckpointModule):
 
     def training_step(self, batch: Any, batch_idx: int) -> Tensor:
         random = np.random.default_rng([self.seed, self.global_step])
-        number = int(self.global_step // STEPS_PER_PERSON + random.integers(POOL)) % len(self.codes)
-        person, code = self.person(number), self.codes[[number]].to(self.device)
+        number = int(self.global_step // STEPS_PER_PERSON + random.integers(POOL))
+        person = self.person(number % len(self.codes) if self.inverted is None else number)
         window = window_around(random.normal(person.nose - [0, 0.06], WINDOW_SPREAD), WINDOW, HEAD_SIZE)
         rows, columns = (slice(4 * part.start, 4 * part.stop) for part in window)
-        full = self.network.render_window(code, rows, columns, FULL_SIZE, start=person.features)
+        full = self.network.render_window(person.code, rows, columns, FULL_SIZE, start=person.features)
         fine = F.avg_pool2d(full, 2)
         coarse, head = F.avg_pool2d(fine, 2), person.coarse[(..., *window)]
         rows, columns = (slice(2 * part.start, 2 * part.stop) for part in window)
@@ -111,9 +89,7 @@ class DetailTraining(PartialCheckpointModule):
         return loss
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        scales = [base.abs().mean().item() for base in self.base.values()]
-        groups = relative_groups(self.weights, scales, RATE, KERNEL_RATE)
-        return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+        return self.optimiser(RATE, KERNEL_RATE)
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
         """Add the style whose detail is learned to the weights."""
@@ -123,22 +99,20 @@ class DetailTraining(PartialCheckpointModule):
 
     def differences(self) -> dict[str, Tensor]:
         """Return the style's differences. Those of the frozen layers are the very tensors that were added."""
-        pairs = zip(self.base.items(), self.weights, strict=True)
-        return self.start | {name: weight.detach().cpu() - base for (name, base), weight in pairs}
+        return self.start | super().differences()
 
     def _distance(self, image: Tensor, target: Tensor) -> Tensor:
         return self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
 
     @torch.no_grad()
     def _prepare(self, number: int) -> Person:
-        code, portrait = self.codes[[number]].to(self.device), self.targets[number]
-        self.generator.select(number)
+        code, portrait = self.select(number)
         features = self.network.features(code, BEFORE_HEAD)
         coarse = self.network.synthesis_from(features, code).float()
         coarse = (coarse + SHARPENING * (coarse - gaussian_blur2d(coarse, 7, (SHARPENING_SIGMA,) * 2))).clamp(-1, 1)
         fine = torch.from_numpy(with_detail(to_frames(coarse)[0], portrait.pixels)).permute(2, 0, 1)[None] / 127.5 - 1
         weights, nose = pixel_weights(portrait, HEAD_SIZE), portrait.points[mesh.NOSE_TIP, :2] / CROP_PX
-        return Person(features[0], coarse, fine.to(coarse), weights.to(coarse), nose)
+        return Person(code, features[0], coarse, fine.to(coarse), weights.to(coarse), nose)
 
 
 def detail_weights(generator: MobileStyleGAN) -> dict[str, nn.Parameter]:

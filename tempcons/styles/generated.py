@@ -5,6 +5,7 @@ and an inversion keeps much of them in per-channel noise maps.
 """
 
 import copy
+from collections.abc import Sequence
 from pathlib import Path
 
 import numpy as np
@@ -18,7 +19,7 @@ from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.context import Context
 from tempcons.family import load_own_encoder
 from tempcons.frames import to_frames
-from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.generator import FaceGenerator, noise_at
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.runtime.progress import track
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
@@ -75,6 +76,14 @@ class NoisyGenerator(nn.Module):
         """Set the noise of the person with this number."""
         for maps, (plain, field) in zip(self.maps, self.fields, strict=True):
             maps.data = field.roll(person, -1).add_(plain).to(maps)
+
+    def select_inverted(self, noises: Sequence[Tensor], code: Tensor) -> None:
+        """Set the noise that a clip's generator, whose ``const_noises`` are given, has for a code (1, L, D)."""
+        learned = {noise.shape[1]: noise for noise in noises}  # a plain map is (1, 1, H, W)
+        for maps, (plain, _) in zip(self.maps, self.fields, strict=True):
+            noise = learned.get(maps.shape[1])
+            values = plain if noise is None else noise_at(noise, code[:, -1].to(noise)).permute(0, 2, 3, 1)
+            maps.data = values.expand_as(maps).contiguous().to(maps)
 
     @torch.no_grad()
     def render(self, code: Tensor) -> np.ndarray:

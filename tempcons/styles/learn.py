@@ -1,6 +1,7 @@
 """Learn a style: examples -> frame filter and atlas -> targets for generated people -> fine-tuned generator."""
 
 import math
+from collections.abc import Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
@@ -25,6 +26,7 @@ from tempcons.styles.examples import align_examples
 from tempcons.styles.file import Style, read_style, save_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people, has_two_outputs
+from tempcons.styles.inverted import InvertedClip, InvertedPeople, render_inverted
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import transfer_style
@@ -49,6 +51,7 @@ def learn_style(
     faces: int | None = None,
     start: Style | None = None,
     detail_steps: int | None = None,
+    clips: Sequence[InvertedClip] = (),
 ) -> Path:
     """Learn a style, and return the folder that has ``STYLE_FILE`` and ``PREVIEW_FILE``. It is cached for all clips.
 
@@ -59,6 +62,7 @@ def learn_style(
         start: a style to go on from.
         detail_steps: number of steps for the layers above 128 px, if the generator renders 256 px without them;
             None: in proportion to the steps.
+        clips: inversions whose frames are trained on as often as the generated people.
 
     Raises:
         InputError: no example has a face.
@@ -66,14 +70,15 @@ def learn_style(
     """
     family, trainer, generator = context.family, context.trainer.alone(), context.family.stylegan("a style")
     examples = align_examples(source, context.cache) if isinstance(source, Path) else source
-    people = generate_people(max(faces or steps // STEPS_PER_PERSON, MIN_PEOPLE), context)
+    people = generate_people(max(faces, MIN_PEOPLE) if faces else count_people(steps), context)
     targets, frame_filter = make_targets(examples, people, context.cache)
+    inverted = make_inverted_targets(examples, people, clips, context) if clips else None
     if start is not None and not steps:
         frame_filter = start.frame_filter or frame_filter
 
     def train(kind: type[Training], stage: str, steps: int, start: Style | None, size: int) -> Path:
         def make(folder: Path) -> None:
-            module = kind(generator, people.codes, targets, family.perceptual, steps, context.seed)
+            module = kind(generator, people.codes, targets, family.perceptual, steps, context.seed, inverted)
             if start is not None:
                 module.add_differences(start.differences)
             if steps:
@@ -86,7 +91,8 @@ def learn_style(
             _save_preview(folder / PREVIEW_FILE, shown, people, module.generator)
 
         depends = {"targets": targets.folder.name, "steps": steps, "trainer": trainer.cache_key()}
-        return context.cache.get(stage, depends | {"start": start and start.record["sha256"]}, make, resumable=True)
+        depends |= {"start": start and start.record["sha256"], "inverted": inverted and inverted.folder.name}
+        return context.cache.get(stage, depends, make, resumable=True)
 
     if not has_two_outputs(generator):
         return train(StyleTraining, "style", steps, start, family.size)
@@ -96,10 +102,16 @@ def learn_style(
     return train(DetailTraining, "style_detail", detail_steps, start, FULL_SIZE if detail_steps else HEAD_SIZE)
 
 
+def count_people(steps: int) -> int:
+    """Return the number of generated people for a training of so many steps."""
+    return max(steps // STEPS_PER_PERSON, MIN_PEOPLE)
+
+
 def make_targets(
-    examples: PortraitFolder | FrameFilter, people: GeneratedPeople, cache: Cache
+    examples: PortraitFolder | FrameFilter, people: GeneratedPeople, cache: Cache, others: InvertedPeople | None = None
 ) -> tuple[PortraitFolder, FrameFilter]:
-    """Return the people in the style of the examples, and the style's frame filter. The result is cached."""
+    """Return the people, or else the ``others``, in the style of the examples, and its frame filter. It is cached."""
+    styled = people if others is None else others
 
     def make(folder: Path) -> dict[str, Any]:
         photos = [people[number] for number in range(min(len(people), REFERENCE_PEOPLE)) if not blinks(number)]
@@ -110,10 +122,11 @@ def make_targets(
             frame_filter = fit_frame_filter(examples, photos)
             filtered = [_with_image(photo, apply_filter(photo.image, frame_filter)) for photo in photos]
             atlases = sharp_atlas(examples), mean_atlas(filtered)
-        for number, person in enumerate(track(people, "transferring the style", len(people))):
+        for number, person in enumerate(track(styled, "transferring the style", len(styled))):
             target = _with_image(person, apply_filter(person.image, frame_filter))
             if atlases:
-                image = transfer_style(target, *atlases, blinks(number))
+                is_blinking = blinks(number) if others is None else others.frames[number].blinks
+                image = transfer_style(target, *atlases, is_blinking)
                 change = abs(resized(to_log(image) - to_log(target.image), MASK_PX)).max(2)
                 added = ramp(blur(change, 1.5), ADDED_RAMP) * (1 - resized(person.masks.face, MASK_PX)[..., 0])
                 target = replace(_with_image(person, image), added=added)
@@ -121,8 +134,16 @@ def make_targets(
         return asdict(frame_filter)
 
     source = asdict(examples) if isinstance(examples, FrameFilter) else examples.folder.name
-    folder = cache.get("style_targets", {"examples": source, "people": people.folder.name}, make)
+    folder = cache.get("style_targets", {"examples": source, "people": [people.folder.name, styled.folder.name]}, make)
     return PortraitFolder(folder), FrameFilter(**cache.info(folder))
+
+
+def make_inverted_targets(
+    examples: PortraitFolder | FrameFilter, people: GeneratedPeople, clips: Sequence[InvertedClip], context: Context
+) -> InvertedPeople:
+    """Return frames of the clips in the style of the examples."""
+    inverted = render_inverted(clips, context)
+    return InvertedPeople(make_targets(examples, people, context.cache, inverted)[0].folder, inverted.frames)
 
 
 def _with_image(portrait: AlignedPortrait, image: np.ndarray) -> AlignedPortrait:

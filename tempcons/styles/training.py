@@ -1,6 +1,5 @@
-"""Fine-tune a generator until it renders generated people as their targets in a style."""
+"""Fine-tune a generator until it renders people as their targets in a style."""
 
-from collections.abc import Iterable
 from typing import Any
 
 import numpy as np
@@ -17,6 +16,7 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.styles.generated import NoisyGenerator, has_two_outputs
+from tempcons.styles.inverted import InvertedPeople
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.training.module import PartialCheckpointModule, scheduled
 from tempcons.training.muon import Muon, is_kernel
@@ -40,16 +40,16 @@ def trained_weights(generator: FaceGenerator) -> dict[str, nn.Parameter]:
     }
 
 
-class StyleTraining(PartialCheckpointModule):
-    """Minimises LPIPS and L1 between a window of one person's image and of their target, per step.
+class PeopleTraining(PartialCheckpointModule):
+    """Trains weights of a generator on people and their targets in a style.
 
-    The data depend only on the seed and the step, so a resumed run sees the same. As the window lies anywhere, the
-    stride of the perceptual network prints no grid into the skin.
+    The data depend only on the seed and the step, so a resumed run sees the same.
 
     Args:
         generator: a copy of it is trained.
         codes: (N, L, D) of the generated people.
         targets: the same people in the style.
+        inverted: frames of inverted clips and their targets, which make up every second person.
     """
 
     trained = ("weights",)
@@ -62,20 +62,61 @@ class StyleTraining(PartialCheckpointModule):
         lpips: FeatureDistance,
         steps: int,
         seed: int = 0,
+        inverted: InvertedPeople | None = None,
     ) -> None:
         super().__init__()
         self.generator, self.lpips = NoisyGenerator(generator), lpips
-        self.codes, self.targets, self.steps, self.seed = codes, targets, steps, seed
-        weights = trained_weights(self.generator.network)
+        self.codes, self.targets, self.inverted, self.steps, self.seed = codes, targets, inverted, steps, seed
+        weights = self.trained_weights()
         self.base = {name: weight.clone() for name, weight in weights.items()}
         self.weights = nn.ParameterList(weights.values()).requires_grad_(True)
 
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        """Return the weights of the generator's copy that are trained, by name."""
+        raise NotImplementedError
+
+    def select(self, number: int) -> tuple[Tensor, AlignedPortrait]:
+        """Give the generator the noise of the person with any number; return their code (1, L, D) and target."""
+        if self.inverted is not None:
+            number, is_inverted = divmod(number, 2)
+            if is_inverted:
+                index = np.random.default_rng([self.seed, number]).integers(len(self.inverted))
+                frame = self.inverted.frames[index]
+                self.generator.select_inverted(frame.noises, frame.code)
+                return frame.code.to(self.device), self.inverted[index]
+        number %= len(self.codes)
+        self.generator.select(number)
+        return self.codes[[number]].to(self.device), self.targets[number]
+
+    def optimiser(self, rate: float, kernel_rate: float) -> OptimizerLRScheduler:
+        """Return Muon with a cosine schedule, at rates relative to each tensor's scale, which varies a hundredfold."""
+        groups = [
+            {"params": [weight], "lr": kernel_rate * base.abs().mean().item(), "momentum": MOMENTUM}
+            if is_kernel(weight)
+            else {"params": [weight], "lr": rate * base.abs().mean().item()}
+            for weight, base in zip(self.weights, self.base.values(), strict=True)
+        ]
+        return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+
+    def differences(self) -> dict[str, Tensor]:
+        """Return the trained weights minus the generator's own."""
+        pairs = zip(self.base.items(), self.weights, strict=True)
+        return {name: weight.detach().cpu() - base for (name, base), weight in pairs}
+
+
+class StyleTraining(PeopleTraining):
+    """Minimises LPIPS and L1 between a window of one person's image and of their target, per step.
+
+    As the window lies anywhere, the stride of the perceptual network prints no grid into the skin.
+    """
+
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        return trained_weights(self.generator.network)
+
     def training_step(self, batch: Any, batch_idx: int) -> Tensor:
-        random, person = np.random.default_rng([self.seed, self.global_step]), self.global_step % len(self.codes)
-        network, code, portrait = self.generator.network, self.codes[[person]].to(self.device), self.targets[person]
-        self.generator.select(person)
+        random, (code, portrait) = np.random.default_rng([self.seed, self.global_step]), self.select(self.global_step)
         centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
-        image, target, weight = self.render_pair(code, portrait, centre, WINDOW, network.size)
+        image, target, weight = self.render_pair(code, portrait, centre, WINDOW, self.generator.network.size)
         loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
         loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
@@ -97,31 +138,12 @@ class StyleTraining(PartialCheckpointModule):
         return image, target.to(image), pixel_weights(portrait, size)[rows, columns].to(image)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        scales = [base.abs().mean().item() for base in self.base.values()]
-        groups = relative_groups(self.weights, scales, RATE, KERNEL_RATE)
-        return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+        return self.optimiser(RATE, KERNEL_RATE)
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
         """Add the result of an earlier training to the weights."""
         for name, weight in zip(self.base, self.weights, strict=True):
             weight.data += differences.get(name, 0)
-
-    def differences(self) -> dict[str, Tensor]:
-        """Return the trained weights minus the generator's own."""
-        pairs = zip(self.base.items(), self.weights, strict=True)
-        return {name: weight.detach().cpu() - base for (name, base), weight in pairs}
-
-
-def relative_groups(
-    weights: Iterable[Tensor], scales: list[float], rate: float, kernel_rate: float
-) -> list[dict[str, Any]]:
-    """Return a group of :class:`Muon` for each tensor, at a rate relative to its scale, which varies a hundredfold."""
-    return [
-        {"params": [weight], "lr": kernel_rate * scale, "momentum": MOMENTUM}
-        if is_kernel(weight)
-        else {"params": [weight], "lr": rate * scale}
-        for weight, scale in zip(weights, scales, strict=True)
-    ]
 
 
 def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:

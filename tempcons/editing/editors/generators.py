@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import math
 import shutil
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -16,9 +17,13 @@ from tempcons.weights import registry
 
 if TYPE_CHECKING:
     from tempcons.context import Context
+    from tempcons.faces.geometry import Geometry
     from tempcons.family import Family
+    from tempcons.results import Latents
 
 log = logging.getLogger(__name__)
+
+CLIP_STEP_FRACTION = 0.3  # steps of a learned style on a clip, relative to those before
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -91,10 +96,12 @@ class ExampleStyle(Style):
 
     examples: str | None = None  # the folder of the portraits
     steps: int = 400
+    clip_steps: int | None = None  # further ones with the clip's own frames; None: in proportion
 
     def __post_init__(self) -> None:
         super().__post_init__()
         check_number("edit.steps", self.steps, 1)
+        check_number("edit.clip_steps", self.clip_steps or 0, 0)
         if (self.examples is None) == (self.file is None):
             hint = "set either edit.examples=FOLDER to learn a style, or edit.file=PATH to use a learned one"
             raise ConfigError("edit", f"edit.examples = {self.examples}, edit.file = {self.file}", hint)
@@ -103,15 +110,47 @@ class ExampleStyle(Style):
         return [FACE_DETECTOR] if self.examples else []
 
     def prepare(self, context: Context, folder: Path | None = None) -> Editor:
-        from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
+        from tempcons.styles.learn import count_people, learn_style
 
         if self.examples is None:
             return super().prepare(context, folder)
         learned = learn_style(Path(self.examples).expanduser(), self.steps, context)
-        if folder is not None:
-            style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
+        steps = math.ceil(CLIP_STEP_FRACTION * self.steps) if self.clip_steps is None else self.clip_steps
+        file, faces = _deliver(learned, folder, is_final=not steps), count_people(self.steps)
+        return LearnedStyle(file=file, examples=self.examples, steps=steps, faces=faces)
+
+
+@dataclass(frozen=True, kw_only=True)
+class LearnedStyle(Style):
+    """A style file and the examples that it was learned from, with which it is trained on each clip's frames too."""
+
+    examples: str
+    steps: int
+    faces: int  # as many generated people as before, whose targets are in the cache
+
+    def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
+        from tempcons.editing.kept_noise import with_style_noise
+        from tempcons.styles.file import read_style
+        from tempcons.styles.inverted import InvertedClip
+        from tempcons.styles.learn import learn_style
+
+        if not self.steps:
+            return Style(file=self.file)
+        start = read_style(self.find_weights()[0], context.family.name)
+        clips = [InvertedClip(with_style_noise(latents, context.family), geometry.points)]
+        learned = learn_style(Path(self.examples).expanduser(), self.steps, context, self.faces, start, clips=clips)
+        return Style(file=_deliver(learned, folder, is_final=True))
+
+
+def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
+    """Copy a learned style and its preview to a run's folder, and return the path of the original."""
+    from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE
+
+    if folder is not None:
+        style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
+        if is_final:
             log.info("style: see %s; for other clips, set edit=examples edit.file=%s", preview, style)
-        return Style(file=str(learned / STYLE_FILE))
+    return str(learned / STYLE_FILE)
 
 
 @dataclass(frozen=True, kw_only=True)
