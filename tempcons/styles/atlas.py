@@ -5,17 +5,18 @@ The same for generated photos tells what of this is the style, and what any face
 Source: the shape-free appearance of Cootes, Edwards and Taylor, "Active Appearance Models", 1998.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, fill_holes, masked_blur, resized
+from tempcons.compositing.image_ops import blur, disc, fill_holes, grown, masked_blur, ramp, resized
 from tempcons.compositing.styles.frame_filter import CROP_PX, luma
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
+from tempcons.styles.example_hair import FEATURE_PX, hair_on_face
 from tempcons.styles.head_warp import HeadWarp, with_rings
 from tempcons.styles.portrait import GRID, AlignedPortrait
 
@@ -35,6 +36,8 @@ class Atlas:
     texture: np.ndarray  # (CROP_PX, CROP_PX, 3) relative to the skin tone
     skin: np.ndarray  # (CROP_PX, CROP_PX) in [0, 1]: the face, forehead and ears
     tones: np.ndarray  # (N, 3) skin tone of each portrait
+    # (CROP_PX, CROP_PX) in [0, 1]: where the texture is unknown, as hair covers both sides of the face
+    occluded: np.ndarray | None = None
 
     @property
     def points(self) -> np.ndarray:
@@ -59,14 +62,21 @@ def skin_tone(values: np.ndarray, points: np.ndarray) -> np.ndarray:
     return np.median(values[cheeks >= cheeks.max()][::7], axis=0)
 
 
-def mean_atlas(portraits: Iterable[AlignedPortrait]) -> Atlas:
-    """Average portraits and their mirror images. They are read twice."""
+def mean_atlas(
+    portraits: Iterable[AlignedPortrait], left_out: Callable[[AlignedPortrait], np.ndarray] | None = None
+) -> Atlas:
+    """Average portraits and their mirror images. They are read twice.
+
+    Args:
+        left_out: returns a bool mask (CROP_PX, CROP_PX) of what doesn't count in a portrait.
+    """
     shape = np.mean([portrait.shape for portrait in portraits], axis=0)
     shape = (shape + shape[load_template().mirror] * [-1, 1, 1]) / 2
     total, weight, tones = np.zeros((*GRID, 3), np.float32), np.zeros(GRID, np.float32), []
     for portrait, warp, texture, tone in _frontal_views(portraits, shape):
         masks = portrait.masks
-        skin = warp.covered * warp(masks.face + masks.skin).clip(0.01, 1)
+        visible = (masks.face + masks.skin) * (1 if left_out is None else ~left_out(portrait))
+        skin = warp.covered * warp(visible).clip(0.01, 1)
         total += skin[..., None] * texture
         weight += skin
         tones.append(tone)
@@ -75,23 +85,31 @@ def mean_atlas(portraits: Iterable[AlignedPortrait]) -> Atlas:
 
 
 def sharp_atlas(examples: Iterable[AlignedPortrait]) -> Atlas:
-    """Return the mean of the examples, with the detail and the outline of the most typical one."""
-    mean = mean_atlas(examples)
+    """Return the mean of the examples, with the detail and the outline of the most typical one, without their hair."""
+    mean = mean_atlas(examples, hair_on_face)
     typical, warp, texture, _ = max(
         _frontal_views(examples, mean.shape), key=lambda view: _typicality(view[0], view[2], mean)
     )
     skin = warp.covered * warp(segment_skin(typical)).clip(0, 1)
     face = silhouette(mean.points[: mesh.POINTS], GRID)
-    texture += masked_blur(mean.texture - texture, skin * face, DETAIL_SIGMA) * blur(face, DETAIL_SIGMA)[..., None]
+    hair = face * warp(blur(hair_on_face(typical).astype(np.float32), 2.0)).clip(0, 1)
+    texture = _mirrored_into(texture, (hair - hair[:, ::-1]).clip(0), skin * face * (1 - hair))
+    occluded = ramp(np.minimum(hair, hair[:, ::-1]), (0.0, 0.5))
+    skin += hair * (np.maximum(skin, hair)[:, ::-1] - skin)
+    known = skin * (1 - occluded)
+    texture += masked_blur(mean.texture - texture, known * face, DETAIL_SIGMA) * blur(face, DETAIL_SIGMA)[..., None]
     # Coloured light averages out over different examples, but not over one picture or the frames of one clip.
     same_light = float(np.exp(-np.square(mean.tones.std(0).mean() / SAME_LIGHT)))
-    texture -= same_light * masked_blur(texture - luma(texture)[..., None], skin * face, CAST_SIGMA)
+    # Red lips are no light: taking their hue off the skin around them would turn it cyan.
+    lips = grown(fill_polygon(mean.points[mesh.OUTER_LIPS], GRID) > 0.5, FEATURE_PX)
+    texture -= same_light * masked_blur(texture - luma(texture)[..., None], known * face * ~lips, CAST_SIGMA)
     # Next to the face, the side that is turned to the camera stands for both.
     is_far = (np.arange(CROP_PX) > ORIGIN[0]) == (load_template().pose_of(typical.points).view[0] > 0)
     far = blur((1 - face) * is_far, 3.0)
     texture, skin = (cv2.blendLinear(image[:, ::-1], image, far, 1 - far) for image in (texture, skin))
     teeth = cv2.dilate(fill_polygon(mean.points[mesh.INNER_LIPS], GRID), disc(7))
-    return Atlas(mean.shape, fill_holes(texture, cv2.erode(skin, disc(3)) * (1 - teeth)), skin, mean.tones)
+    texture = fill_holes(texture, cv2.erode(skin * (1 - occluded), disc(3)) * (1 - teeth))
+    return Atlas(mean.shape, texture, skin, mean.tones, occluded)
 
 
 def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
@@ -114,6 +132,13 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     skin = cv2.morphologyEx(labels % 2 | (cv2.erode(features, disc(7)) > 0.5), cv2.MORPH_CLOSE, disc(5))
     outline = max(cv2.findContours(skin, cv2.RETR_EXTERNAL, cv2.CHAIN_APPROX_NONE)[0], key=cv2.contourArea)
     return blur(fill_polygon((outline[:, 0] + 0.5) * CROP_PX / size - 0.5, GRID), 1.2)
+
+
+def _mirrored_into(texture: np.ndarray, hole: np.ndarray, known: np.ndarray) -> np.ndarray:
+    """Fill a hole (H, W) of a frontal texture (H, W, 3) from the other side, in the light of what is ``known``."""
+    mirrored, both = texture[:, ::-1], known * known[:, ::-1]
+    light = blur(fill_holes(texture - mirrored, both), 2 * DETAIL_SIGMA)
+    return texture + ramp(hole, (0.0, 0.7))[..., None] * (mirrored + light - texture)
 
 
 def _frontal(shape: np.ndarray) -> np.ndarray:

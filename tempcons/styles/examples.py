@@ -1,8 +1,7 @@
 """Find and align the faces in a user's example pictures."""
 
 import logging
-from collections.abc import Iterator
-from itertools import product
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -14,19 +13,29 @@ from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.errors import InputError
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, source_to_crop
 from tempcons.faces.template import FIVE_POINTS
-from tempcons.faces.tracking.detection import detect_small
-from tempcons.faces.tracking.head_tracking import find_mesh
-from tempcons.faces.tracking.mesh_tracking import LOST, map_mesh
+from tempcons.faces.tracking.mesh_tracking import map_mesh
 from tempcons.runtime.progress import track
-from tempcons.styles.portrait import ALIGNED_LANDMARKS, AlignedPortrait, PortraitFolder
-from tempcons.video.buffer import RgbBuffer
+from tempcons.styles.example_faces import ExampleFace, find_faces
+from tempcons.styles.example_fit import HUMAN, KEYFRAME, Fault, find_fault
+from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.video.image_file import read_image
 from tempcons.video.images import image_paths
 
 log = logging.getLogger(__name__)
 
 MAX_SIDE = 2048  # px; larger pictures are scaled down first
-MIN_GUESS_CONFIDENCE = 0.5  # of a mesh that no detector has confirmed
+MIN_RELATIVE_SIZE = 0.5  # a face that is smaller than this fraction of a picture's largest is a bystander's
+NAMED_IN_ERROR = 5  # examples
+UNREADABLE, NO_FACE = Fault("can't be read", "use pictures such as PNG or JPEG"), Fault("shows no face", HUMAN)
+BYSTANDER = Fault("is much smaller than the picture's largest face", "to use it, crop it into a picture of its own")
+
+
+class Examples(PortraitFolder):
+    """The usable examples, with a name for each that tells the user which picture it is from."""
+
+    def __init__(self, folder: Path, names: list[str]) -> None:
+        super().__init__(folder)
+        self.names = names
 
 
 def list_examples(path: Path) -> list[Path]:
@@ -43,61 +52,75 @@ def list_examples(path: Path) -> list[Path]:
     return paths
 
 
-def align_examples(path: Path, cache: Cache) -> PortraitFolder:
-    """Align the largest face of each example, and warn of the pictures that are left out. The result is cached.
+def align_examples(path: Path, cache: Cache) -> Examples:
+    """Align and check every portrait in the examples, and warn of those that fit poorly. The result is cached.
 
     Raises:
-        InputError: no picture has a face.
+        InputError: none is usable.
     """
     paths = list_examples(path)
 
     def make(folder: Path) -> dict[str, Any]:
-        skipped = []
+        records: list[tuple[int, str, dict[str, Any] | None]] = []
         for number, file in enumerate(track(paths, "aligning the examples", len(paths))):
-            try:
-                portrait, reason = align_example(_read_on_white(file)), "shows no face"
-            except InputError:
-                portrait, reason = None, "can't be read"
-            if portrait is None:
-                skipped.append((number, reason))
-            else:
-                portrait.save(folder, number)
-        return {"skipped": skipped}
+            for place, portrait, fault in _checked_portraits(file):
+                if portrait is not None and (fault is None or fault.is_usable):
+                    portrait.save(folder, len(records))
+                records.append((number, place, None if fault is None else asdict(fault)))
+        return {"portraits": records}
 
     folder = cache.get("style_examples", {"sha256": [file.is_file() and hash_file(file) for file in paths]}, make)
-    skipped = [f"{paths[number].name} {reason}" for number, reason in cache.info(folder)["skipped"]]
-    if len(skipped) == len(paths):
-        finding = f"no usable example in {path}: {', '.join(skipped[:5])}"
-        raise InputError("style", finding, "use upright portraits that show both eyes and the mouth")
-    for message in skipped:
-        log.warning("style: %s, and is left out", message)
-    return PortraitFolder(folder)
+    # The names are not cached, as renamed pictures have the same key.
+    records = cache.info(folder)["portraits"]
+    checked = [(paths[number].name + place, fault and Fault(**fault)) for number, place, fault in records]
+    names = [name for name, fault in checked if fault is None or fault.is_usable]
+    _report(path, [(name, fault) for name, fault in checked if fault is not None], len(names))
+    log.info("style: learning from %d portrait(s) in %d picture(s)", len(names), len(paths))
+    return Examples(folder, names)
 
 
 def align_example(picture: np.ndarray) -> AlignedPortrait | None:
-    """Return the largest face of a picture (H, W, 3) uint8; None if it has none."""
-    points = next(_find_meshes(picture), None)
-    if points is None:
-        return None
-    quad = corners(*centre_and_axis(np.stack([points[indices, :2].mean(0) for indices in FIVE_POINTS])))
-    return AlignedPortrait.of(crop_face(picture, quad, CROP_PX), map_mesh(source_to_crop(quad, CROP_PX), points))
+    """Return the largest face of a picture (H, W, 3) uint8, upright; None if it has none."""
+    faces = find_faces(picture)
+    return _aligned(picture, faces[0]) if faces else None
 
 
-def _find_meshes(picture: np.ndarray) -> Iterator[np.ndarray]:
-    """Yield meshes (468, 3), the most trustworthy first."""
-    size = np.array(picture.shape[1::-1])
-    # The networks know photos. Blurring turns the lines of a drawing into something like shading.
-    shaded = cv2.GaussianBlur(picture, (0, 0), size.min() / 150)
-    versions = [RgbBuffer(picture), RgbBuffer(cv2.normalize(shaded, shaded, 0, 255, cv2.NORM_MINMAX))]
-    for detected_in in versions:
-        for face, version in product(sorted(detect_small(detected_in), key=lambda face: -face.side), versions):
-            if (measurement := find_mesh(version, face.points).measurement).confidence:
-                yield measurement.points
-    # The mesh network accepts more than the detector, so it is tried where a portrait has its face.
-    for version, scale, height in product(versions, (1.0, 0.7, 0.5), (0.5, 0.35)):
-        guess = find_mesh(version, (ALIGNED_LANDMARKS - 0.5) * scale * size.min() + size * [0.5, height])
-        if guess.presence > LOST and guess.measurement.confidence > MIN_GUESS_CONFIDENCE:
-            yield guess.measurement.points
+def _report(path: Path, faults: list[tuple[str, Fault]], usable: int) -> None:
+    """Warn of each fault, or raise one InputError if no example is usable."""
+    if not usable:
+        named = faults[:NAMED_IN_ERROR]
+        findings = "; ".join(f"{name} {fault.finding}" for name, fault in named)
+        remedies = "; ".join(dict.fromkeys(fault.remedy for _, fault in named))
+        raise InputError("style", f"no usable example in {path}: {findings}", f"{remedies}; or {KEYFRAME}")
+    for name, fault in faults:
+        outcome = "it is used all the same" if fault.is_usable else "it is left out"
+        log.warning("style: %s %s; %s; %s", name, fault.finding, outcome, fault.remedy)
+    if usable == sum(fault.is_usable for _, fault in faults):
+        log.warning("style: no example fits well; if the targets look wrong, %s", KEYFRAME)
+
+
+def _checked_portraits(file: Path) -> list[tuple[str, AlignedPortrait | None, Fault | None]]:
+    """Return each face of a picture: what its name adds to the file's, its portrait, and its fault."""
+    try:
+        picture = _read_on_white(file)
+    except InputError:
+        return [("", None, UNREADABLE)]
+    faces = find_faces(picture)
+    checked: list[tuple[str, AlignedPortrait | None, Fault | None]] = []
+    for face in faces:
+        across, down = face.points[:, :2].mean(0) / picture.shape[1::-1]
+        place = f" (the face {across:.0%} across, {down:.0%} down)" if len(faces) > 1 else ""
+        if face.eye_distance < MIN_RELATIVE_SIZE * faces[0].eye_distance:
+            checked.append((place, None, BYSTANDER))
+        else:
+            portrait = _aligned(picture, face)
+            checked.append((place, portrait, find_fault(portrait, face.eye_distance)))
+    return checked or [("", None, NO_FACE)]
+
+
+def _aligned(picture: np.ndarray, face: ExampleFace) -> AlignedPortrait:
+    quad = corners(*centre_and_axis(np.stack([face.points[indices, :2].mean(0) for indices in FIVE_POINTS])))
+    return AlignedPortrait.of(crop_face(picture, quad, CROP_PX), map_mesh(source_to_crop(quad, CROP_PX), face.points))
 
 
 def _read_on_white(path: Path) -> np.ndarray:

@@ -26,6 +26,7 @@ from tempcons.styles.file import Style, read_style, save_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people, has_two_outputs
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
+from tempcons.styles.target_preview import save_target_preview
 from tempcons.styles.training import StyleTraining
 from tempcons.styles.transfer import transfer_style
 from tempcons.training.fit import fit
@@ -49,6 +50,7 @@ def learn_style(
     faces: int | None = None,
     start: Style | None = None,
     detail_steps: int | None = None,
+    target_preview: Path | None = None,
 ) -> Path:
     """Learn a style, and return the folder that has ``STYLE_FILE`` and ``PREVIEW_FILE``. It is cached for all clips.
 
@@ -59,15 +61,18 @@ def learn_style(
         start: a style to go on from.
         detail_steps: number of steps for the layers above 128 px, if the generator renders 256 px without them;
             None: in proportion to the steps.
+        target_preview: a picture of the examples and their targets to write before the training.
 
     Raises:
-        InputError: no example has a face.
+        InputError: no example is usable.
         KeyboardInterrupt: stopped by the user; the next run resumes from the last checkpoint.
     """
     family, trainer, generator = context.family, context.trainer.alone(), context.family.stylegan("a style")
     examples = align_examples(source, context.cache) if isinstance(source, Path) else source
     people = generate_people(max(faces or steps // STEPS_PER_PERSON, MIN_PEOPLE), context)
     targets, frame_filter = make_targets(examples, people, context.cache)
+    if target_preview is not None and not isinstance(examples, FrameFilter):
+        save_target_preview(target_preview, examples, people, targets)
     if start is not None and not steps:
         frame_filter = start.frame_filter or frame_filter
 

@@ -62,6 +62,12 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
     else:
         style_tone = style.tones.mean(0)
         styled = _blend(styled, texture + style_tone + EYE_EXPOSURE * (tone - style_tone) @ LUMA, blur(eyes, 2.0))
+    if style.occluded is not None and style.occluded.any():
+        # Where the examples show only hair, the person keeps their brows and skin, in the colour of the rest.
+        unknown = from_style(style.occluded).clip(0, 1)
+        occluded = ramp(blur(unknown, 6.0), (0.05, 0.8))
+        occluded += around_eyes * (unknown - occluded)  # the soft border must not fade the style's eyes
+        styled = _blend(styled, own + skin_tone(styled - own, after), occluded)
     styled = _blend(styled, own, blur(cv2.dilate(mouth, disc(5)), 1.5))
 
     # Within the face, the person's hair stays in front. Beyond it, the examples' skin shows where photos have none.

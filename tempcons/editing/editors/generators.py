@@ -104,10 +104,12 @@ class ExampleStyle(Style):
 
     def prepare(self, context: Context, folder: Path | None = None) -> Editor:
         from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
+        from tempcons.styles.target_preview import TARGETS_FILE
 
         if self.examples is None:
             return super().prepare(context, folder)
-        learned = learn_style(Path(self.examples).expanduser(), self.steps, context)
+        targets = None if folder is None else folder / TARGETS_FILE
+        learned = learn_style(Path(self.examples).expanduser(), self.steps, context, target_preview=targets)
         if folder is not None:
             style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
             log.info("style: see %s; for other clips, set edit=examples edit.file=%s", preview, style)
