@@ -23,6 +23,7 @@ from tempcons.styles.portrait import GRID, AlignedPortrait
 EYE_DISTANCE_PX, ORIGIN = 118.0, np.array([(CROP_PX - 1) / 2, 240.0, 0.0])  # of the frontal view
 DETAIL_SIGMA = 7.0  # px; a mean blurs finer detail, so that comes from the most typical example
 SEGMENTATION_PX = 256
+MAX_LEAK = 0.25  # fraction of the outer ring above the chin that may be skin, as the tips of long ears are
 SAME_LIGHT = 0.05  # standard deviation of the skin tones, as logarithms
 BLACK_LEVEL = 0.03  # added before a logarithm
 CAST_SIGMA = 24.0  # px; slower changes of hue are taken for coloured light
@@ -124,11 +125,17 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     features = silhouette(points[load_template().shape[:, 1] > -0.5], (size, size))
     likely = resized(masks.face + masks.skin, size)[..., 0] > 0.3
     labels = np.where(likely, cv2.GC_PR_FGD, cv2.GC_PR_BGD).astype(np.uint8)
-    labels[silhouette(with_rings(points), (size, size)) < 0.5] = cv2.GC_BGD
+    head = silhouette(with_rings(points), (size, size)) >= 0.5
+    labels[~head] = cv2.GC_BGD
     labels[0], labels[size // 2, size // 2] = cv2.GC_BGD, cv2.GC_FGD  # neither class may be empty
     cv2.setRNGSeed(0)
     models = np.zeros((1, 65)), np.zeros((1, 65))
     cv2.grabCut(resized(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
+    rim = head & ~grown(head, -4)
+    rim[max(round(points[mesh.CHIN, 1]), 0) :] = False
+    if np.count_nonzero(labels[rim] % 2) > MAX_LEAK * rim.sum():
+        # In a line drawing, skin, hair and background are all paper, and the hair would be taken for ears.
+        labels = (likely & head).astype(np.uint8)
     skin = cv2.morphologyEx(labels % 2 | (cv2.erode(features, disc(7)) > 0.5), cv2.MORPH_CLOSE, disc(5))
     outline = max(cv2.findContours(skin, cv2.RETR_EXTERNAL, cv2.CHAIN_APPROX_NONE)[0], key=cv2.contourArea)
     return blur(fill_polygon((outline[:, 0] + 0.5) * CROP_PX / size - 0.5, GRID), 1.2)

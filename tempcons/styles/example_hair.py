@@ -1,6 +1,5 @@
 """Where an example's hair lies on its face. It belongs to that character, not to the style."""
 
-import cv2
 import numpy as np
 
 from tempcons.compositing.image_ops import blur, connected_to, grown
@@ -36,6 +35,9 @@ def hair_on_face(portrait: AlignedPortrait) -> np.ndarray:
         [grown(fill_polygon(portrait.points[contour], GRID) > 0.5, FEATURE_PX) for contour in contours]
         for contours in (BROWS, (mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.OUTER_LIPS))
     )
+    left, right = portrait.points[BROWS[0], 0].max(), portrait.points[BROWS[1], 0].min()
+    for brow in brows:  # the tip of a fringe often hangs between them
+        brow[:, round(left) : round(right)] = False
     features, near = np.any(brows + others, axis=0), grown(parsed, STRAND_PX) & grown(face, FEATURE_PX)
     strands = _has_colour_of(portrait.pixels, parsed & near, face & (masks.face > 0.5) & ~features) & ~features
     hair = connected_to((parsed | strands) & near, parsed)
@@ -58,6 +60,8 @@ def _above(brow: np.ndarray) -> np.ndarray:
 
 def _has_colour_of(pixels: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.ndarray:
     """Return where the colour of an image (H, W, 3) uint8 is more frequent in the first bool mask than the second."""
-    bins = np.ravel_multi_index(tuple(cv2.split(pixels // (256 // COLOUR_BINS))), (COLOUR_BINS,) * 3)
-    in_first, in_second = (np.bincount(bins[mask], minlength=COLOUR_BINS**3) / max(mask.sum(), 1) for mask in (first, second))
+    bins = (pixels // (256 // COLOUR_BINS)) @ COLOUR_BINS ** np.arange(3)
+    in_first, in_second = (
+        np.bincount(bins[mask], minlength=COLOUR_BINS**3) / max(mask.sum(), 1) for mask in (first, second)
+    )
     return blur((in_first > in_second)[bins].astype(np.float32), 1.0) > 0.3

@@ -23,11 +23,10 @@ PAPER_HUE_SPREAD = 3.0
 def fit_frame_filter(examples: Iterable[AlignedPortrait], photos: Sequence[AlignedPortrait]) -> FrameFilter:
     """Return the filter whose results on photos have statistics closest to those of the examples."""
     saturation = float(np.median([_saturation(p) for p in examples]) / np.median([_saturation(p) for p in photos]))
-    if saturation < PAPER_SATURATION:
-        if np.median([_hue_spread(example) for example in examples]) > PAPER_HUE_SPREAD:
-            saturation = 1.0  # only the skin is white or grey, which says nothing about hair and clothes
-        elif np.median([np.median(luma(example.image)) for example in examples]) > PAPER_BRIGHTNESS:
+    if saturation < PAPER_SATURATION and np.median([np.median(luma(p.image)) for p in examples]) > PAPER_BRIGHTNESS:
+        if np.median([_hue_spread(example) for example in examples]) < PAPER_HUE_SPREAD:
             return PENCIL
+        saturation = 1.0  # only the skin is white, which says nothing about hair and clothes
     wanted = np.mean([_contrasts(resized(example.image, SIZE)) for example in examples], axis=0)
     images = [resized(photo.image, SIZE) for photo in photos]
 
