@@ -25,7 +25,6 @@ from tempcons.styles.example_fit import find_fault
 from tempcons.styles.examples import align_example, align_examples
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
-from tempcons.styles.head_warp import with_rings
 from tempcons.styles.portrait import GRID, AlignedPortrait
 from tempcons.styles.target_preview import TARGETS_FILE, TILE_PX
 from tempcons.styles.transfer import restyle_mesh, transfer_style
@@ -182,14 +181,11 @@ def test_artwork_with_white_skin_stays_in_colour(photos, tmp_path):
     assert (frame_filter.shading, frame_filter.saturation) == (0, 1)
 
 
-def test_the_paper_around_a_line_drawing_is_no_skin(photos):
-    pixels = np.full_like(photos[0].pixels, 245)
-    lines = [photos[0].points[contour, :2].astype(np.int32) for contour in (mesh.OUTLINE, *mesh.OPENINGS)]
-    cv2.polylines(pixels, lines, True, (40, 40, 40), 2)
-    pixels[silhouette(with_rings(photos[0].points), GRID) < 0.5] = 90  # the table under the sheet
-    masks = photos[0].masks
-    beyond = ~grown(masks.face + masks.skin > 0.3, 10)
-    assert segment_skin(replace(photos[0], pixels=pixels))[beyond].mean() < 0.01
+def test_the_hair_of_a_line_drawing_is_no_skin():
+    sheet = np.array(Image.open(shared("prototypes/style_targets.jpg")))
+    drawing = align_example(np.ascontiguousarray(sheet[400:600, 600:800]))  # long hair, as white as face and paper
+    beyond = ~grown(drawing.masks.face + drawing.masks.skin > 0.3, 10)
+    assert segment_skin(drawing)[beyond].mean() < 0.01
 
 
 def test_a_run_shows_its_targets_before_it_trains(photos, tmp_path, monkeypatch, caplog):
