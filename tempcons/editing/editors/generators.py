@@ -111,10 +111,12 @@ class ExampleStyle(Style):
 
     def prepare(self, context: Context, folder: Path | None = None) -> Editor:
         from tempcons.styles.learn import count_people, learn_style
+        from tempcons.styles.target_preview import TARGETS_FILE
 
         if self.examples is None:
             return super().prepare(context, folder)
-        learned = learn_style(Path(self.examples).expanduser(), self.steps, context)
+        targets = None if folder is None else folder / TARGETS_FILE
+        learned = learn_style(Path(self.examples).expanduser(), self.steps, context, target_preview=targets)
         steps = math.ceil(CLIP_STEP_FRACTION * self.steps) if self.clip_steps is None else self.clip_steps
         file, faces = _deliver(learned, folder, is_final=not steps), count_people(self.steps)
         return LearnedStyle(file=file, examples=self.examples, steps=steps, faces=faces)
