@@ -141,6 +141,8 @@ def test_a_run_learns_a_style_and_leaves_a_file_that_gives_the_same_picture(phot
     learned = tempcons.edit(photo, "examples", f"edit.examples={folder}", "edit.steps=3", *settings).video
     style = learned.parent / "style.safetensors"
     assert read_style(style, "mobile").size == 1024
+    steps = [step["step"] for step in json.loads((learned.parent / "manifest.json").read_bytes())["steps"]]
+    assert steps.count("style") == 2 and steps.index("style") < steps.index("codes") < steps.index("style_inverted")
     reused = tempcons.edit(photo, "nada_sketch", f"+edit.file={style}", *settings).video
     np.testing.assert_array_equal(Image.open(learned), Image.open(reused))
     assert Image.open(learned.parent / "style_preview.jpg").size == (640, 960)
