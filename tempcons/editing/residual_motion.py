@@ -35,7 +35,7 @@ from tempcons.weights.assets import load_state, save_state
 SIZE, GRID = 256, 64  # px at which flow is estimated, and at which it is stored
 FLOW_SIGMA = 1.5  # px at SIZE
 PULL = 0.03  # weight of r_t^2; a correction fades within about six frames
-REFIT_GAIN = 0.6  # what a second fit finds is partly the flow's noise, and all of it would add jitter
+REFIT_GAIN = 0.8  # what a second fit finds is partly the flow's noise, and all of it would add jitter
 MAX_PCA_FRAMES = 200
 FIELD_SCALE = GRID / 100  # a weight of 1 moves the pixels by about a hundredth of the side
 MOTION_FILE = "motion.safetensors"
