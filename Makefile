@@ -4,13 +4,13 @@
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of docs/results.md; SCALE=full takes more frames, seeds and clips
-# Without a GPU, TORCH=cpu installs PyTorch's much smaller CPU build.
+# TORCH chooses PyTorch's build: cpu is much smaller, cu126 suits older GPUs and drivers (docs/gpus.md). The environment
+# keeps its build until you give another; TORCH= returns to the default one.
 
 PYTHON ?= python3
 VENV ?= .venv
 DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
-TORCH ?=
 CLIPS ?= clips
 SCALE ?= small
 UV ?= $(shell command -v uv)
@@ -18,6 +18,13 @@ UV ?= $(shell command -v uv)
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 RUNNABLE := $(VENV)/.runnable
+TORCH_FILE := $(VENV)/.torch
+LAST_TORCH := $(shell cat $(TORCH_FILE) 2>/dev/null)
+TORCH ?= $(LAST_TORCH)
+# Empty unless the environment has another build.
+SWITCH := $(if $(filter-out is-$(LAST_TORCH),is-$(TORCH)),torch-switch)
+# The packages of a build. Those for CUDA 12 and 13 have other names but share files, so they can't stay side by side.
+TORCH_PACKAGES := ^(torchvision|triton|cuda[-_].*|nvidia[-_](cu|nccl|nv).*)$$
 PIP := $(RUN)/python -m pip install --disable-pip-version-check
 # Only uv can choose a build of PyTorch by its name.
 USED_UV := $(or $(UV),$(if $(TORCH),$(RUN)/uv))
@@ -32,7 +39,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick lint figures venv-rebuild
+.PHONY: setup demo test test-quick lint figures venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -49,8 +56,17 @@ venv-rebuild:
 	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
 	$(PYTHON) -m venv --clear $(VENV)
 
-$(RUNNABLE): pyproject.toml requirements.txt $(REBUILD)
+# Installers take any build of the right version for the one that is asked for, so the old one is removed: after a dry
+# run has found the new one.
+$(RUNNABLE): pyproject.toml requirements.txt $(REBUILD) $(SWITCH)
 	$(if $(filter $(RUN)/uv,$(USED_UV)),$(PIP) uv)
+ifdef SWITCH
+	$(if $(TORCH),$(INSTALL) . --dry-run --quiet --reinstall-package torch --reinstall-package torchvision)
+	rm -f $@
+	$(RUN)/python -m pip uninstall --quiet --yes torch \
+		$$($(RUN)/python -m pip list --disable-pip-version-check --format=freeze | cut -d= -f1 | grep -E '$(TORCH_PACKAGES)')
+endif
+	echo "$(TORCH)" > $(TORCH_FILE)
 	$(INSTALL) .
 	touch $@
 

@@ -26,7 +26,7 @@ from tempcons.runtime.threads import limit_threads
 from tempcons.runtime.time_left import equivalent_frames, log_time_left, on_keyframes, run_stages
 from tempcons.settings.components import Component
 from tempcons.training.fit import build_trainer
-from tempcons.training.gpu import gpu_problem
+from tempcons.training.gpu import gpu_problem, gpu_remedy
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import DEMO
 from tempcons.weights import registry
@@ -129,7 +129,7 @@ def check_folder(folder: Path) -> None:
 
 
 def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
-    """Choose the device that stages compute on.
+    """Choose the device that stages compute on. A GPU that is there but can't be used gets a warning.
 
     Raises:
         ConfigError: there is no usable GPU, although the trainer or the family requires one.
@@ -139,12 +139,15 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     problem = gpu_problem()
     if problem is None:
         return torch.device("cuda")
+    remedy = gpu_remedy()
+    finding = f"{problem}; {remedy}" if remedy else problem
     if family.needs_gpu:
-        raise ConfigError("runtime", f"family={family.name} needs a GPU: {problem}", "trainer=cpu takes days")
+        raise ConfigError("runtime", f"family={family.name} needs a GPU: {finding}", "trainer=cpu takes days")
     if trainer.accelerator == "gpu":
         setting = f"trainer={trainer.name}" if trainer.name in PRESETS else "trainer.accelerator=gpu"
-        raise ConfigError("runtime", f"{setting} needs a GPU: {problem}", "use trainer=cpu instead")
-    log.info("computing on the CPU, without a GPU: %s", problem)
+        raise ConfigError("runtime", f"{setting} needs a GPU: {finding}", "use trainer=cpu instead")
+    level = logging.WARNING if remedy else logging.INFO
+    log.log(level, "computing on the CPU, without a GPU: %s", finding)
     return torch.device("cpu")
 
 

@@ -18,6 +18,7 @@ from tempcons.errors import ConfigError
 from tempcons.frames import Frames, write_frames
 from tempcons.preflight import pick_device
 from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.training import gpu
 from tempcons.training.fit import fit
 from tempcons.training.gpu import gpu_problem
 from tempcons.video.decord_reader import why_not_decord
@@ -57,6 +58,9 @@ def machine_with(patch: pytest.MonkeyPatch, card: str | None, capability: str = 
     """Simulate a CUDA 13 build of PyTorch with this GPU. ``works`` says whether the driver does."""
     major, minor = map(int, capability.split("."))
     patch.setattr("torch.version.cuda", "13.0")
+    patch.delenv("CUDA_VISIBLE_DEVICES", raising=False)
+    patch.setattr(gpu, "query_driver", lambda: card and (580 if works else 550, 10 * major + minor))
+    patch.setattr(gpu, "has_nvidia_card", lambda: card is not None)
     attributes = {"is_available": card is not None and works, "device_count": int(card is not None)}
     attributes["get_device_properties"] = SimpleNamespace(name=card, major=major, minor=minor)
     attributes["get_arch_list"] = ["sm_75", "sm_80", "sm_86", "sm_90", "sm_100", "sm_120", "compute_120"]

@@ -1,0 +1,86 @@
+"""``make TORCH=...`` with fake installers: a changed build replaces the old one, and the environment keeps it."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+from packaging.requirements import Requirement
+
+ROOT = Path(__file__).parent.parent
+needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
+BUILD = ("torchvision", "triton", "cuda-toolkit", "nvidia-cublas", "nvidia-nccl-cu13", "nvidia-nvtx")
+OTHERS = ("numpy", "torchmetrics", "pytorch-lightning", "nvidia-ml-py")
+# Stands for Python and for uv. It fails if its arguments match the pattern in $FAIL.
+FAKE = f"""#!/bin/sh
+case "$*" in
+  -c*) ;;
+  *"pip list"*) printf '%s==1\\n' torch {" ".join(BUILD + OTHERS)};;
+  $FAIL) exit 1;;
+  *) echo "ran $*";;
+esac
+"""
+
+
+@pytest.fixture
+def venv(tmp_path, monkeypatch) -> Path:
+    """A finished environment with the default build."""
+    for name in ("TORCH", "MAKEFLAGS"):  # as set by ``make test TORCH=cpu``
+        monkeypatch.delenv(name, raising=False)
+    (tmp_path / "bin").mkdir()
+    for program in (tmp_path / "bin" / "python", tmp_path / "bin" / "uv"):
+        program.write_text(FAKE, encoding="utf-8")
+        program.chmod(0o755)
+    (tmp_path / ".runnable").touch()
+    return tmp_path
+
+
+def installer_calls(venv: Path, *variables: str, fails: bool = False) -> list[str]:
+    """Run ``make demo``, and return the calls of pip and uv that succeeded, apart from the one that installs uv."""
+    process = subprocess.run(
+        ["make", "demo", f"VENV={venv}", "UV=", *variables], cwd=ROOT, capture_output=True, encoding="utf-8"
+    )
+    assert bool(process.returncode) == fails, process.stderr
+    calls = (line for line in process.stdout.splitlines() if line.startswith("ran ") and " pip " in line)
+    return [call for call in calls if not call.endswith(" uv")]
+
+
+@needs_make
+def test_a_changed_build_replaces_the_old_one(venv):
+    assert installer_calls(venv) == []
+    for build in ("cpu", "cu126"):
+        dry_run, removal, installation = installer_calls(venv, f"TORCH={build}")
+        assert "--dry-run" in dry_run and f"--torch-backend={build} " in dry_run
+        assert removal.partition("uninstall --quiet --yes ")[2].split() == ["torch", *BUILD]
+        assert f"--torch-backend={build} " in installation and "--dry-run" not in installation
+        assert installer_calls(venv, f"TORCH={build}") == []
+    removal, installation = installer_calls(venv, "TORCH=")
+    assert "uninstall" in removal and "--torch-backend" not in installation
+
+
+@needs_make
+def test_the_environment_keeps_its_build(venv):
+    installer_calls(venv, "TORCH=cpu")
+    assert installer_calls(venv) == []
+    [installation] = installer_calls(venv, "--what-if=requirements.txt")
+    assert "--torch-backend=cpu " in installation
+
+
+@needs_make
+def test_a_build_that_is_not_found_leaves_the_environment_as_it_is(venv):
+    assert installer_calls(venv, "TORCH=cu162", "FAIL=*cu162*", fails=True) == []
+    assert installer_calls(venv) == []
+
+
+@needs_make
+def test_a_failed_download_is_repeated(venv):
+    assert "uninstall" in installer_calls(venv, "TORCH=cu126", "FAIL=*-e .", fails=True)[-1]
+    [installation] = installer_calls(venv)
+    assert "--torch-backend=cu126 " in installation
+
+
+def test_the_constraints_suit_every_build():
+    lines = (ROOT / "requirements.txt").read_text(encoding="utf-8").splitlines()
+    pins = {pin.name: pin.specifier for pin in (Requirement(line) for line in lines if not line.startswith("#"))}
+    assert [name for name in pins if name.startswith(("cuda", "nvidia"))] == []
+    assert not [pin for name in ("torch", "torchvision") for pin in pins[name] if "+" in pin.version]
