@@ -18,7 +18,7 @@ SLOW_FILES = """
     inversion/test_coarse_passes inversion/test_glasses
     painting/test_paint painting/test_portrait painting/test_returned_pictures
     settings/test_cli stages/test_long_clip styles/test_learning
-    sweep/test_hydra_commands sweep/test_logged_sweep sweep/test_sweep
+    sweep/test_hydra_commands sweep/test_logged_sweep sweep/test_repeated_job sweep/test_sweep
     test_api test_bad_inputs test_callers_process test_doctor test_end_to_end test_photo test_quick_start
     test_real_face test_several_people
 """.split()  # noqa: SIM905

@@ -22,6 +22,7 @@ from tempcons.settings.folders import CONF, folder_of, make_importable
 from tempcons.settings.old_names import ENDS
 from tempcons.sweep.gpu import reserve_gpu
 from tempcons.sweep.names import hash_files, run_name
+from tempcons.training.job_log import begin_attempt
 
 log = logging.getLogger(__name__)
 
@@ -81,6 +82,7 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
         if "project" in config.logger and not config.logger.get("group", "absent"):
             OmegaConf.update(config, "logger.group", folder.parent.name)
         name_after_settings(config, folder)
+        begin_attempt(folder, code)
         with reserve_gpu(config.trainer.accelerator):
             metrics = run(config, folder)
         write_json(folder / STATUS, {"state": "done", "code": code, "metrics": metrics})

@@ -75,6 +75,12 @@ class EpochRecord(pl.Callback):
     def __init__(self, folder: Path) -> None:
         self.path = folder / EPOCHS_FILE
 
+    def on_fit_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        if trainer.is_global_zero and trainer.ckpt_path:
+            for epoch in load_epochs(self.path.parent):  # those before an interruption
+                for logger in trainer.loggers:  # Lightning logs an epoch at the index of its last step
+                    logger.log_metrics(epoch, int(epoch["step"]) - 1)
+
     def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         trainer.callback_metrics.clear()  # otherwise an unmeasured epoch repeats the previous epoch's values
 

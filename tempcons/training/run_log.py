@@ -57,7 +57,8 @@ class RunLog:
             self._first_steps[phase] = self._last_step
         position = self._first_steps[phase] + step
         if isinstance(event, EpochPoint):
-            self._log({f"{phase}-{name}": value for name, value in event.values.items()}, position)
+            values = {"step": step + 1} | event.values  # the steps done, as in a recorded epoch
+            self._log({f"{phase}-{name}": value for name, value in values.items()}, position)
         elif (phase, step) not in self.points:
             self.points[phase, step] = event.values | {"step": position, "train/phase": PHASES.index(phase) + 1}
             self._log(self.points[phase, step], position)

@@ -12,15 +12,17 @@ from typing import Any
 
 from pytorch_lightning.loggers import WandbLogger
 
-from tempcons.cache import make_key
 from tempcons.errors import ConfigError
 from tempcons.settings.typed import build_dataclass
+from tempcons.training.job_log import is_uploaded, job_run_id, renew_run_id, supersede_offline_logs
 from tempcons.training.logger_settings import WandbConfig
 from tempcons.training.run_log import PHASES
 
 EXIT_CODES = {"success": 0, "failed": 1, "interrupted": 130}
 # W&B's messages for an invalid API key, which doesn't always have its own exception type.
 WRONG_KEY_PATTERN = r"\b401\b|unauthorized|not logged in"
+# For each kind of row, the keys that give its position: the training curve, and the epochs of each phase.
+AXES = (("train/phase", "step"), *((f"{phase}-step",) for phase in PHASES))
 
 
 class WandbRunLogger(WandbLogger):
@@ -38,6 +40,8 @@ class WandbRunLogger(WandbLogger):
             is_nested = stack.enter_context(wandb_session(config.mode))
             run = start_wandb(config, Path(save_dir), settings, is_nested=is_nested)
             super().__init__(experiment=run, save_dir=save_dir)
+            # A resumed run's summary holds the last value of each key that reached W&B, even if the job was killed.
+            self._uploaded = positions(dict(run.summary)) if run.resumed and job_run_id(Path(save_dir)) else {}
             self._session = stack.pop_all()
 
     def __getstate__(self) -> dict[str, Any]:
@@ -47,8 +51,9 @@ class WandbRunLogger(WandbLogger):
         """The run was started with them."""
 
     def log_metrics(self, metrics: Mapping[str, float], step: int | None = None) -> None:
-        """Log a row; its own ``step`` or epoch is the axis of its panels."""
-        self.experiment.log(dict(metrics))
+        """Log a row, unless an earlier attempt at the job has. Its own ``step`` or epoch is the axis of its panels."""
+        if all(position > self._uploaded.get(axis, ()) for axis, position in positions(metrics).items()):
+            self.experiment.log(dict(metrics))
 
     def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
         """Put the final metrics into the summary, and upload videos and images."""
@@ -63,6 +68,11 @@ class WandbRunLogger(WandbLogger):
     def finalize(self, status: str) -> None:
         with self._session:
             self.experiment.finish(EXIT_CODES[status])
+
+
+def positions(row: Mapping[str, float]) -> dict[tuple[str, ...], tuple[float, ...]]:
+    """Return a row's position on each of the ``AXES`` that it has."""
+    return {axis: tuple(row[key] for key in axis) for axis in AXES if all(key in row for key in axis)}
 
 
 @contextmanager
@@ -96,13 +106,10 @@ def wandb_session(mode: str) -> Iterator[bool]:
             sys.exit, sys.excepthook = hooks
 
 
-def start_wandb(
-    config: WandbConfig, folder: Path, settings: dict[str, Any], deleted: int = 0, is_nested: bool = False
-) -> Any:
-    """Start a W&B run. A restarted job of a sweep resumes its previous run.
+def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_nested: bool = False) -> Any:
+    """Start a W&B run. A restarted job of a sweep resumes its run online, and replaces its log offline.
 
     Args:
-        deleted: number of this job's runs that were deleted on W&B, whose ids can't be reused.
         is_nested: the calling program has a run, to which WANDB_RUN_ID refers.
 
     Raises:
@@ -110,8 +117,11 @@ def start_wandb(
     """
     import wandb
 
-    in_sweep = bool(config.group)
-    job = {"group": config.group, "name": folder.name, **({"deleted": deleted} if deleted else {})}
+    if job_run_id(folder):
+        if config.mode == "offline" and is_uploaded(folder):  # only W&B knows which points it has
+            renew_run_id(folder)
+        supersede_offline_logs(folder)
+    job_id = job_run_id(folder)
     try:
         run = wandb.init(
             project=config.project or None,
@@ -119,9 +129,9 @@ def start_wandb(
             group=config.group or None,
             tags=config.tags,
             name=config.name or folder.name,
-            id=make_key("wandb", job) if in_sweep else secrets.token_hex(8) if is_nested else None,
+            id=job_id or (secrets.token_hex(8) if is_nested else None),
             reinit="create_new",  # leaves wandb.run to the calling program
-            resume="allow" if in_sweep and config.mode == "online" else None,
+            resume="allow" if job_id and config.mode == "online" else None,
             dir=str(folder),
             mode=config.mode,  # type: ignore[arg-type]
             config=settings,
@@ -131,8 +141,9 @@ def start_wandb(
         what = f"W&B online needs an account ({error})"
         raise ConfigError("logger", what, "log in, or logger.wandb=offline") from error
     except wandb.errors.CommError as error:
-        if in_sweep and "previously created and deleted" in str(error):
-            return start_wandb(config, folder, settings, deleted + 1, is_nested)
+        if job_id and "previously created and deleted" in str(error):  # W&B never reuses its id
+            renew_run_id(folder)
+            return start_wandb(config, folder, settings, is_nested)
         reason = str(error).splitlines()[0]
         if isinstance(error, wandb.errors.AuthenticationError) or re.search(WRONG_KEY_PATTERN, reason, re.IGNORECASE):
             what = f"W&B doesn't accept the key ({reason})"
@@ -144,6 +155,6 @@ def start_wandb(
         run.define_metric(f"{section}/*", step_metric="step")
     for phase in PHASES:
         run.define_metric(f"{phase}-*", step_metric=f"{phase}-epoch")
-        for name in ("e_warp", "lpips", "sharpness"):  # no automatic panels: these keys don't say "estimate"
+        for name in ("step", "e_warp", "lpips", "sharpness"):  # no automatic panels: the last don't say "estimate"
             run.define_metric(f"{phase}-{name}", step_metric=f"{phase}-epoch", hidden=True)
     return run
