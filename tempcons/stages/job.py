@@ -16,6 +16,7 @@ from tempcons.planning.unused_settings import warn_of_unused_settings
 from tempcons.preflight import explain_memory, prepare_run, time_left
 from tempcons.results import Clip
 from tempcons.stages.style_size import family_for_styles
+from tempcons.training.gpu import describe_device
 from tempcons.training.run_log import RunLog
 from tempcons.video.clip import read_clip
 
@@ -61,7 +62,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     source = read_clip(config.clip, cache)
     family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
     budget = config.composed["budget"].get("name")
-    log.info("device: %s, generator: %d px, budget: %s", device.type, family.size, budget)
+    log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
     warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")

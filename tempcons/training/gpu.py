@@ -41,7 +41,7 @@ def supports_arch(arch: str, major: int, minor: int) -> bool:
 
 
 def gpu_remedy() -> str | None:
-    """Say what helps with a :func:`gpu_problem`. None if the machine has no NVIDIA GPU, or all are hidden on purpose."""
+    """Say what helps with a :func:`gpu_problem`. None if there is no NVIDIA GPU, or all are hidden on purpose."""
     if os.environ.get("CUDA_VISIBLE_DEVICES") in ("", "-1", "NoDevFiles"):  # Slurm sets the last
         return None
     if (card := query_driver()) is None:

@@ -1,0 +1,106 @@
+"""A GPU's default run with the default family: on the simulated device, and with the settings that give it on a CPU."""
+
+import json
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import numpy as np
+import pytest
+import torch
+from composed import parsed
+from pretend_gpu import CPU, GPU, pretended_gpu
+from tiny import ROOT, tiny_codes, tiny_mobile
+from tiny_assets import random_weights
+from tiny_family import face_clip
+
+from tempcons import pipeline
+from tempcons.config import Config
+from tempcons.family import load_family_generator
+from tempcons.video.render import BYTES_PER_PX, render_batch, render_frames
+
+EDITS = {"default": [], "sketch": ["edit=nada_sketch"], "zombie": ["edit=nada_zombie"]}
+ONE_STEP = [f"{fit}.steps=1" for fit in ("inversion.codes", "inversion.noise", "phase1", "phase2")] + [
+    "phase1.epochs=1"
+]
+
+
+def documented_settings() -> list[str]:
+    """Return the settings that give a GPU's default run on a CPU, as the manual has them."""
+    page = (ROOT / "docs" / "gpus.md").read_text(encoding="utf-8")
+    [settings] = re.findall(r"^python train\.py (trainer=cpu .*)$", page, re.MULTILINE)
+    return settings.split()
+
+
+def in_effect(config: Config, device: torch.device) -> Config:
+    """Fill in the settings that depend on the device, and leave out those that only choose it."""
+    size = load_family_generator(config.family, device)[0].size
+    trainer = replace(config.trainer, name="", accelerator="auto", precision=config.trainer.used_precision)
+    composed = config.composed | {"trainer": None, "family": config.composed["family"] | {"size": size}}
+    return replace(config, family=replace(config.family, size=size), trainer=trainer, composed=composed)
+
+
+@pytest.mark.parametrize("edit", EDITS)
+def test_the_documented_settings_differ_from_a_gpus_default_only_in_the_device(edit, monkeypatch):
+    monkeypatch.setattr(torch.cpu, "_is_avx512_bf16_supported", lambda: True)  # such a CPU has another default
+    on_cpu = in_effect(parsed(*EDITS[edit], *documented_settings()), CPU)
+    monkeypatch.setattr("tempcons.training.gpu.gpu_problem", lambda: None)
+    on_gpu = in_effect(parsed(*EDITS[edit]).on_gpu(), GPU)
+    assert on_cpu.composed == on_gpu.composed and on_cpu == on_gpu
+    assert (on_gpu.family.size, on_gpu.composed["budget"]["name"]) == (512, "thorough")
+
+
+def run(folder: Path, *settings: str) -> dict:
+    """Run the pipeline with one step in each fit and a cache of its own, and return the metrics."""
+    outputs = f"output.root={folder}", f"output.cache={folder}/cache", "logger.wandb=disabled"
+    pipeline.run(parsed(*ONE_STEP, *outputs, *settings), folder)
+    return json.loads((folder / "metrics.json").read_bytes())
+
+
+def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
+    """Return what a run's stage depends on, without the hash of codes, which rounding changes; and its frames."""
+    [manifest] = folder.glob(f"cache/{name}/*/manifest.json")
+    inputs = json.loads(manifest.read_bytes())["depends"] | {"codes": None}
+    return inputs, np.load(manifest.with_name("frames.npy")).astype(int)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("edit", ["default", "sketch"])
+def test_a_cpu_repeats_the_run_of_a_gpu(edit, tmp_path):
+    """With small random networks."""
+    clip, points = face_clip(tmp_path, 3)
+    noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
+    settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS[edit]
+    with random_weights(tmp_path / "weights"):
+        run(tmp_path / "cpu", *settings, *documented_settings())
+        with pretended_gpu():
+            run(tmp_path / "gpu", *settings)
+    for name in ("edit", "phase1", "phase2"):
+        (cpu_inputs, cpu_frames), (gpu_inputs, gpu_frames) = (stage(tmp_path / side, name) for side in ("cpu", "gpu"))
+        assert cpu_inputs == gpu_inputs and np.abs(cpu_frames - gpu_frames).max() <= 1, name
+    trained, direct = (stage(tmp_path / "cpu", name)[1] for name in ("phase2", "edit"))
+    assert np.abs(cpu_frames - gpu_frames).mean() < 0.25 * np.abs(trained - direct).mean()
+
+
+@pytest.mark.slow
+def test_the_real_networks_run_on_a_gpu_and_the_first_lines_say_how(tmp_path, caplog):
+    with caplog.at_level("INFO"), pretended_gpu():
+        metrics = run(tmp_path, "clip.num_frames=2", "metrics.every_epochs=0", *EDITS["zombie"])
+    assert "device: cuda (pretended, 24 GB), generator: 512 px, budget: thorough" in caplog.messages[:4]
+    assert metrics["phase2"]["lpips"] > 0 and metrics["full_frames"]["result"]["change"] > 1
+
+
+@pytest.mark.parametrize(("gigabytes", "size", "batch"), [(4, 512, 8), (8, 1024, 4), (24, 512, 32), (1, 1024, 1)])
+def test_a_batch_suits_the_memory(gigabytes, size, batch):
+    assert render_batch(gigabytes << 30, size) == batch
+
+
+def test_frames_do_not_depend_on_the_batch_size(monkeypatch):
+    generator, batches = tiny_mobile(), []
+    codes, synthesis = tiny_codes(generator, 5), generator.synthesis
+    on_cpu = render_frames(generator, codes, None, CPU).take(slice(None)).astype(int)
+    monkeypatch.setattr(generator, "synthesis", lambda batch: batches.append(len(batch)) or synthesis(batch))
+    with pretended_gpu():
+        torch.cuda.get_device_properties(GPU).total_memory = 3 * BYTES_PER_PX * generator.size**2
+        on_gpu = render_frames(generator, codes, None, GPU).take(slice(None))
+    assert batches == [3, 2] and np.abs(on_gpu - on_cpu).max() <= 1
