@@ -1,5 +1,6 @@
 """A GPU that PyTorch can't use gets a warning with what helps. ``nvidia-smi`` and the list of PCI devices are fakes."""
 
+import logging
 import os
 import sys
 from collections.abc import Callable
@@ -17,6 +18,10 @@ from tempcons.training import gpu
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="the fake nvidia-smi is a shell script")
 AUTO, FAMILY = replace(CPU, accelerator="auto"), SimpleNamespace(name="mobile", needs_gpu=False)
 MISMATCH = "Failed to initialize NVML: Driver/library version mismatch"
+
+
+def own_records(caplog: pytest.LogCaptureFixture) -> list[logging.LogRecord]:
+    return [record for record in caplog.records if record.name.startswith("tempcons")]
 
 
 @pytest.fixture
@@ -59,7 +64,7 @@ def machine(tmp_path, monkeypatch) -> Callable[..., None]:
 def test_the_warning_says_what_helps(machine, caplog, cuda, answer, ending):
     machine(cuda, answer)
     assert pick_device(AUTO, FAMILY).type == "cpu"
-    [record] = caplog.records
+    [record] = own_records(caplog)
     assert record.levelname == "WARNING" and record.message.endswith(ending)
 
 
@@ -69,7 +74,7 @@ def test_a_machine_without_a_gpu_gets_no_warning(machine, caplog, answer, device
     machine("13.2", answer, **device)
     with caplog.at_level("INFO"):
         pick_device(AUTO, FAMILY)
-    assert [record.levelname for record in caplog.records] == ["INFO"]
+    assert [record.levelname for record in own_records(caplog)] == ["INFO"]
 
 
 def test_a_gpu_that_is_left_out_on_purpose_gets_no_warning(machine, caplog, monkeypatch):
@@ -77,7 +82,7 @@ def test_a_gpu_that_is_left_out_on_purpose_gets_no_warning(machine, caplog, monk
     pick_device(CPU, FAMILY)
     monkeypatch.setenv("CUDA_VISIBLE_DEVICES", "")
     pick_device(AUTO, FAMILY)
-    assert "WARNING" not in caplog.text
+    assert "WARNING" not in [record.levelname for record in own_records(caplog)]
 
 
 def test_the_error_and_the_doctor_name_the_command_too(machine):
