@@ -125,6 +125,10 @@ class Config:
                 "config", finding, "take domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
             )
 
+    def for_this_machine(self) -> "Config":
+        """Return the settings with a GPU's defaults if the trainer uses one. Finding out may load PyTorch."""
+        return self.on_gpu() if self.on_gpu is not None and self.trainer.uses_gpu else self
+
     @property
     def title(self) -> str:
         """The names of the edit and the recipe."""

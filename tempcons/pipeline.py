@@ -35,8 +35,7 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         NotCachedError: a dry run reached a stage that isn't cached.
         KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
     """
-    if config.on_gpu is not None and config.trainer.uses_gpu:
-        config = config.on_gpu()
+    config = config.for_this_machine()
     with open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):

@@ -136,6 +136,7 @@ def open_editor(config: Config) -> FrameEditor:
     Raises:
         TempconsError: something the user can fix.
     """
+    config = config.for_this_machine()  # as a run does, which then finds this inversion
     fetch_files(config)
     cache = Cache(Path(config.output.cache))
     clip = read_clip(config.clip, cache)

@@ -80,7 +80,7 @@ class PeopleTraining(PartialCheckpointModule):
         if self.inverted is not None:
             number, is_inverted = divmod(number, 2)
             if is_inverted:
-                index = np.random.default_rng([self.seed, number]).integers(len(self.inverted))
+                index = int(np.random.default_rng([self.seed, number]).integers(len(self.inverted)))
                 frame = self.inverted.frames[index]
                 self.generator.select_inverted(frame.noises, frame.code)
                 return frame.code.to(self.device), self.inverted[index]
