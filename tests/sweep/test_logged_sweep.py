@@ -34,7 +34,8 @@ def metrics_of(folder: Path) -> dict:
 
 
 def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
-    settings = [*quick, "mapper_init=zero"]  # so that the curves begin at the direct edit
+    # So that the curves begin exactly at the direct edit, whose frames are otherwise clamped before their warp.
+    settings = [*quick, "mapper_init=zero", "residual_motion=0"]
     ended = train(["-m", "lambda_r=50,200", "alpha=0.04,0.12", "sweep.name=s", *settings], capsys, tmp_path)
     assert ended.code == 0, ended.err
     sweep, first_phase = tmp_path / "outputs" / "sweeps" / "s", {}
@@ -60,7 +61,8 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
         assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
 
         bars = [key for keys in dashboard.BARS.values() for key in keys]
-        assert {*dashboard.METRICS, *dashboard.COSTS, *bars} <= set(run.summary)
+        assert {*dashboard.METRICS, *dashboard.COSTS, *bars} - set(run.summary) == {"blinks"}
+        assert metrics["phase2"]["blinks"] is None, "nobody blinks in this clip"
         assert set(dashboard.SETTINGS) <= set(run.config)
         assert {*CURVES, *dashboard.MEDIA, "phase1-epoch", "phase1-e_warp", "phase2-lpips"} <= set(history)
 
