@@ -13,7 +13,6 @@ import torch
 from torch import Tensor
 
 from tempcons.context import Context
-from tempcons.faces.openings import closed_eyes, lid_gaps
 from tempcons.frames import evenly_spaced
 from tempcons.inversion.frame_data import farthest_point_sample
 from tempcons.networks.generator import require_stylegan
@@ -26,10 +25,10 @@ OPEN_FRAMES, CLOSED_FRAMES = 16, 4  # of each clip, at most
 
 
 class InvertedClip(NamedTuple):
-    """An inversion, with its noise maps as a style gets them, and the source's mesh (T, 468, 3) for each code."""
+    """An inversion, with its noise maps as a style gets them, and for each code whether the eyes are closed."""
 
     latents: Latents
-    points: np.ndarray
+    is_closed: np.ndarray  # (T,) bool
 
 
 class InvertedFrame(NamedTuple):
@@ -50,7 +49,7 @@ class InvertedPeople(PortraitFolder):
 
 def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
     """Return the most diverse frames with open eyes, and frames from across the blinks."""
-    codes, is_closed = clip.latents.codes, closed_eyes(lid_gaps(clip.points))
+    codes, is_closed = clip.latents.codes, clip.is_closed
     noises = require_stylegan(clip.latents.generator, "a style").const_noises()
     opened, closed = np.flatnonzero(~is_closed), np.flatnonzero(is_closed)
     chosen = opened[farthest_point_sample(codes[opened].flatten(1), OPEN_FRAMES)].tolist() if len(opened) else []

@@ -8,7 +8,6 @@ import torch
 from tiny import tiny_lpips
 
 from experiments.generated_faces import load_base
-from tempcons.faces import mesh
 from tempcons.results import Latents
 from tempcons.styles.generated import NOISE_SIZES, NoisyGenerator
 from tempcons.styles.inverted import CLOSED_FRAMES, OPEN_FRAMES, InvertedClip, InvertedPeople, choose_frames
@@ -28,15 +27,13 @@ def base():
 @pytest.fixture(scope="module")
 def clip(base):
     """An inversion whose noise maps move, with one blink."""
-    generator, code, portrait = copy.deepcopy(base[0]), *base[1:]
+    generator, code = copy.deepcopy(base[0]), base[1]
     random = torch.Generator().manual_seed(0)
     for maps in generator.learn_noises(NOISE_SIZES[:2], changes=2):
         maps.data += 0.2 * torch.randn(maps.shape, generator=random)
-    codes, points = code + 0.1 * torch.randn(FRAMES, *code.shape[1:], generator=random), portrait.points[None]
-    points = points.repeat(FRAMES, 0)
-    for upper, lower in map(mesh.opposite_points, (mesh.LEFT_EYE, mesh.RIGHT_EYE)):
-        points[np.ix_(BLINK, upper)] = points[np.ix_(BLINK, lower)]
-    return InvertedClip(Latents(codes, np.arange(FRAMES), generator.requires_grad_(False), "clip"), points)
+    codes = code + 0.1 * torch.randn(FRAMES, *code.shape[1:], generator=random)
+    latents = Latents(codes, np.arange(FRAMES), generator.requires_grad_(False), "clip")
+    return InvertedClip(latents, np.isin(np.arange(FRAMES), BLINK))
 
 
 def test_blinks_are_among_the_chosen_frames(clip):

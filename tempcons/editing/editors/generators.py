@@ -132,6 +132,7 @@ class LearnedStyle(Style):
 
     def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
         from tempcons.editing.kept_noise import with_style_noise
+        from tempcons.faces.openings import closed_eyes, lid_gaps
         from tempcons.styles.file import read_style
         from tempcons.styles.inverted import InvertedClip
         from tempcons.styles.learn import learn_style
@@ -139,7 +140,7 @@ class LearnedStyle(Style):
         if not self.steps:
             return Style(file=self.file)
         start = read_style(self.find_weights()[0], context.family.name)
-        clips = [InvertedClip(with_style_noise(latents, context.family), geometry.points)]
+        clips = [InvertedClip(with_style_noise(latents, context.family), closed_eyes(lid_gaps(geometry.points)))]
         learned = learn_style(Path(self.examples).expanduser(), self.steps, context, self.faces, start, clips=clips)
         return Style(file=_deliver(learned, folder, is_final=True))
 
