@@ -1,4 +1,4 @@
-"""Edit the first frame of any clip, to time ``tempcons paint``: writes OUT/hat.png and OUT/clothes.png.
+"""Edit the first frame of any clip, to time ``tempcons paint``: writes hat.png, clothes.png and restyled.png.
 
 python -m experiments.drawn_keyframes CLIP OUT
 python -m experiments.bench --apply OUT/clothes.png clip.path=CLIP
@@ -35,6 +35,15 @@ def draw_shirt(frame: np.ndarray, head: Head) -> np.ndarray:
     return np.rint(frame + alpha * (shading[..., None] * CLOTH - frame)).clip(0, 255).astype(np.uint8)
 
 
+def draw_cartoon(frame: np.ndarray) -> np.ndarray:
+    """Return a frame (H, W, 3) uint8 with flat, warm colours and dark outlines."""
+    flat = cv2.bilateralFilter(frame, 0, 40, 0.006 * max(frame.shape)).astype(np.float32)
+    grey = gray(flat)
+    lines = ramp(blur(grey, 3.0) - blur(grey, 1.2), (0.5, 3.0))[..., None]
+    colours = 1.8 * (flat - grey[..., None]) + (40 + 0.9 * grey)[..., None] * [1.05, 0.95, 0.8]
+    return np.rint(colours * (1 - 0.85 * lines)).clip(0, 255).astype(np.uint8)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("clip", type=Path)
@@ -47,6 +56,7 @@ def main() -> None:
     frame = footage.clip.frames.take(0)
     Image.fromarray(draw_hat(frame, heads[0])).save(options.out / "hat.png")
     Image.fromarray(draw_shirt(frame, heads[0])).save(options.out / "clothes.png")
+    Image.fromarray(draw_cartoon(frame)).save(options.out / "restyled.png")
 
 
 if __name__ == "__main__":

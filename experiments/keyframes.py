@@ -13,6 +13,11 @@ registered   what we reach against that registered reference
 lip sync     correlation of the mouth's opening with the source's, by the face mesh; also for the reference
 lip pixels   correlation of the lips' change over time with the source's, by their pixels; also for the reference
 lip motion   standard deviation of the source's opening in px; near 1, the mesh's reaction to an edit outweighs it
+
+A keyframe that is restyled as a whole changes every pixel, so it has other columns:
+
+followed     1 minus our distance from the reference, relative to that of its first frame held still
+flicker      mean change of intensity between frames along the source's flow; also for the reference, and our worst step
 """
 
 import argparse
@@ -25,7 +30,8 @@ import pandas as pd
 from PIL import Image
 
 import tempcons
-from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, sample
+from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, pixel_grid, sample
+from tempcons.compositing.keyframe_flow import dense_flow, structure
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -58,6 +64,26 @@ def score_frames(*videos: list[np.ndarray]) -> pd.DataFrame:
         edit = cv2.morphologyEx((wanted > threshold).view(np.uint8), cv2.MORPH_OPEN, np.ones((5, 5)))
         spill = made[cv2.dilate(edit, np.ones((25, 25))) == 0].mean()
         rows.append({"reached": 1 - (missing * edit).sum() / (wanted * edit).sum(), "spill": spill})
+    return pd.DataFrame(rows)
+
+
+def score_restyled(*videos: list[np.ndarray]) -> pd.DataFrame:
+    """Return the distances from the reference and the flicker, for each frame of a source, our result and that."""
+    sources, ours, theirs = (
+        [
+            blur(cv2.resize(frame, (SCORE_PX, SCORE_PX), interpolation=cv2.INTER_AREA).astype(np.float32), 1)
+            for frame in video
+        ]
+        for video in videos
+    )
+    rows = []
+    for index in range(min(map(len, videos))):
+        before = max(index - 1, 0)
+        field = pixel_grid(sources[0].shape) + dense_flow(structure(sources[index]), structure(sources[before]))
+        pairs = {"error": (ours[index], theirs[index]), "still": (theirs[0], theirs[index])}
+        pairs |= {"flicker": (ours[index], sample(ours[before], field))}
+        pairs |= {"their flicker": (theirs[index], sample(theirs[before], field))}
+        rows.append({name: float(cv2.absdiff(*pair).mean()) for name, pair in pairs.items()})
     return pd.DataFrame(rows)
 
 
@@ -98,14 +124,21 @@ def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.
         Image.fromarray(reference[int(frame_id)]).save(pictures[-1])
     painted = tempcons.paint(source, pictures, f"output.root={out}")
     videos = read_frames(source), read_frames(painted.result), reference
-    heads = [head for [head] in islice(Footage.open(source, ApplySettings()).heads(), MAX_FRAMES)]
-    scores, in_place = score_frames(*videos), list(map(registered, reference, videos[0], heads))
-    scores["ceiling"] = score_frames(videos[0], in_place, reference)["reached"]
-    scores["registered"] = score_frames(*videos[:2], in_place)["reached"]
-    worst = scores["reached"].groupby(scores.index >= len(scores) / 2).idxmin()  # of either half
+    if painted.is_restyled:
+        scores = score_restyled(*videos)
+        means, quality = {"followed": 1 - scores["error"].sum() / scores["still"].sum()}, -scores["error"]
+        means |= scores[["flicker", "their flicker"]].mean().to_dict()
+        means |= {"worst step": scores["flicker"].max(), "their worst step": scores["their flicker"].max()}
+    else:
+        heads = [head for [head] in islice(Footage.open(source, ApplySettings()).heads(), MAX_FRAMES)]
+        scores, in_place = score_frames(*videos), list(map(registered, reference, videos[0], heads))
+        scores["ceiling"] = score_frames(videos[0], in_place, reference)["reached"]
+        scores["registered"] = score_frames(*videos[:2], in_place)["reached"]
+        means, quality = scores.mean().to_dict() | score_lips(heads, *videos), scores["reached"]
+    worst = quality.groupby(scores.index >= len(scores) / 2).idxmin()  # of either half
     row = np.hstack([cv2.resize(video[index], (SHEET_PX, SHEET_PX)) for index in worst for video in videos])
     spans = ", ".join(f"{first} to {last}" for first, last in painted.poorly_covered)
-    return scores.mean().to_dict() | score_lips(heads, *videos) | {"poorly covered": spans}, row
+    return means | {"poorly covered": spans}, row
 
 
 def main() -> None:

@@ -216,8 +216,8 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
     """Propagate the edit of a frame to the whole clip, as ``tempcons paint CLIP PICTURE...`` does.
 
     Args:
-        pictures: painted frames, or transparent layers with only the paint.
-        settings: those of :func:`apply`, and "frame=ID" for a layer.
+        pictures: painted or restyled frames, transparent layers with only the paint, or folders of them.
+        settings: those of :func:`apply`, "frame=ID" for a layer, and "restyled=true" or "restyled=false".
 
     Raises:
         TempconsError: invalid input, such as a picture that is not a frame of the clip.

@@ -83,6 +83,11 @@ def id_ranges(ids: Iterable[int]) -> str:
     return ", ".join(f"{run[0]}-{run[-1]}" if len(run) > 1 else str(run[0]) for run in runs)
 
 
+def first_few(items: Sequence[str], count: int = 5) -> str:
+    """Join the first items of a list for a message, and count the others."""
+    return "; ".join(items[:count]) + f"; and {len(items) - count} more" * (len(items) > count)
+
+
 def check_number(name: str, value: float | None, low: float = -math.inf, above: bool = False) -> None:
     """Raise ConfigError unless a setting is None, or finite and >= ``low``. ``above`` means > ``low``, for low = 0."""
     if value is None:

@@ -16,7 +16,8 @@ SLOW_FILES = """
     comparison/test_compare_command deflicker/test_steady_command deflicker/test_what_is_meant editing/test_text
     experiments/test_experiments experiments/test_memory faces/test_align filters/test_apply filters/test_real_people
     inversion/test_coarse_passes inversion/test_glasses
-    painting/test_paint painting/test_portrait painting/test_returned_pictures
+    painting/test_paint painting/test_people_and_files painting/test_portrait painting/test_restyled
+    painting/test_returned_pictures
     settings/test_cli stages/test_long_clip styles/test_learning
     sweep/test_hydra_commands sweep/test_logged_sweep sweep/test_repeated_job sweep/test_sweep
     test_api test_bad_inputs test_callers_process test_doctor test_end_to_end test_photo test_quick_start

@@ -15,7 +15,7 @@ HELD_OUT = "fringe", "glasses_beard", "hat_beard", "street_selfie"
 SPEECH_START = {"princess_source": 28, "elf_source": 32}  # frame ids
 STYLE_FRAMES, PAIR_FRAMES = 24, 60
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
-PAINTED = "hat", "clothes"
+PAINTED = "hat", "clothes", "restyled"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
 # Our run of each published clip, and the methods whose results are published with it.
 PUBLISHED = {
@@ -87,10 +87,11 @@ def commands(clips: Path, scale: Scale, out: Path, shared: list[str]) -> Jobs:
     """Return Python's arguments for the commands that follow the runs, given the settings that all runs share."""
     sweep = ["experiment=sweep_lambda_r_alpha", "edit=surprised"]
     sweep += excerpt(clips, "princess_source", scale.frames)
-    keyframes = find_clip(clips, "hat_keyframe").parent
+    keyframes, restyled = (find_clip(clips, f"{name}_keyframe").parent for name in ("hat", "rainbow"))
     jobs = {
         "sweep": ["-m", "tempcons", "-m", *sweep, *shared, setting("output.root", out / "sweep")],
         "keyframes": ["-m", "experiments.keyframes", str(keyframes), str(out / "keyframes"), "all", "hat:44:64"],
+        "restyled": ["-m", "experiments.keyframes", str(restyled), str(out / "restyled")],
     }
     for name, (run, *methods) in PUBLISHED.items():
         source, *theirs = (str(find_clip(clips, f"{name}_{method}")) for method in ("source", *methods))

@@ -187,7 +187,8 @@ def make_tables(out: Path, scale: plan.Scale) -> dict[str, str]:
     styles = {style: [out / "styles" / f"{clip}-{style}" for clip in scale.style_clips] for style in plan.STYLES}
     people = {name: [out / "people" / name] for name in read_pairs(PAIRS)}
     held_out = {name: people.pop(name) for name in list(people) if name.partition("-")[0] in plan.HELD_OUT}
-    published, keyframes = published_rows(out), pd.read_csv(out / "keyframes" / "scores.csv", index_col=0)
+    published = published_rows(out)
+    keyframes = {name: pd.read_csv(out / name / "scores.csv", index_col=0) for name in ("keyframes", "restyled")}
     return {
         "headline": headline(published, [run for runs in styles.values() for run in runs]),
         "table1": paper_table(out, scale.seeds, "1", plan.STYLES),
@@ -197,7 +198,10 @@ def make_tables(out: Path, scale: plan.Scale) -> dict[str, str]:
         "styles": delivered_table("style", styles),
         "people": delivered_table("clip-edit", people),
         "held_out": delivered_table("held out", held_out),
-        "keyframes": markdown("clip", {str(name): row.to_dict() for name, row in keyframes.iterrows()}),
+        **{
+            name: markdown("clip", {str(clip): row.to_dict() for clip, row in table.iterrows()})
+            for name, table in keyframes.items()
+        },
         "steady": steady_table(out),
         **speed_tables(out),
     }

@@ -24,7 +24,7 @@ from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.painting.run import Baked
+from tempcons.painting.filters import Baked
 from tempcons.results import Span
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.weights.fetch import fetch_packaged

@@ -13,8 +13,8 @@ from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import LAG
 from tempcons.filters.settings import ApplySettings
 from tempcons.painting.canvas import encode_frame, frame_id_in
+from tempcons.painting.filters import Baked, bake_pictures
 from tempcons.painting.footage import Footage
-from tempcons.painting.run import Baked, bake_pictures
 from tempcons.painting.settings import PaintSettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig

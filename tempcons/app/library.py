@@ -12,7 +12,7 @@ from tempcons.errors import ConfigError
 from tempcons.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import MAX_STRENGTH
-from tempcons.painting.run import Baked
+from tempcons.painting.filters import Baked
 from tempcons.settings.text.parser import parse_text
 
 OWN_PREFIX = "own:"

@@ -14,7 +14,8 @@ from tempcons.painting.run import paint
 from tempcons.painting.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
 from tempcons.runtime.allocator import keep_freed_memory
 
-DESCRIPTION = """Propagate the edit of one frame to the whole video: make-up, a tattoo, a hat, a haircut, a shirt.
+DESCRIPTION = """Propagate the edit of one frame to the whole video: make-up, a tattoo, a hat, a haircut, a shirt,
+or the style of the whole frame.
 
 tempcons paint talk.mp4 painted.png
 tempcons paint talk.mp4 left.png right.png

@@ -1,6 +1,6 @@
 """Layers that belong to one clip: they differ from scene to scene, or from frame to frame."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 import numpy as np
@@ -47,7 +47,7 @@ class Replacement(Layer):
         self._next = {index + 1: self._next.get(index) or self.blends(index)}
         frame.write(full_window(frame), before, next(self._next[index + 1])(before, amount))
 
-    def render_background(self, frame_id: int, frame: FrameBuffer, amount: float) -> None:
+    def render_background(self, frame_id: int, frame: FrameBuffer, heads: Sequence[Head], amount: float) -> None:
         if self.background is not None:
             before = frame.read(full_window(frame))
             frame.write(full_window(frame), before, self.background(frame_id, before, amount))

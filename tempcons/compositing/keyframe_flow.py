@@ -15,6 +15,8 @@ from tempcons.compositing.image_ops import blur, gray, pixel_grid, sample
 
 # The forward-backward check of the paper's Eq. 9, in px squared; see ``warp.visible_xu``.
 ROUND_TRIP_RELATIVE, ROUND_TRIP_ABSOLUTE = 0.01, 0.5
+MAX_BLENDED = 3  # keyframes in one frame
+MIN_WEIGHT = 0.12  # of a keyframe, relative to the best one
 MORPH_PX = 128  # longer side at which films are aligned with each other
 
 
@@ -80,6 +82,16 @@ def spread(values: np.ndarray, weights: np.ndarray, stiffness: float) -> np.ndar
         smooth = (total + pull * smooth) / (weight[..., None] + pull)
         smooth = cv2.pyrUp(smooth, dstsize=levels[level - 1][1].shape[::-1])
     return smooth
+
+
+def keyframe_weights(costs: np.ndarray) -> np.ndarray:
+    """Return the weights (K,) of keyframes with positive costs (K,). They sum to 1, and most are 0.
+
+    A weight falls to 0 before its keyframe is dropped (Buehler et al., "Unstructured Lumigraph Rendering", 2001).
+    """
+    weights = (costs.min() / costs) ** 4 - 1e-6 * np.arange(len(costs))
+    weights = (weights - max([MIN_WEIGHT, *np.sort(weights)[:-MAX_BLENDED]])).clip(0)
+    return weights / weights.sum()
 
 
 def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | float], morph: bool = True) -> np.ndarray:

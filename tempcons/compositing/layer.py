@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from enum import IntEnum
 from typing import Any, ClassVar, NamedTuple, Self
@@ -39,6 +39,7 @@ class Layer:
     """One part of an edit. A kind of layer is a frozen dataclass that implements :meth:`render`."""
 
     stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  # the fields that go into a filter file
+    needs_face: ClassVar[bool] = True  # whether it leaves a frame without one as it is
 
     @property
     def order(self) -> Order:
@@ -62,7 +63,7 @@ class Layer:
         """Render the fitted layer onto a head in its frame; ``amount`` in [0, 1] fades it."""
         raise NotImplementedError
 
-    def render_background(self, frame_id: int, frame: FrameBuffer, amount: float) -> None:
+    def render_background(self, frame_id: int, frame: FrameBuffer, heads: Sequence[Head], amount: float) -> None:
         """Change the whole frame, also one without a face, before any head is rendered."""
 
     def to_arrays(self) -> Arrays:

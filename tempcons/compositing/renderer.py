@@ -38,7 +38,7 @@ class Renderer:
         if not amount:
             return
         for layer in self.layers:
-            layer.render_background(frame_id, frame, amount)
+            layer.render_background(frame_id, frame, [head for head, _ in heads], amount)
         for head, track in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest last
             for layer in in_stack_order(self._fitted[track]):
                 layer.render(head, frame, amount)

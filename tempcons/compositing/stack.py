@@ -18,6 +18,7 @@ from tempcons.compositing.layers import (
     wrinkles,
 )
 from tempcons.compositing.layers.portrait.layer import Portrait
+from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
 
 # By their names in filter files.
 KINDS: dict[str, type[Layer]] = {
@@ -27,6 +28,7 @@ KINDS: dict[str, type[Layer]] = {
     "ageing": ageing.Ageing,
     "paint": paint.Paint,
     "portrait": Portrait,
+    "restyled": RestyledFrames,
     "glasses": accessory.Glasses,
     "lipstick": lipstick.Lipstick,
     "eye_colour": eye_colour.EyeColour,

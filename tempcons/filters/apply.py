@@ -1,7 +1,8 @@
 """Apply a filter to one video or photo. Decoding, tracking, painting and encoding overlap; no frame is stored."""
 
 import logging
-from collections.abc import Iterator
+import os
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 
@@ -14,19 +15,30 @@ from tempcons.faces.head import TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.filter import Filter
+from tempcons.filters.people import PeopleRenderer
 from tempcons.filters.settings import ApplySettings
-from tempcons.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.runtime.streams import in_parallel, opencv_in_one_thread, prefetch
 from tempcons.video.buffer import Frame
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 
 log = logging.getLogger(__name__)
 
+MAX_THREADS = 4  # that restyle frames; each takes about 100 MB
 TRACKED_AHEAD = 8  # frames; tracking goes on while the layers are fitted to a new person
 
 
-def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: ApplySettings) -> dict[str, Path]:
+def apply_filter(
+    filter_: Filter,
+    source: Path,
+    targets: Targets,
+    settings: ApplySettings,
+    by_person: Mapping[int, Filter] | None = None,
+) -> dict[str, Path]:
     """Write a video or a photo with a filter on the selected faces; frames without such a face are unchanged.
+
+    Args:
+        by_person: filters for single people, by their number in this clip, which replace ``filter_``.
 
     Returns:
         The written files by name: "full", and "layer" if ``render.layer`` is set.
@@ -39,7 +51,7 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     if not is_photo:
         settings.span.check(clip.timestamps_s)
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
-    layers = filter_.scaled(settings.strength).layers
+    layers, needs_face = filter_.layers, filter_.needs_face
     adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
     has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
 
@@ -54,24 +66,38 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
             yield index, frame, heads
 
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
-        renderer = Renderer(layers)
+        renderer = PeopleRenderer(filter_, by_person or {}, settings.strength)
         for index, frame, heads in prefetch(track(frames), TRACKED_AHEAD):
-            if index == len(has_face) - 1 and not has_face.any():  # before the last frame, so that no file is left
+            # Before the last frame, so that no file is left.
+            if needs_face and index == len(has_face) - 1 and not has_face.any():
                 if settings.person.is_named:
                     finding = f"{clip.source} shows no face for {settings.person}"
                     raise NoFaceError("apply", finding, "choose another, or align.face=all")
                 remedy = "it must be a fortieth of the frame's longer side or more"
                 raise NoFaceError("apply", f"no face in {clip.source}", remedy)
-            renderer.render(int(clip.frame_ids[index]), frame, heads, amounts[index])
+            renderer.render(int(clip.frame_ids[index]), frame, heads, trackers[-1].people, amounts[index])
             yield frame
 
+    def restyle(frames: Iterator[Frame]) -> Iterator[Frame]:
+        def render(tracked: tuple[int, Frame, list[TrackedHead]]) -> Frame:
+            index, frame, heads = tracked
+            Renderer(filter_.scaled(settings.strength).layers).render(
+                int(clip.frame_ids[index]), frame, heads, amounts[index]
+            )
+            return frame
+
+        return in_parallel(render, track(frames), min(MAX_THREADS, os.cpu_count() or 1))
+
     with opencv_in_one_thread():
-        files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
-    if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
+        is_stateless = not any(layer.needs_face for layer in layers)  # nothing is fitted to a track
+        files = write_edited(
+            targets, clip, restyle if is_stateless else edit, settings.render, f"filter {filter_.name}"
+        )
+    if needs_face and (missing := id_ranges(clip.frame_ids[~has_face].tolist())):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
         if any(trackers[0].shows_others) and settings.person.face == "auto" and not settings.person.is_named:
             log.warning("apply: they seem to show somebody else; align.face=largest edits the main face of each scene")
-    if is_covered.sum() > has_face.sum() / 2:
+    if needs_face and is_covered.sum() > has_face.sum() / 2:
         covered = id_ranges(clip.frame_ids[is_covered].tolist())
         log.warning(
             "apply: the face is covered in frames %s of %s; only its visible part is edited", covered, source.name

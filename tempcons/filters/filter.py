@@ -18,6 +18,11 @@ class Filter:
     licences: Mapping[str, str]  # by name, for each network and data set that went into it
     commercial_use: bool  # whether all of these licences allow commercial use
 
+    @property
+    def needs_face(self) -> bool:
+        """Whether it leaves a frame without a face as it is."""
+        return all(layer.needs_face for layer in self.layers)
+
     def scaled(self, strength: float) -> "Filter":
         """Return the filter scaled by a positive ``strength``. Glasses are unchanged."""
         return replace(self, layers=tuple(layer.scaled(strength) for layer in self.layers))

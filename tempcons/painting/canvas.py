@@ -30,7 +30,9 @@ OPEN_EYE = 0.045  # gap between the eyelids, relative to the face's height
 OCCLUSION_COST = 4.0  # for a fully occluded face
 MOUTH_COST = 2.0  # for a mouth gap equal to the face's height
 MOTION_COST = 0.1  # for a speed of one eye distance per second
-FRAME_ID_PATTERN = re.compile(r"_frame_(\d+)")
+HEAD_BOX, CHEST_BOX = ((-1.6, -2.6), (1.6, 2)), ((-3, 2), (3, 6))  # corners in eye distances from between the eyes
+CUT_OFF_COSTS = np.array([4.0, 1.5])  # for all of either
+FRAME_ID_PATTERN = re.compile(r"_frame_([1-9]\d*|0)(?!\d)")
 
 
 def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
@@ -73,9 +75,13 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     Raises:
         InputError: no face.
     """
+    size = footage.clip.frames.size
     tracked = enumerate(track(footage.heads(), "choosing a frame", len(footage.clip.frames)))
     largest = ((position, max(heads, key=lambda head: head.pose.scale)) for position, heads in tracked if heads)
-    rows = [(position, _frame_cost(head), *head.pose.view[:2]) for position, head in islice(largest, MAX_CANDIDATES)]
+    rows = [
+        (position, _frame_cost(head) + _cut_off(head, size), *head.pose.view[:2])
+        for position, head in islice(largest, MAX_CANDIDATES)
+    ]
     if not rows:
         remedy = "it must be a fortieth of the frame's longer side or more; check align.face"
         raise NoFaceError("paint", f"no face in {footage.clip.source}", remedy)
@@ -110,6 +116,13 @@ def frontal_cost(head: Head) -> float:
     """Return the cost that the best frontal frame minimises."""
     yaw, pitch = head.pose.view[:2]
     return _frame_cost(head) + float(np.hypot(yaw, pitch / 2))
+
+
+def _cut_off(head: Head, size: tuple[int, int]) -> float:
+    """Return a cost for what of head and chest lies beyond a frame of size (H, W), where it can't be edited."""
+    corners = head.points[mesh.NOSE_BRIDGE, :2] + head.pose.scale * np.array([HEAD_BOX, CHEST_BOX])
+    shown = np.ptp(corners.clip(0, size[::-1]), axis=1).prod(1) / np.ptp(corners, axis=1).prod(1)
+    return float(CUT_OFF_COSTS @ (1 - shown))
 
 
 def _frame_cost(head: Head) -> float:

@@ -46,9 +46,9 @@ class Footage:
         """Stream the frames in the pixel format that filters are applied in, so that the meshes are bit-identical."""
         return prefetch(editable_planes(self.clip, self.settings.render) or map(RgbBuffer, self.clip.frames.stream()))
 
-    def tracker(self) -> Tracker:
-        """Return a new tracker. Any scene may be painted on, so it doesn't keep to the person of the first."""
-        return Tracker(self.settings.person, OpenParser, self.clip.fps, each_scene=True)
+    def tracker(self, each_scene: bool = True) -> Tracker:
+        """Return a new tracker; by default it chooses a person in each scene, as any may be painted on."""
+        return Tracker(self.settings.person, OpenParser, self.clip.fps, each_scene=each_scene)
 
     def heads(self) -> Iterator[list[Head]]:
         """Yield the heads of the selected people in each frame."""

@@ -52,6 +52,7 @@ class Keyframe:
     to_frame: np.ndarray  # (2, 3) affine map from the picture's pixels to the frame's
     frame: RgbBuffer
     head: Head
+    others: tuple[Head, ...] = ()  # in the frame
 
     @cached_property
     def face(self) -> Patch:
@@ -83,7 +84,8 @@ class Keyframe:
         skin = skin & (silhouette(view.local(_with_forehead(self.head)), view.grid) > 0) | (
             silhouette(points, view.grid) > 0
         )
-        return Separation(picture, frame, points, scale, grown(skin, MIN_WIDTH * scale / 2))
+        others = tuple(view.local(other.points) for other in self.others)
+        return Separation(picture, frame, points, scale, grown(skin, MIN_WIDTH * scale / 2), others)
 
     @cached_property
     def skin(self) -> np.ndarray:
@@ -117,6 +119,14 @@ class Keyframe:
             inside & (parts.change > STRONG) & ~connected_to(parts.changed, ~parts.grown(inside, GAP)),
             "in the eyes or the mouth",
         )
+
+    def overlays(self) -> list[str]:
+        """Describe the edits of the person that go on in the background, unless all of that is new."""
+        parts = self.separation
+        if (beyond := parts.background & parts.changed).sum() > 0.5 * (np.maximum(*parts.people) < 0.4).sum():
+            return []
+        touching = [region for region in parts.regions if (parts.grown(region, 2 * GAP) & beyond).any()]
+        return [location for region in touching for location in self.describe(region, "on the body")[:1]]
 
     def describe(self, mask: np.ndarray, place: str) -> list[str]:
         """Say where the marks in a bool mask of ``separation`` are, largest first."""

@@ -4,6 +4,7 @@ Paint and image models keep the fine structure of eyes, nose and mouth in place,
 Another face has a different structure, however well it is aligned and blended.
 """
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 import cv2
@@ -47,19 +48,27 @@ def measure_likeness(picture: np.ndarray, frame: np.ndarray, points: np.ndarray,
     Args:
         points: (468, 3) the mesh in their pixels, with ``scale`` px per eye distance.
     """
-    factor = min(1.0, EYES_PX / scale)
-    small = (
-        cv2.resize(gray(image), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA) for image in (picture, frame)
-    )
-    new, old = (blur(image, DETAIL_PX[0]) - blur(image, DETAIL_PX[1]) for image in small)
-    covariance, new_variance, old_variance = (blur(image, PATCH_PX) for image in (new * old, new**2, old**2))
-    # Translucent make-up lowers the contrast of the detail, but not its correlation.
-    correlation = (covariance + NOISE) / np.sqrt((new_variance + NOISE) * (old_variance + NOISE))
-    weights = [np.sqrt(old_variance) * silhouette((points[part] + 0.5) * factor - 0.5, old.shape) for part in FEATURES]
-    correlations = [float((weight * correlation).sum() / (weight.sum() + 1e-6)) for weight in weights]
+    masks = [silhouette(points[part], frame.shape[:2]) for part in FEATURES]
+    correlations = kept_detail(picture, frame, masks, scale)
     # The edge of opaque make-up outweighs the detail of an eye that it leaves free.
     unchanged = [_unchanged_fraction(picture, frame, points[part]) for part in FEATURES]
     return Likeness(*np.maximum(correlations, unchanged).tolist())
+
+
+def kept_detail(picture: np.ndarray, frame: np.ndarray, masks: Sequence[np.ndarray], scale: float) -> list[float]:
+    """Return the mean local correlation of two images' detail within each mask (H, W), where the frame has any."""
+    factor = min(1.0, EYES_PX / scale)
+
+    def small(image: np.ndarray) -> np.ndarray:
+        return cv2.resize(image.astype(np.float32), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA)
+
+    greys = (small(gray(image)) for image in (picture, frame))
+    new, old = (blur(image, DETAIL_PX[0]) - blur(image, DETAIL_PX[1]) for image in greys)
+    covariance, new_variance, old_variance = (blur(image, PATCH_PX) for image in (new * old, new**2, old**2))
+    # Translucent make-up lowers the contrast of the detail, but not its correlation.
+    correlation = (covariance + NOISE) / np.sqrt((new_variance + NOISE) * (old_variance + NOISE))
+    weights = (np.sqrt(old_variance) * small(mask) for mask in masks)
+    return [float((weight * correlation).sum() / (weight.sum() + 1e-6)) for weight in weights]
 
 
 def _unchanged_fraction(picture: np.ndarray, frame: np.ndarray, outline: np.ndarray) -> float:

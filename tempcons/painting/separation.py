@@ -34,6 +34,7 @@ class Separation:
     points: np.ndarray  # (468, 3) the mesh
     scale: float  # px per eye distance
     skin: np.ndarray  # where the mesh shows paint, and the eyes and mouth
+    others: tuple[np.ndarray, ...] = ()  # the meshes of other people
 
     def grown(self, mask: np.ndarray, radius: float) -> np.ndarray:
         """Dilate a mask by a radius in eye distances, or erode it by a negative one."""
@@ -150,7 +151,11 @@ class Separation:
         areas, overhangs = (np.bincount(labels[mask], minlength=count) for mask in (strong, strong & off_skin))
         least = np.maximum(MAX_OVERHANG * areas, (MIN_WIDTH * self.scale) ** 2)
         is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (2 * GAP * self.scale) ** 2))
-        return [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
+        regions = [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
+        # People who touch are one to the segmenter. An edit belongs to the one whose face is nearest to most of it.
+        own = distance_to(self.face)
+        others = [distance_to(silhouette(points, self.skin.shape) > 0.5) for points in self.others]
+        return [region for region in regions if all(own[region].mean() <= other[region].mean() for other in others)]
 
     def feathered(self, regions: list[np.ndarray]) -> np.ndarray:
         """Return the union of some regions, with a soft edge: (H, W) in [0, 1]."""

@@ -7,9 +7,14 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_settings
 
 FOLDER = "painted"  # in ``output.root``
-PAINT_SETTINGS = {"frame": "frame ids or times, such as 12,4.5s", "poses": "true: also the head turned to either side"}
+PAINT_SETTINGS = {
+    "frame": "frame ids or times, such as 12,4.5s",
+    "poses": "true: also the head turned to either side",
+    "restyled": "true takes the whole picture, false only its edits of the person; auto decides",
+}
+RESTYLED = {"auto": None, "true": True, "false": False}
 EXPECTED = PAINT_SETTINGS | {name: expected for name, (_, expected) in SETTINGS.items()}
-FRAME_SETTINGS = [name for name in EXPECTED if not name.startswith(("edit.", "render."))]
+FRAME_SETTINGS = [name for name in EXPECTED if not name.startswith(("edit.", "render.", "restyled"))]
 PAINT_COMMAND_SETTINGS = [name for name in EXPECTED if name != "poses"]
 
 
@@ -20,6 +25,7 @@ class PaintSettings:
     apply: ApplySettings
     frames: tuple[int | str, ...] = ()  # ids or times
     poses: bool = False
+    restyled: bool | None = None  # None: the pictures decide
 
 
 def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> PaintSettings:
@@ -42,7 +48,9 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
         raise ConfigError("config", f"frame = {values['frame']}", f"{PAINT_SETTINGS['frame']} expected")
     if (poses := values.get("poses", "false").lower()) not in ("true", "false"):
         raise ConfigError("config", f"poses = {values['poses']}", "true or false expected")
+    if (restyled := values.get("restyled", "auto").lower()) not in RESTYLED:
+        raise ConfigError("config", f"restyled = {values['restyled']}", "auto, true or false expected")
     if items and poses == "true":
         raise ConfigError("config", "frame and poses both choose frames", "give one of them")
     frames = tuple(int(item) if item.isdecimal() else item for item in items)
-    return PaintSettings(parse_settings(apply_arguments), frames, poses == "true")
+    return PaintSettings(parse_settings(apply_arguments), frames, poses == "true", RESTYLED[restyled])

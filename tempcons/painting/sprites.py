@@ -24,6 +24,7 @@ from tempcons.video.buffer import RgbBuffer
 EARS, CHIN, SHOULDERS = 1.2, 2.1, 2.9
 REMOVAL_REACH = 0.5  # how far the unedited person may stick out from under a sprite
 GRID_PX = 115  # the flow of a large sprite is computed on about this many samples squared
+SMOOTHED_BEYOND, FADED_BEYOND = (0.15, 0.5), (0.6, 1.0)  # distances from the frame's border
 WINDOW = 0.05  # in which the picture's detail is compared with the frame's
 
 
@@ -141,12 +142,17 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: 
 def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray]:
     """Continue a film that the frame's border cuts off; return it, and the position (2,) of its new first pixel.
 
-    The longer the cut, the farther the thing is taken to go on. Downwards it doesn't end, as a body doesn't.
+    The longer the cut, the farther the thing is taken to go on. Downwards it only fades, as a body goes on.
     """
     margin = round(scale)
     padded: np.ndarray = cv2.copyMakeBorder(film, margin, margin, margin, margin, cv2.BORDER_REPLICATE)
     inside = np.zeros(padded.shape[:2], bool)
-    inside[margin:, margin:-margin] = True
+    inside[margin:-margin, margin:-margin] = True
+    beyond = distance_to(inside) / scale
+    for distance in SMOOTHED_BEYOND:  # or the last row would be drawn out into streaks
+        padded += ramp(beyond, (distance / 4, distance))[..., None] * (blur(padded, distance * scale / 2) - padded)
+    padded *= 1 - ramp(beyond, FADED_BEYOND)[..., None]
+    inside[-margin:, margin:-margin] = True
     reach = 0.3 * blur(distance_to(padded[..., 3] < 0.5), 2 * GAP * scale)
     padded *= ramp(reach - distance_to(inside), (-2, 0))[..., None]
     inside[-margin:] = False  # the film keeps its extent, which includes what the edit takes away

@@ -2,7 +2,7 @@
 
 from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
 from threading import Lock
 from typing import TypeVar
@@ -10,6 +10,7 @@ from typing import TypeVar
 import cv2
 
 Item = TypeVar("Item")
+Result = TypeVar("Result")
 
 _lock, _opencv_threads = Lock(), list[int]()  # OpenCV's thread count at the start of each open context
 
@@ -24,6 +25,20 @@ def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, Non
             yield item
     finally:
         thread.shutdown(cancel_futures=True)
+
+
+def in_parallel(function: Callable[[Item], Result], items: Iterable[Item], threads: int) -> Iterator[Result]:
+    """Yield a function's results in order, while some threads compute the next ones."""
+    pool, pending = ThreadPoolExecutor(threads), deque[Future[Result]]()
+    try:
+        for item in items:
+            pending.append(pool.submit(function, item))
+            if len(pending) > threads:
+                yield pending.popleft().result()
+        while pending:
+            yield pending.popleft().result()
+    finally:
+        pool.shutdown(cancel_futures=True)
 
 
 @contextmanager

@@ -9,6 +9,7 @@ from typing import Self
 import numpy as np
 
 from tempcons.compositing.image_ops import gray, sample
+from tempcons.compositing.keyframe_flow import keyframe_weights
 from tempcons.compositing.layer import FLAG, STRENGTH, Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.paint import estimate_white, skin_difference
 from tempcons.compositing.layers.portrait.coverage import Coverage
@@ -23,8 +24,6 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.video.buffer import FrameBuffer
 
 MARGIN = 0.6  # eye distances around the sprites in which the flow is measured
-MAX_BLENDED = 3  # keyframes in one frame
-MIN_WEIGHT = 0.12  # of a keyframe, relative to the best one
 MAX_SPRITES, MAX_STORED_PX = 256, 4096
 FILM_RANGE = [-512, -512, -512, -1e-4], [512, 512, 512, 1]  # rounding can leave an opacity just below 0
 MAX_STORED_AREA = 1_500_000  # px of all films, which then take 12 MB of a filter file
@@ -71,7 +70,7 @@ class Portrait(Layer):
         if coverages and self.sprites[0].scene:
             # A speck beside the main edit needs no keyframes of its own.
             areas = np.array([chosen[0][0].film.size for _, chosen in parts])
-            self.coverage.add(head, float(np.min(np.compress(areas > 0.1 * areas.max(), coverages))))
+            self.coverage.add(head.frame_id, [head], float(np.min(np.compress(areas > 0.1 * areas.max(), coverages))))
 
     def to_arrays(self) -> Arrays:
         """Return the sprites for other takes."""
@@ -135,10 +134,7 @@ def _observe(
 
 
 def _choose(sprites: Sequence[Sprite], seen: Observation) -> list[tuple[Sprite, float]]:
-    """Weigh keyframes by how alike their pose and their source are to the frame. The weights sum to 1.
-
-    A weight falls to 0 before its keyframe is dropped (Buehler et al., "Unstructured Lumigraph Rendering", 2001).
-    """
+    """Weigh keyframes by how alike their pose and their source are to the frame. The weights sum to 1."""
     if len(sprites) == 1:
         return [(sprites[0], 1.0)]
     costs = np.array([np.linalg.norm(sprite.pose.view - seen.head.pose.view) + 0.01 for sprite in sprites])
@@ -148,6 +144,4 @@ def _choose(sprites: Sequence[Sprite], seen: Observation) -> list[tuple[Sprite, 
             source, weights = sample(sprite.scene.source, posed), sample(sprite.scene.masks, posed)[..., 3] + 1e-3
             error = np.average(gray(np.abs(seen.image - source)) / (gray(seen.image + source) + 30), weights=weights)
             costs[index] += (6 if sprite.on_body else 1) * error
-    weights = (costs.min() / costs) ** 4 - 1e-6 * np.arange(len(costs))
-    weights = (weights - max([MIN_WEIGHT, *np.sort(weights)[:-MAX_BLENDED]])).clip(0)
-    return [(sprite, float(weight)) for sprite, weight in zip(sprites, weights / weights.sum(), strict=True) if weight]
+    return [(sprite, float(weight)) for sprite, weight in zip(sprites, keyframe_weights(costs), strict=True) if weight]

@@ -16,6 +16,8 @@ GRID_EYES_PX = 36  # at most this many samples of the grid per eye distance; len
 PASSES = (1, 6.0), (0, 3.0)
 TRUST_RAMP = 0.25, 0.6  # visible fraction of a neighbourhood over which its flow comes to count
 LOST_RAMP = 0.08, 0.2  # below this coverage, as after a cut, nothing says where the body is, and its edit is left off
+# So many eye distances beyond the keyframe's border, an edit is unknown. That much, relative to the rest, is too much.
+BEYOND, MAX_CUT = 0.3, 0.4
 HEAD_RADIUS = 2.2  # eye distances
 NOVELTY_RAMP = 8.0, 20.0  # intensity by which an occluder differs from all colours that the keyframe has nearby
 
@@ -77,7 +79,15 @@ def place(sprite: Sprite, scene: Scene, seen: Observation) -> Placement:
     if sprite.on_body:
         occluded = np.maximum(occluded, 1 - float(ramp(np.array(coverage), LOST_RAMP)))
     person = blur(grown((person > 0.3) | (seen.person > 0.6), 4).astype(np.float32), 1)
-    return Placement(field, light, occluded, person, removed * person, coverage)
+    return Placement(field, light, occluded, person, removed * person, coverage * _uncut(sprite, scene, field))
+
+
+def _uncut(sprite: Sprite, scene: Scene, field: np.ndarray) -> float:
+    """Return a factor in (0, 1] that falls as a frame shows where the keyframe's border cuts the edit off."""
+    clamped = field.clip(0, np.array(scene.source.shape[1::-1], np.float32) - 1)
+    opacity = sample(sprite.film, clamped - sprite.corner.astype(np.float32))[..., 3]
+    is_beyond = channel_max(np.abs(field - clamped)) > BEYOND * sprite.pose.scale
+    return float(1 / (1 + opacity[is_beyond].sum() / (MAX_CUT * opacity[~is_beyond].sum() + 1)))
 
 
 def _light(image: np.ndarray, source: np.ndarray, weights: np.ndarray, exposure: np.ndarray) -> np.ndarray:

@@ -128,9 +128,15 @@ class Sprite:
         )
         return cv2.resize(field, None, fx=step, fy=step)[step:, step:][: view.grid[0], : view.grid[1]]
 
-    def with_features(self, field: np.ndarray, head: Head, view: Viewport) -> np.ndarray:
-        """Make a field follow the mesh exactly around lips and eyelids, unless the film lies in front of them."""
-        grips = ~self.covered * (1 - self.slip(head.pose) * np.array([0, 1, 1]))
+    def with_features(
+        self, field: np.ndarray, head: Head, view: Viewport, grips: np.ndarray | None = None
+    ) -> np.ndarray:
+        """Make a field follow the mesh around each of ``mesh.OPENINGS``, as far as its weight (3,) in [0, 1] says.
+
+        By default it follows exactly, unless the film lies in front of them.
+        """
+        if grips is None:
+            grips = ~self.covered * (1 - self.slip(head.pose) * np.array([0, 1, 1]))
         template, weights = load_template(), (_feature_weights() * grips[:, None]).max(0)
         triangles = template.triangles[template.is_face]
         raster = rasterise(view.local(head.points), triangles[weights[triangles].any(1)], view.grid)

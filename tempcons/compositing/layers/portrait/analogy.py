@@ -1,0 +1,172 @@
+"""An image analogy: what a restyled keyframe makes of a pixel's neighbourhood, for pixels that it doesn't show.
+
+A small perceptron is fitted to the one pair of source and picture. Unlike a search for patches, it is continuous, so
+its result is as steady as the video.
+
+Sources: Hertzmann et al., "Image Analogies", 2001; Texler et al., "Interactive Video Stylization Using Few-Shot
+Patch-Based Training", 2020.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import chain, pairwise
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, pixel_grid
+from tempcons.compositing.layer import Arrays, Bounds
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.raster import fill_polygon, silhouette
+
+GRID_PX = 272  # longer side of the grid of the flow and of the masks, at most
+SIGMAS = 0.8, 1.6, 3.2  # px of the blurs that describe a neighbourhood
+HIDDEN = 48, 32  # widths of the layers
+SAMPLES, STEPS, BATCH, RATE, DECAY = 200_000, 1500, 1024, 8e-3, 0.02
+# What is new in a frame lies beside the place where the keyframe has its like, and masks are unsteady. So the
+# context is trained with noise, and counts only roughly.
+JITTER = np.array([0.16, 0.16, 0.25, 0.15, 0.1, 0.1], np.float32)
+CONTEXT = 6  # channels: x and y in the keyframe, and the masks of the person, the face, the lips and the eyes and mouth
+DETAILS, DETAIL_CONTRAST = 5, 0.05  # three bands of the brightness and two gradients; stronger ones are compressed
+FEATURES = CONTEXT + 6 + DETAILS  # also the colour, and its local mean
+OPPONENT = np.array([[1 / 3, 1 / 3, 1 / 3, -128], [3, -3, 0, 0], [1.5, 1.5, -3, 0]]) / 128
+SHAPES = list(pairwise([FEATURES, *HIDDEN, 3]))
+MAX_WEIGHT = 1000
+CHUNK = 2048  # pixels at once, which stay in the processor's cache
+
+
+class View(NamedTuple):
+    """A frame at the keyframes' size."""
+
+    pixels: np.ndarray  # (H, W, 3) uint8
+    grid: Viewport  # all of it
+    small: np.ndarray  # (h, w, 3) float32 on that grid
+    person: np.ndarray  # (h, w) the segmenter's probability
+    heads: Sequence[Head]
+
+    @property
+    def positions(self) -> np.ndarray:
+        """The pixel (h, w, 2) at each sample of the grid."""
+        return (pixel_grid(self.grid.grid) + 0.5) * self.grid.step - 0.5
+
+
+def grid_of(size: tuple[int, ...]) -> Viewport:
+    """Return the viewport of the flow in a frame of size (H, W, ...)."""
+    return Viewport(0, 0, (size[0], size[1]), -(-max(size[:2]) // GRID_PX))
+
+
+def _context(view: View, field: np.ndarray) -> list[np.ndarray]:
+    """Return ``CONTEXT`` maps (h, w) for a frame whose grid lies at ``field`` in the keyframe."""
+    size, masks = view.grid.grid, np.zeros((3, *view.grid.grid), np.float32)
+    for points in (view.grid.local(head.points) for head in view.heads):
+        masks[0] += silhouette(points, size)
+        masks[1] += fill_polygon(points[mesh.OUTER_LIPS], size)
+        masks[2] += sum(fill_polygon(points[contour], size) for contour in mesh.OPENINGS)
+    places = 2 * np.clip(field, 0, np.array(view.grid.size[::-1], np.float32)) / max(view.grid.size) - 1
+    return [*cv2.split(places), view.person, blur(masks[0], 3), blur(masks[1], 0.8), blur(masks[2], 0.6)]
+
+
+def describe(view: View, field: np.ndarray, index: np.ndarray | slice) -> np.ndarray:
+    """Return the features (N, FEATURES) of a frame's pixels at flat indices; its grid lies at ``field`` (h, w, 2)."""
+    channels = cv2.split(cv2.transform(view.pixels.astype(np.float32), OPPONENT))
+    greys = [channels[0], *(blur(channels[0], sigma) for sigma in SIGMAS)]
+    maps = chain(
+        map(view.grid.upsample, _context(view, field)),
+        channels,
+        (cv2.blur(channel, (9, 9)) for channel in channels),
+        (fine - coarse for fine, coarse in pairwise(greys)),
+        (cv2.magnitude(*(cv2.Sobel(grey, -1, x, 1 - x, scale=1 / 8) for x in (0, 1))) for grey in greys[1:3]),
+    )
+    features = np.stack([values.ravel()[index] for values in maps])
+    detail = features[-DETAILS:]
+    detail /= (np.abs(detail) + DETAIL_CONTRAST) / 2
+    return features.T
+
+
+@dataclass(frozen=True)
+class Analogy:
+    """A perceptron from the features of :func:`describe` to the picture's colour."""
+
+    weights: list[np.ndarray]
+    biases: list[np.ndarray]
+    gain: float  # of the pixel's brightness, which is added to the result: a style that keeps it does so exactly
+
+    @classmethod
+    def fit(cls, view: View, picture: np.ndarray, is_alike: np.ndarray, gain: float) -> Analogy:
+        """Fit to a frame and its picture (H, W, 3) float32, within a bool mask (H, W) where both show the same."""
+        features, colours = describe(view, view.positions, slice(None)), picture.reshape(-1, 3)
+        # Edges and the face are what it will have to render; the face counts half as much as all the rest.
+        face, lips, openings = features[:, 3:CONTEXT].T
+        importance = (
+            is_alike.ravel() * (1 + face / (2 * face.mean() + 1e-3)) * (0.5 + features[:, -2] + lips + openings)
+        )
+        random = np.random.default_rng(0)
+        weights = [random.standard_normal(size, np.float32) / size[0] ** 0.5 for size in SHAPES]
+        weights[0] *= (features[::7].std(0) > 1e-3)[
+            :, None
+        ]  # nothing is known of, say, the hues that a grey frame lacks
+        analogy = cls(weights, [np.zeros(size[1], np.float32) for size in SHAPES], gain)
+        parameters = analogy.weights + analogy.biases
+        moments = [np.zeros((2, *parameter.shape), np.float32) for parameter in parameters]
+        chances = importance.astype(np.float64) + 1e-9
+        drawn = random.choice(len(features), SAMPLES, p=chances / chances.sum())
+        features, targets = np.ascontiguousarray(features[drawn]), colours[drawn] / np.float32(128) - 1
+        for step, batch in enumerate(random.integers(SAMPLES, size=(STEPS, BATCH)), 1):
+            inputs = np.take(features, batch, 0)
+            inputs[:, :CONTEXT] += JITTER * random.standard_normal((BATCH, CONTEXT), np.float32)
+            gradients = analogy._gradients(inputs, np.take(targets, batch, 0))
+            rate = RATE * min(step / 50, 1 - step / STEPS)
+            for parameter, gradient, (mean, square) in zip(parameters, gradients, moments, strict=True):  # AdamW
+                mean += 0.1 * (gradient - mean)
+                square += max(0.01, 1 / step) * (gradient**2 - square)
+                parameter -= rate * (mean / (np.sqrt(square) + 1e-8) + DECAY * parameter)
+        return analogy
+
+    def __call__(self, features: np.ndarray) -> np.ndarray:
+        """Return the intensities (N, 3) for features (N, F)."""
+        chunks = np.array_split(features, 1 + len(features) // CHUNK)
+        return 128 * (np.concatenate([self._activations(chunk)[-1] for chunk in chunks]).clip(-1, 1) + 1)
+
+    def render(self, view: View) -> np.ndarray:
+        """Return a whole frame (H, W, 3) float32."""
+        return self(describe(view, view.positions, slice(None))).reshape(view.pixels.shape)
+
+    def to_arrays(self) -> Arrays:
+        """Return what a filter file holds: each layer's weights, with its biases as the last row."""
+        layers = enumerate(zip(self.weights, self.biases, strict=True))
+        return {"gain": np.array([self.gain])} | {f"weights.{index}": np.vstack(layer) for index, layer in layers}
+
+    @classmethod
+    def from_arrays(cls, arrays: Arrays) -> Analogy:
+        """Invert :meth:`to_arrays`; raise ValueError or KeyError if arrays are wrong or missing."""
+        layers = [
+            Bounds(-MAX_WEIGHT, MAX_WEIGHT, (inputs + 1, outputs)).read(arrays, f"weights.{index}").astype(np.float32)
+            for index, (inputs, outputs) in enumerate(SHAPES)
+        ]
+        gain = Bounds(-MAX_WEIGHT, MAX_WEIGHT).read(arrays, "gain").item()
+        return cls([layer[:-1] for layer in layers], [layer[-1] for layer in layers], gain)
+
+    def _activations(self, features: np.ndarray) -> list[np.ndarray]:
+        values = [features]
+        for weight, bias in zip(self.weights, self.biases, strict=True):
+            result = values[-1] @ weight
+            result += bias
+            values.append(result if weight is self.weights[-1] else np.maximum(result, 0, out=result))
+        values[-1] += self.gain * features[:, CONTEXT, None]
+        return values
+
+    def _gradients(self, features: np.ndarray, targets: np.ndarray) -> list[np.ndarray]:
+        """Return the gradients of a smooth L1 loss, which chooses one of two colours where L2 would mix them."""
+        *values, result = self._activations(features)
+        error = (result - targets).clip(-0.03, 0.03)
+        weights, biases = list[np.ndarray](), list[np.ndarray]()
+        for value, weight in zip(values[::-1], self.weights[::-1], strict=True):
+            weights.insert(0, value.T @ error)
+            biases.insert(0, np.ones(len(error), np.float32) @ error)
+            error = (error @ weight.T) * (value > 0) if value is not features else error
+        return weights + biases

@@ -1,0 +1,192 @@
+"""Place a keyframe that is restyled as a whole in another frame.
+
+Its background moves with the camera, and each person with their pose; optical flow refines both. Where the frame
+doesn't look like the keyframe's source there, the analogy renders it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from itertools import product
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, channel_max, gray, grown, ramp, sample
+from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
+from tempcons.compositing.layers.portrait.analogy import Analogy, View, describe
+from tempcons.compositing.layers.portrait.plate import Plate
+from tempcons.compositing.layers.portrait.sprite import Sprite
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.masks.occlusion import in_front
+from tempcons.faces.raster import fill_polygon
+from tempcons.video.buffer import RgbBuffer
+
+# Lengths are in samples of the grid.
+# Passes of the flow: the blur below which detail counts, the finest level of its pyramid, and the stiffness.
+PERSON_PASSES, BACKGROUND_PASSES = ((12, 1, 6.0), (3, 0, 3.0), (3, 0, 2.0)), ((3, 1, 10.0),)
+MISMATCH_RAMP = 1.0, 2.5  # difference of frame and source, in tolerances, over which the analogy takes over
+LIGHT_CHANGE = 10.0  # intensity; a smooth difference up to this is no mismatch
+OTHER_COLOUR = 30.0  # intensity by which a background differs that the keyframe doesn't cover
+EDGE_CONTRAST = 50.0  # intensity across an edge at which the tolerance doubles, as the flow may be slightly off
+BEYOND_RAMP = 0.5, 6.0  # distance beyond the keyframe's border over which a person fades out
+OPENING_RAMP = 0.003, 0.02  # change of the gap between the lips, in face heights
+CLOSING_RAMP = 0.15, 0.6  # fraction by which the lids close
+
+
+@dataclass(frozen=True)
+class Cel:
+    """A part of a restyled keyframe that moves as one.
+
+    Its colour is ``offset + gain * brightness``, with the brightness of the frame that it is placed in. So a style
+    keeps as much of each frame's own detail as the picture keeps of the keyframe's.
+    """
+
+    colour: np.ndarray  # (H, W, 4) float32: the offset, and the gain
+    source: np.ndarray  # (h, w, 3) the unedited keyframe on the grid
+    # (h, w, 3): where that shows this part; what the picture adds to it; the tolerance, in intensities
+    maps: np.ndarray
+
+
+@dataclass(frozen=True)
+class Figure:
+    """A person in a restyled keyframe."""
+
+    cel: Cel
+    sprite: Sprite  # with the source's mesh; its film is only the opacity (H, W)
+    drawn: np.ndarray  # (468, 3) the mesh of the face in the picture
+    mouth: np.ndarray  # (3, 4) affine map from a frame's colours to those inside the mouth
+    mouth_weight: float  # of that map in [0, 1], against the analogy
+
+
+@dataclass(frozen=True)
+class Restyled:
+    """One restyled keyframe."""
+
+    plate: Plate
+    background: Cel
+    people: tuple[Figure, ...]
+    analogy: Analogy
+
+
+def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, float]:
+    """Return a frame (H, W, 3) float32 in a keyframe's style, the weight (h, w) of its picture, and the coverage."""
+    grid, limits = view.grid, np.array(view.grid.size[::-1], np.float32) - 1
+    camera = cv2.transform(view.positions, key.plate.locate(RgbBuffer(view.pixels)))
+    is_free = blur(1 - grown(view.person > 0.3, 2).astype(np.float32), 1)
+    field, _ = _refined(key.background, view, camera, is_free, BACKGROUND_PASSES)
+    mirrored = limits - np.abs(limits - np.abs(field))  # which continues a texture without streaks
+    colour = sample(key.background.colour, _enlarged(mirrored, grid), cv2.INTER_CUBIC)
+    new = _mismatch(key.background, view, mirrored)
+    # Most of a plain wall fails the forward-backward check, so its colour has to tell whether it is the same.
+    is_same = channel_max(np.abs(view.small - _on_grid(key.background.source, mirrored, grid))) < OTHER_COLOUR
+    coverage = float(((is_same * is_free).sum() + 0.1 * is_free.size) / (is_free.sum() + 0.1 * is_free.size))
+    for figure, head in (people := _paired(key.people, view.heads)):
+        own, drawn, shown = _person_fields(figure, head, view, camera)
+        positions, beyond = _enlarged(drawn, grid), channel_max(np.maximum(-own, own - limits)) / grid.step
+        opacity = sample(figure.sprite.film, positions) * grid.upsample(1 - ramp(beyond, BEYOND_RAMP))
+        colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, opacity, 1 - opacity)
+        opacity = grid.downsample(opacity)
+        new += opacity * (_mismatch(figure.cel, view, own) - new)
+        field, coverage = field + opacity[..., None] * (own - field), min(coverage, shown)
+    detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
+    image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
+    weight = np.ascontiguousarray(grid.upsample(new))
+    if len(index := np.flatnonzero(weight > 0.03)):
+        colours, flat = key.analogy(describe(view, field, index)), image.reshape(-1, 3)
+        warped = np.take(flat, index, 0)
+        flat[index] = warped + weight.ravel()[index, None] * (colours - warped)
+    for figure, head in people:
+        if head is not None:
+            _render_mouth(image, figure, head, view.pixels)
+    return image, 1 - new, coverage
+
+
+def _render_mouth(image: np.ndarray, figure: Figure, head: Head, pixels: np.ndarray) -> None:
+    """Recolour the frame's own teeth and tongue into an image, as far as the mouth has moved since the keyframe."""
+    box = Viewport.around(head.points[mesh.INNER_LIPS], pixels.shape, 0.1 * head.pose.scale)
+    if min(box.size) and (weight := figure.mouth_weight * float(_grips(figure.sprite, head)[0])):
+        inside = blur(fill_polygon(box.local(head.points[mesh.INNER_LIPS]), box.size), 0.012 * head.pose.scale)
+        inside *= 1 - box.from_crop(in_front(head.masks, hair=False), head.quad)
+        own = cv2.transform(pixels[box.slices].astype(np.float32), figure.mouth)
+        image[box.slices] += weight * inside[..., None] * (own - image[box.slices])
+
+
+def _grips(sprite: Sprite, head: Head) -> np.ndarray:
+    """Return how far (3,) in [0, 1] the lips have moved since the keyframe, and the lids have closed."""
+    before, after = (np.array([mesh.opening(face.points, part) for part in mesh.OPENINGS]) for face in (sprite, head))
+    closing = ramp(1 - after[1:] / (before[1:] + 1e-3), CLOSING_RAMP)
+    return np.append(ramp(np.abs(after[:1] - before[:1]), OPENING_RAMP), closing)
+
+
+def _paired(people: Sequence[Figure], heads: Sequence[Head]) -> list[tuple[Figure, Head | None]]:
+    """Give each person the nearest head that no nearer one has."""
+    pairs: dict[int, Head] = {}
+    for person, head in sorted(
+        product(range(len(people)), heads),
+        key=lambda pair: np.abs(people[pair[0]].sprite.points - pair[1].points).sum(),
+    ):
+        if not any(head is taken for taken in pairs.values()):
+            pairs.setdefault(person, head)
+    return [(figure, pairs.get(person)) for person, figure in enumerate(people)]
+
+
+def _person_fields(
+    figure: Figure, head: Head | None, view: View, camera: np.ndarray
+) -> tuple[np.ndarray, np.ndarray, float]:
+    """Return a person's field (h, w, 2) to the keyframe's source, that to its picture, and the coverage."""
+    sprite, grid = figure.sprite, view.grid
+    field = camera if head is None else sprite.posed_field(head, grid)
+    is_near = (_on_grid(figure.cel.maps, field, grid)[..., 0] > 0.5) | (view.person > 0.5)
+    near = blur(grown(is_near, 1.5).astype(np.float32), 1)
+    field, coverage = _refined(figure.cel, view, field, near, PERSON_PASSES)
+    if head is None:
+        return field, field, coverage
+    # The picture may have larger eyes, or other lips. Its own contours are the ones that must meet, or part.
+    grips = _grips(sprite, head)
+    own, drawn = (
+        face.with_features(field, head, grid, grips) for face in (sprite, replace(sprite, points=figure.drawn))
+    )
+    return own, drawn, coverage
+
+
+def _refined(
+    cel: Cel, view: View, field: np.ndarray, near: np.ndarray, passes: Sequence[tuple[int, int, float]]
+) -> tuple[np.ndarray, float]:
+    """Refine a field (h, w, 2) by the optical flow within a mask (h, w); return it, and the visible fraction."""
+    for sigma, level, stiffness in passes:
+        current, source = structure(view.small, sigma) * near, _on_grid(cel.source, field, view.grid)
+        flow, visible = correspond(current, structure(source, sigma) * near, level)
+        support = _on_grid(cel.maps, follow(field, flow), view.grid)[..., 0]
+        evidence = support * ramp(blur(np.abs(current), 1.5), (0.05, 0.35))
+        field = follow(field, spread(flow, evidence * visible, stiffness))
+    return field, float(((visible * support).sum() + 1) / (support.sum() + 1))
+
+
+def _mismatch(cel: Cel, view: View, field: np.ndarray) -> np.ndarray:
+    """Return the weight (h, w) of what a cel doesn't show of a frame."""
+    source, (_, added, tolerance) = (
+        _on_grid(cel.source, field, view.grid),
+        cv2.split(_on_grid(cel.maps, field, view.grid)),
+    )
+    error, square = blur(view.small - source, 0.8), np.ones((3, 3), np.uint8)
+    error -= blur(error, 12).clip(-LIGHT_CHANGE, LIGHT_CHANGE)
+    contrast = cv2.min(*(cv2.morphologyEx(image, cv2.MORPH_GRADIENT, square) for image in (view.small, source)))
+    excess = cv2.dilate(channel_max(np.abs(error)) / (tolerance * (1 + gray(contrast) / EDGE_CONTRAST)), square)
+    # What the picture adds to a person, such as more hair, hides any background.
+    return blur(ramp(excess, MISMATCH_RAMP), 1.0) * np.maximum(1 - added, ramp(view.person, (0.5, 0.9)))
+
+
+def _on_grid(image: np.ndarray, field: np.ndarray, grid: Viewport) -> np.ndarray:
+    return sample(image, (field + 0.5) / grid.step - 0.5)
+
+
+def _enlarged(field: np.ndarray, grid: Viewport) -> np.ndarray:
+    """Interpolate a field (h, w, 2) at all pixels (H, W, 2)."""
+    padded = np.pad(field, [(1, 1), (1, 1), (0, 0)], "reflect", reflect_type="odd")
+    return cv2.resize(padded, None, fx=grid.step, fy=grid.step)[grid.step :, grid.step :][
+        : grid.size[0], : grid.size[1]
+    ]

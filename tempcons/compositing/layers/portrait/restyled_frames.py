@@ -1,0 +1,122 @@
+"""The layer of keyframes that are restyled as a whole. It renders every frame, with or without a face."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from typing import Self
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import gray
+from tempcons.compositing.keyframe_flow import blend_films, keyframe_weights
+from tempcons.compositing.layer import STRENGTH, Arrays, Bounds, Layer, Order
+from tempcons.compositing.layers.portrait.analogy import Analogy, View, grid_of
+from tempcons.compositing.layers.portrait.coverage import Coverage
+from tempcons.compositing.layers.portrait.restyled import Restyled, render_restyled
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.masks.person import segment_person
+from tempcons.video.buffer import FrameBuffer, full_window
+
+FACELESS_EYES = 1 / 10  # the eye distance that the segmenter assumes without a face, relative to the frame's height
+MAX_PEOPLE, MIN_PERSON = 3, 0.4  # further and, relative to the largest, smaller people move with the background
+SIDE = Bounds(1, 4096)
+
+
+@dataclass(frozen=True)
+class RestyledFrames(Layer):
+    """Restyled keyframes of one clip. A filter file holds only the analogy, which renders other takes alone."""
+
+    analogy: Analogy  # of the first keyframe
+    side: int  # longest side in px at which frames are restyled
+    keyframes: tuple[Restyled, ...] = ()
+    strength: float = 1.0
+    coverage: Coverage = field(default_factory=Coverage, compare=False)  # copies of the layer share it
+    needs_face = False
+
+    @classmethod
+    def of(cls, keyframes: Sequence[Restyled]) -> Self:
+        """Create the layer of keyframes of one size."""
+        return cls(keyframes[0].analogy, max(keyframes[0].plate.pixels.shape[:2]), tuple(keyframes))
+
+    @property
+    def order(self) -> Order:
+        """First, because the flow needs the unedited frame."""
+        return Order.REPLACEMENT
+
+    def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
+        """Do nothing: the people are a part of the whole frame."""
+
+    def render_background(self, frame_id: int, frame: FrameBuffer, heads: Sequence[Head], amount: float) -> None:
+        """Restyle a frame."""
+        before = frame.read(full_window(frame))
+        size = self.keyframes[0].plate.pixels.shape[:2] if self.keyframes else working_size(frame.size, self.side)
+        view = view_of(before, heads, size)
+        after = self._from_keyframes(frame_id, view) if self.keyframes else self.analogy.render(view)
+        if after.shape != before.shape:
+            after = _at_size_of(before, after, view.pixels, self.analogy.gain)
+        shown = amount * min(self.strength, 1)
+        frame.write(full_window(frame), before, cv2.addWeighted(after, shown, before, 1 - shown, 0, dtype=cv2.CV_8U))
+
+    def _from_keyframes(self, frame_id: int, view: View) -> np.ndarray:
+        """Blend the keyframes that are most like a frame; a pixel prefers those that show it."""
+        costs = [_cost(keyframe, view) for keyframe in self.keyframes] if len(self.keyframes) > 1 else [1.0]
+        chosen = [pair for pair in zip(self.keyframes, keyframe_weights(np.array(costs)), strict=True) if pair[1]]
+        images, shown, coverages = zip(*(render_restyled(keyframe, view) for keyframe, _ in chosen), strict=True)
+        self.coverage.add(frame_id, view.heads, max(coverages))
+        if len(images) == 1:
+            return images[0]
+        weights = [weight * view.grid.upsample(part + 0.1) for (_, weight), part in zip(chosen, shown, strict=True)]
+        films = [cv2.merge([image, np.full_like(image[..., 0], 0.4)]) for image in images]  # centres their shapes on 0
+        return cv2.cvtColor(blend_films(films, weights), cv2.COLOR_RGBA2RGB)
+
+    def to_arrays(self) -> Arrays:
+        return {"strength": np.array([self.strength]), "side": np.array([self.side]), **self.analogy.to_arrays()}
+
+    @classmethod
+    def from_arrays(cls, arrays: Arrays) -> Self:
+        strength = STRENGTH.read(arrays, "strength").item()
+        return cls(Analogy.from_arrays(arrays), int(SIDE.read(arrays, "side").item()), strength=strength)
+
+
+def working_size(size: Sequence[int], side: int) -> tuple[int, int]:
+    """Return a frame's size (H, W), reduced to a longer side of at most ``side`` px."""
+    factor = min(1, side / max(size[:2]))
+    return max(1, round(factor * size[0])), max(1, round(factor * size[1]))
+
+
+def resized_frame(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) -> tuple[np.ndarray, list[Head]]:
+    """Bring a frame (H, W, 3) and the meshes of its heads to a size of the same shape."""
+    if pixels.shape[:2] == size:
+        return pixels, list(heads)
+    factor = size[0] / len(pixels)
+    heads = [replace(head, points=factor * (head.points + 0.5) - 0.5, quad=factor * head.quad) for head in heads]
+    return cv2.resize(pixels, size[::-1], interpolation=cv2.INTER_AREA if factor < 1 else cv2.INTER_CUBIC), heads
+
+
+def view_of(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) -> View:
+    """Bring a frame (H, W, 3) uint8 to the keyframes' size, and segment its main people."""
+    heads = sorted(heads, key=lambda head: -head.pose.scale)[:MAX_PEOPLE]
+    pixels, heads = resized_frame(pixels, [h for h in heads if h.pose.scale > MIN_PERSON * heads[0].pose.scale], size)
+    grid = grid_of(size)
+    small = grid.downsample(pixels)
+    eyes = [(grid.local(head.points)[mesh.NOSE_BRIDGE, :2], head.pose.scale / grid.step) for head in heads]
+    places = eyes or [(np.divide(grid.grid[::-1], 2), FACELESS_EYES * len(small))]
+    return View(pixels, grid, small.astype(np.float32), np.max([segment_person(small, *at) for at in places], 0), heads)
+
+
+def _cost(keyframe: Restyled, view: View) -> float:
+    """Return how unlike a frame a keyframe is, by its source and by the poses of its people."""
+    source = view.grid.downsample(keyframe.plate.pixels).astype(np.float32)
+    error = float(np.mean(gray(np.abs(view.small - source)) / (gray(view.small + source) + 30)))
+    turns = [np.linalg.norm(one.sprite.pose.view - head.pose.view) for one in keyframe.people for head in view.heads]
+    return 6 * error + float(min(turns, default=0)) + 0.01
+
+
+def _at_size_of(frame: np.ndarray, image: np.ndarray, source: np.ndarray, gain: float) -> np.ndarray:
+    """Resize an image to a frame, and add the style's share of the detail that the frame has beyond ``source``."""
+    method = cv2.INTER_AREA if len(frame) < len(image) else cv2.INTER_CUBIC
+    image, source = (cv2.resize(one, frame.shape[1::-1], interpolation=method) for one in (image, source))
+    return image + gain * gray(cv2.subtract(frame, source, dtype=cv2.CV_32F))[..., None]

@@ -1,0 +1,84 @@
+"""Tell a picture that is restyled as a whole from one with paint on a person, and from one with another face."""
+
+from dataclasses import dataclass
+from functools import cached_property
+
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, channel_max, grown, is_monochrome
+from tempcons.compositing.viewport import Viewport
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.masks.person import segment_person
+from tempcons.faces.raster import silhouette
+from tempcons.painting.likeness import kept_detail, measure_likeness
+
+RECOLOURED = 17.0  # intensity; image models tint a picture by less
+CHANGED_FRACTION = 0.2  # of what surrounds the face
+FACE_MARGIN = 0.3  # eye distances around the mesh, which make-up may reach
+# Correlation of the detail from which a part is still the photograph, and by how much its face may fall short of that.
+KEPT, MAX_FACE_LOSS = 0.8, 0.2
+PERSON_BOX = (-3, -3), (3, 8)  # corners in eye distances, from between the eyes
+MIN_PART = 0.02  # of the frame, for a part to count
+
+
+@dataclass(frozen=True)
+class Change:
+    """How a registered picture differs from its frame, both (H, W, 3) float32."""
+
+    picture: np.ndarray
+    frame: np.ndarray
+    is_shown: np.ndarray  # (H, W) bool: what the picture has of the frame
+    heads: list[Head]  # in these pixels
+
+    @property
+    def is_restyled(self) -> bool:
+        """Whether the largest face has changed, and its surroundings too: in their colours, or in their detail."""
+        is_changed = self._is_changed
+        around = is_changed[self._around]
+        if not self.heads:
+            return bool(around.sum() > CHANGED_FRACTION * around.size)
+        head = max(self.heads, key=lambda head: head.pose.scale)
+        is_coloured = is_monochrome(self.frame) and not is_monochrome(self.picture * self._around[..., None])
+        if is_changed[self._face(head)].mean() > 0.5 and (is_coloured or around.sum() > CHANGED_FRACTION * around.size):
+            return True
+        return not self._is_own_face(head) and self._kept_around(head) < KEPT
+
+    @property
+    def has_other_face(self) -> bool:
+        """Whether a face is unlike the frame's, though the rest is still the photograph. A style redraws both alike."""
+        return any(
+            not self._is_own_face(head)
+            and (around := self._kept_around(head)) >= KEPT
+            and around - kept_detail(self.picture, self.frame, [self._face(head)], head.pose.scale)[0] > MAX_FACE_LOSS
+            for head in self.heads
+        )
+
+    def touches(self, head: Head) -> bool:
+        """Return whether anything near a head or below it is changed."""
+        box = head.points[mesh.NOSE_BRIDGE, :2] + head.pose.scale * np.array(PERSON_BOX)
+        return bool(self._is_changed[Viewport.around(box, self.frame.shape).slices].any())
+
+    @cached_property
+    def _is_changed(self) -> np.ndarray:
+        return channel_max(np.abs(blur(self.picture - self.frame, 1))) > RECOLOURED
+
+    @cached_property
+    def _around(self) -> np.ndarray:
+        faces = [grown(self._face(head), FACE_MARGIN * head.pose.scale) for head in self.heads]
+        return ~np.any([~self.is_shown, *faces], axis=0)
+
+    def _face(self, head: Head) -> np.ndarray:
+        return silhouette(head.points, self.is_shown.shape) > 0.5
+
+    def _is_own_face(self, head: Head) -> bool:
+        return measure_likeness(self.picture, self.frame, head.points, head.pose.scale).is_own_face
+
+    def _kept_around(self, head: Head) -> float:
+        """Return how much of their detail hair and clothes keep or, if that is more, the background."""
+        is_person = (
+            segment_person(self.frame.astype(np.uint8), head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale) > 0.5
+        )
+        parts = [self._around & side for side in (is_person, ~grown(is_person, 0.1 * head.pose.scale))]
+        parts = [part for part in parts if part.mean() > MIN_PART]
+        return max(kept_detail(self.picture, self.frame, parts, head.pose.scale), default=1.0)
