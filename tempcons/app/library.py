@@ -96,5 +96,5 @@ def _ready_made(name: str) -> Filter | None:
     # Only known names reach the catalogue, which would take any other for a path.
     if ALIASES.get(kind, kind) in filter_names() and "." not in name:
         return find_filter(name)
-    requests = parse_text(name)
+    requests = parse_text(name).requests
     return filter_for_requests(requests) if all(request.filter for request in requests) else None

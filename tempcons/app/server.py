@@ -21,7 +21,7 @@ from tempcons.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.filters.file import load_filter
-from tempcons.settings.text.parser import describe, parse_text
+from tempcons.settings.text.parser import parse_text
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged
 
@@ -111,22 +111,22 @@ class Server:
         return web.json_response({"tiles": tiles, "baked": baked_edits(), "results": str(self.results.root)})
 
     async def words(self, request: web.Request) -> web.Response:
-        """Return the tiles for ``text``, and whether faces can show it.
+        """Return the tiles for ``text``, the notes on how it was read, and whether faces can show it.
 
         A prompt needs the text model, which is fetched if it is missing. With ``ask``, the answer is its size instead.
         """
         offered = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
         text, family = request.query["text"], self.options.family
-        tiles, requests = tiles_for_text(text, offered), parse_text(text, edit_names(offered))
-        answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True}
-        if len(requests) > 1 or requests[0].strength != 1:  # otherwise the tile says it all
-            answer["reading"] = describe(text, requests)
+        tiles, reading = tiles_for_text(text, offered), parse_text(text, edit_names(offered))
+        answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True, "notes": reading.notes}
+        if len(reading.requests) > 1 or reading.requests[0].strength != 1:  # otherwise the tile says it all
+            answer["reading"] = str(reading)
         if not (prompts := [tile.name for tile in tiles if tile.section == OWN and not tile.is_filter]):
             return web.json_response(answer)
         names = await self.workspace.generate(generator_process.files_for_text, prompts, family)
         missing = [entry for entry in map(registry.entry, names) if not entry.path.is_file()]
         if "ask" in request.query and (size := sum(entry.first_bytes or 0 for entry in missing)):
-            return web.json_response({"download_mb": round(size / 1e6)})
+            return web.json_response({"download_mb": round(size / 1e6), "notes": reading.notes})
         await asyncio.to_thread(fetch_packaged, names)
         is_shown = await self.workspace.generate(generator_process.is_renderable_text, prompts, family)
         return web.json_response(answer | {"shown": is_shown})

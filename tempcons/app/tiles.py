@@ -90,7 +90,7 @@ def tiles_for_text(text: str, tiles: Sequence[Tile]) -> list[Tile]:
         ConfigError: the text asks for no change, or for one that can't be made.
     """
     by_name = {tile.name: tile for tile in tiles}
-    return [_tile_for(request, by_name) for request in parse_text(text, edit_names(tiles))]
+    return [_tile_for(request, by_name) for request in parse_text(text, edit_names(tiles)).requests]
 
 
 def edit_names(tiles: Sequence[Tile]) -> list[str]:

@@ -15,8 +15,8 @@ from tempcons.settings.components import TARGET, Component, components_in, is_co
 from tempcons.settings.folders import make_importable
 from tempcons.settings.migration import migrate_edit
 from tempcons.settings.old_names import EDITOR_SETTINGS
-from tempcons.settings.prompts import check_length
-from tempcons.settings.text.parser import parse_text
+from tempcons.settings.text.parser import parse_text, split_strength
+from tempcons.settings.text.vocabulary import is_colour
 from tempcons.settings.typed import build_dataclass, settings_of
 
 BUNDLED = Catalogue()
@@ -90,15 +90,12 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
 
     If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``.
     """
-    check_length("an edit", item)
-    name, _, strength = item.partition(":")
-    try:
-        factor = float(strength or 1)
-    except ValueError as error:
-        raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected") from error
     known = [option for option in catalogue.names("edit") if option != "stack"]
+    name, colon, strength = split_strength(item)[0].partition(":")
+    if colon and name in known and strength.isalpha() and not is_colour(strength):
+        raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected")
     parts = []
-    for request in parse_text(name, known):
+    for request in parse_text(item, known).requests:
         edit, is_prompt = request.edit, request.is_prompt
         if edit not in known and not is_prompt:
             raise ConfigError("config", f"edit.stack: no edit {edit!r}", near_names(edit, known))
@@ -108,7 +105,7 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():
             raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
-        parts.append(values | {"strength": request.strength * factor * factor_of_file})
+        parts.append(values | {"strength": request.strength * factor_of_file})
     return parts
 
 

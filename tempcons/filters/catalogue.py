@@ -21,7 +21,7 @@ from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import DYES, effect_table
 from tempcons.settings.retouch import retouches_named
-from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, describe, parse_text
+from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, parse_text
 from tempcons.weights.arrays import asset_licence
 
 log = logging.getLogger(__name__)
@@ -59,7 +59,7 @@ def is_filter_name(text: str) -> bool:
         return True
     with suppress(ConfigError):  # then it is reported as a missing clip
         edits = Catalogue().names("edit")
-        return all(request.filter or request.edit in edits for request in parse_text(name, edits))
+        return all(request.filter or request.edit in edits for request in parse_text(name, edits).requests)
     return False
 
 
@@ -84,13 +84,17 @@ def find_filter(text: str) -> Filter:
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    requests = parse_text(text, edits := Catalogue().names("edit"))
-    for request in (request for request in requests if not request.filter):
+    reading = parse_text(text, edits := Catalogue().names("edit"))
+    if " " not in text and (reading.corrected or not all(r.filter or r.edit in edits for r in reading.requests)):
+        raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, filter_names()))
+    for request in (request for request in reading.requests if not request.filter):
         if request.edit in edits:
             raise _needs_run_error(text, request)
-        raise ConfigError("filter", f"no filter or file called {request.text!r}", near_names(name, filter_names()))
-    log.info("filter: %s", describe(text, requests))
-    return filter_for_requests(requests)
+        remedy = f"{reading.notes[-1]}; only a run tries it: tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
+        raise ConfigError("filter", f"no filter or file called {request.text!r}", remedy)
+    for line in (reading, *reading.notes):
+        log.info("filter: %s", line)
+    return filter_for_requests(reading.requests)
 
 
 def filter_for_requests(requests: Sequence[Request]) -> Filter:

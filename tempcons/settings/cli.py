@@ -19,7 +19,7 @@ from tempcons.settings.hydra_state import compose_privately
 from tempcons.settings.migration import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument, texts_in
-from tempcons.settings.text.parser import describe, parse_text
+from tempcons.settings.text.parser import parse_text
 
 SWEEP_FLAGS = ("-m", "--multirun")
 DRY_RUN = "dry_run=true"
@@ -138,9 +138,9 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
         if sweep:
             raise ConfigError("config", "--dry-run of a sweep", "try one of its jobs: leave -m out")
         expanded += DRY_RUN_OVERRIDES
-    for text in [] if has_source else [text for argument in arguments for text in texts_in(argument)]:
-        if list(map(str, requests := parse_text(text, edits))) != [text]:
-            print(f"edit: {describe(text, requests)}", flush=True, file=sys.stderr)
+    for text in [] if has_source else [text for argument in arguments for text in texts_in(argument, bool(sweep))]:
+        if list(map(str, (reading := parse_text(text, edits)).requests)) != [text]:
+            print(*(f"edit: {line}" for line in (reading, *reading.notes)), sep="\n", flush=True, file=sys.stderr)
     prints_job = re.search(
         r"(^| )(--cfg|-c)[ =](job|all)\b", " ".join(expanded)
     )  # Hydra can't resolve its own part alone

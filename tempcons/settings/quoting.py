@@ -10,7 +10,7 @@ from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.override_parser.types import Quote, QuotedString
 from hydra.errors import HydraException
 
-from tempcons.settings.text.parser import parse_text
+from tempcons.settings.text.parser import parse_text, split_strength
 
 # Settings that name a user's file or folder.
 FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator")
@@ -49,38 +49,44 @@ def edit_argument(argument: str, edits: Collection[str], is_sweep: bool = False,
         has_source: ``edit.source`` is given, so a text is used as the target unchanged.
     """
     name, _, value = argument.partition("=")
-    texts = [text.strip("\"'") for text in re.split(r",(?!\s)", value)]
+    texts = _texts(value, is_sweep)
     if name != "edit" or re.match(r"\[|\w+\(", value) or (len(texts) > 1 and not is_sweep):
         return argument
     if has_source and not any(text in edits for text in texts):
         return f"edit.target={value}"
-    readings = [parse_text(text, edits) for text in texts]
+    readings = [parse_text(text, edits).requests for text in texts]
     if all(len(requests) == 1 and requests[0].strength == 1 for requests in readings):
         meant = [request.edit for [request] in readings]
         if not any(request.is_prompt for [request] in readings):
             return argument if meant == texts else f"edit={','.join(meant)}"
-        if all(request.is_prompt for [request] in readings) and meant == texts:
-            return f"edit.target={value}"
+        if all(request.is_prompt for [request] in readings):
+            return f"edit.target={value if meant == texts else ','.join(meant)}"
     return f"edit.stack={','.join(f'[{quoted(text)}]' for text in texts)}"
 
 
-def texts_in(argument: str) -> list[str]:
+def texts_in(argument: str, is_sweep: bool = False) -> list[str]:
     """Return the names and texts in ``edit=...``, ``edit.stack=...`` or ``people=...``, without strength and place."""
     name, _, value = argument.partition("=")
     if name not in LISTS or value == "null" or re.match(r"\w+\(", value):
         return []
     if not value.startswith("["):
-        return [text.strip("\"'").partition(":")[0] for text in re.split(r",(?!\s)", value)]
+        return [split_strength(text)[0] for text in _texts(value, is_sweep)]
     if not _is_parsable(argument := quote_argument(argument)):
         return []  # Hydra reports it
     override = OverridesParser.create().parse_override(argument)
     items: Any = [] if override.is_sweep_override() else override.value()
-    return [re.split("[:@]", text)[0] for item in items for text in str(item).split("+")]
+    return [split_strength(text.partition("@")[0])[0] for item in items for text in str(item).split("+")]
 
 
 def for_shell(name: str, value: str) -> str:
     """Format ``NAME=VALUE`` quoted for both Hydra and the shell, so that a user can paste it."""
     return shlex.quote(f"{name}={quoted(value)}")
+
+
+def _texts(value: str, is_sweep: bool) -> list[str]:
+    """Split a value at commas without a following space. Outside of a sweep, a sentence stays whole."""
+    is_sentence = not is_sweep and re.search(r"""[ '"]""", value)
+    return [text.strip("\"'") for text in ([value] if is_sentence else re.split(r",(?!\s)", value))]
 
 
 def _files_to_quote(argument: str, value: str, is_sweep: bool) -> list[str]:

@@ -22,6 +22,7 @@ NAMED = {
     "a man without glasses; a woman with no glasses; not wearing glasses; no_glasses; remove the man's round glasses",
     "beard_off": "no beard; shave; shave his beard; shave off the beard; clean-shaven; beardless; beard removed; "
     "get rid of the facial hair; remove the moustache; no beard or mustache",
+    "sunglasses": "dark glasses",
     "beard": "bearded; give him a beard",
     "smile": "Smile; smiling; make her smile",
     "younger": "young; make me look younger; less old; de-age; a young person; 30 years younger",
@@ -65,7 +66,6 @@ def test_years_set_the_strength_of_age(text, part):
 @pytest.mark.parametrize(
     "text",
     [
-        "dark glasses",
         "a big nose",
         "black and white hair",
         "a woman",

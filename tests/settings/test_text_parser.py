@@ -22,6 +22,8 @@ PHRASES = {
     "a tan and heavy make-up": "tan + heavy_makeup",
     "Make him older. Add glasses!": "older + eyeglasses",
     "blond and curly hair": "hair:blond + prompt 'curly hair'",
+    "long, blond hair": "prompt 'long hair' + hair:blond",
+    "big glasses": "eyeglasses",
     "a bald man with a goatee": "prompt 'a bald man' + prompt 'goatee'",
     # Negation.
     "an old man without glasses": "older + glasses_off",
@@ -31,7 +33,7 @@ PHRASES = {
     "give him no beard": "beard_off",
     "remove the big round glasses and the hat": "glasses_off + prompt 'hat' at -1",
     "don't smile": "smile at -1",
-    "no make-up": "prompt 'make up' at -1",
+    "no make-up": "prompt 'make-up' at -1",
     "older, but don't remove the glasses or the beard": "older",
     "shave the beard without removing the glasses": "beard_off",
     "keep the glasses and add a beard": "beard",
@@ -52,16 +54,14 @@ PHRASES = {
     # Shades.
     "blond hair": "hair:blond",
     "light brown hair": "hair:light brown",
-    "make her hair dark blonde": "hair:dark blonde",
+    "make her hair dark blonde": "hair:dark blond",
     "#a01030 lips": "lipstick:#a01030",
     "thick eyebrows": "brows",
     # Prompts stay whole.
     "black and white hair": "prompt 'black and white hair'",
-    "long, blond hair": "prompt 'long, blond hair'",
     "a man with a mustache": "prompt 'a man with a mustache'",
     "5 o'clock shadow": '''prompt "5 o'clock shadow"''',
     "a little girl": "prompt 'a little girl'",
-    "big glasses": "prompt 'big glasses'",
 }
 REFUSED = {
     "don't remove the glasses": "asks for no change",
@@ -78,15 +78,15 @@ REFUSED = {
 @pytest.mark.parametrize(("text", "meaning"), PHRASES.items())
 def test_the_command_says_how_it_reads_a_text(text, meaning, capsys):
     expand_arguments([f"edit={text}"])
-    assert capsys.readouterr().err == f"edit: {text!r} is read as: {meaning}\n"
+    assert capsys.readouterr().err.splitlines()[0] == f"edit: {text!r} is read as: {meaning}"
 
 
 @pytest.mark.parametrize("text", PHRASES)
 def test_the_pages_tiles_mean_the_same(text):
-    for request, tile in zip(parse_text(text, NAMES), tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True):
+    for request, tile in zip(parse_text(text, NAMES).requests, tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True):
         assert tile.is_filter == bool(request.filter) == (LIBRARY.find(Choice(tile.name, 1)) is not None)
         if not tile.is_filter or request.strength != 1:  # its name is parsed again when it is rendered
-            [again] = parse_text(tile.name, NAMES)
+            [again] = parse_text(tile.name, NAMES).requests
             assert (again.edit, again.strength) == (request.edit.replace(",", ""), request.strength)
 
 

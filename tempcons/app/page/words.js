@@ -16,6 +16,7 @@ async function submit(text) {
   if (answer && store.view === "camera" && !answer.tiles?.every((tile) => tile.is_filter)) {
     return showMessage(`“${text}” needs a video or a photo. Save it as a filter there, and load that here.`);
   }
+  if (answer?.notes?.length) showMessage(answer.notes.join(". ")); // before the user decides on a download
   if (answer?.download_mb) answer = await (queue = queue.then(() => readAfterDownload(text)));
   if (!answer) return void ($("text").value ||= text); // it can be tried again
   if (clipId !== store.clipId) return;

@@ -4,19 +4,24 @@ import math
 import re
 import shlex
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from difflib import get_close_matches
+from difflib import SequenceMatcher, get_close_matches
 
 from tempcons.errors import ConfigError
-from tempcons.settings.colours import find_colour
-from tempcons.settings.effects import effect_table
 from tempcons.settings.prompts import check_length
 from tempcons.settings.retouch import Retouch, retouches_named
 from tempcons.settings.text import vocabulary as known
-from tempcons.settings.text.clauses import Clause, normalise, split_clauses
-from tempcons.settings.text.vocabulary import STRONGER, WEAKER, Synonyms, without
+from tempcons.settings.text.clauses import HAIRSTYLES, Clause, split_clauses
+from tempcons.settings.text.mentions import Mention, find_mentions
+from tempcons.settings.text.tokens import tokenize
+from tempcons.settings.text.vocabulary import Entry, content
 
 MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
+WEAKER, STRONGER = 0.5, 1.5
+FEATURES, SUBJECTS = known.words("feature", "hairstyle"), known.words("subject")
+WORN = ("glasses", "beard")  # the groups of things that can be taken off
+DYE_EXAMPLES = ("blond hair", "red hair", "red lipstick", "blue eyes")
 
 
 @dataclass(frozen=True)
@@ -39,8 +44,31 @@ class Request:
         return name if self.strength == 1 else f"{name} at {self.strength:.2g}"
 
 
-def parse_text(text: str, names: Collection[str] = ()) -> list[Request]:
-    """Return the one or more edits that a text asks for. A misspelt name is returned as a name.
+@dataclass(frozen=True)
+class Reading:
+    """How a text was understood."""
+
+    text: str
+    requests: list[Request]
+    ignored: Sequence[str] = ()
+    corrected: dict[str, str] = field(default_factory=dict)  # misspelt words
+
+    @property
+    def notes(self) -> list[str]:
+        """What the user should know: corrected and ignored words, and raw prompts with the nearest known edits."""
+        notes = [f"{word!r} is taken for {meant!r}" for word, meant in self.corrected.items()]
+        notes += [f"ignored: {', '.join(map(repr, self.ignored))}"] if self.ignored else []
+        for prompt in (request for request in self.requests if request.is_prompt and not request.filter):
+            finding = f"{prompt.text!r} is no known edit, so it is tried as a raw prompt, which may not work"
+            notes.append(f"{finding}; the nearest known edits: {', '.join(_nearest(prompt.edit))}")
+        return notes
+
+    def __str__(self) -> str:
+        return f"{self.text!r} is read as: {' + '.join(map(str, self.requests))}"
+
+
+def parse_text(text: str, names: Collection[str] = ()) -> Reading:
+    """Read the one or more edits that a text asks for. A single word that is a misspelt name is returned as a name.
 
     Args:
         names: the names of all edits.
@@ -49,117 +77,161 @@ def parse_text(text: str, names: Collection[str] = ()) -> list[Request]:
         ConfigError: the text is too long, asks for no change, or for one that can't be made.
     """
     check_length("an edit", text)
-    requests = _read(text, names)
-    if not requests:
+    words, strength = split_strength(text)
+    reading = _read(words, names)
+    for request in (request for request in reading.requests if request.is_prompt and not request.filter):
+        _check_possible(request)
+    if not reading.requests:
         raise ConfigError("edit", f"{text!r} asks for no change", "name what to change; everything else stays")
-    for request in (request for request in requests if request.is_prompt and not request.filter):
-        for pattern, reason in known.IMPOSSIBLE.items():
-            if any(re.search(rf"\b({pattern})$", clause.text) for clause in split_clauses(request.edit)):
-                remedy = f"a run with {shlex.quote(f'edit.target={request.edit}')} tries it anyway"
-                raise ConfigError("edit", f"{request.text!r} can't be made: {reason}", remedy)
-    return requests
+    scaled = [_with_strength(request, request.strength * strength) for request in reading.requests]
+    return replace(reading, text=text, requests=scaled)
 
 
-def describe(text: str, requests: Sequence[Request]) -> str:
-    """Say how a text was understood."""
-    return f"{text!r} is read as: {' + '.join(map(str, requests))}"
+def split_strength(text: str) -> tuple[str, float]:
+    """Split ``TEXT:STRENGTH``. With several colons, each number belongs to its own clause, and the text stays whole."""
+    words, _, strength = text.partition(":")
+    with suppress(ValueError):
+        return words, float(strength or 1)
+    return text, 1.0
 
 
 def retouches_for_prompt(text: str) -> tuple[Retouch, ...]:
     """Return the retouches that do all that a prompt asks for, such as "blond hair"; none for any other prompt."""
-    retouches = [request.retouches for request in _read(text, ())]
-    return sum(retouches, ()) if all(retouches) else ()
+    reading = _read(text, ())
+    retouches = [request.retouches for request in reading.requests]
+    return sum(retouches, ()) if all(retouches) and not reading.ignored else ()
 
 
-def _read(text: str, names: Collection[str]) -> list[Request]:
+def _read(text: str, names: Collection[str]) -> Reading:
     if text in names:
-        return [
-            Request(text, filter=next((entry.filter for entry in known.SYNONYMS if entry.edit == text), ""), text=text)
-        ]
-    clauses = list(split_clauses(text))
-    requests = [request for clause in clauses for request in _read_clause(clause, names)]
-    is_plain = all(request.is_prompt and request.strength == 1 for request in requests)
-    if is_plain and all(clause.intent != "keep" for clause in clauses):
-        # The text model does best with the user's own words: "a man with a mustache".
-        if not any(request.filter for request in requests):
-            is_name = " " not in text and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF)
-            return [Request(text, not is_name, text=text)]
-        if len(requests) == 1:
-            return [replace(requests[0], edit=text)]
-    return list(dict.fromkeys(requests))
+        return Reading(text, [_request(_named(text), 1)])
+    tokens, ignored, corrected = tokenize(text)
+    clauses = [(clause, _mentions(clause, names)) for clause in split_clauses(tokens)]
+    is_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
+    if " " not in text and (corrected or not is_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
+        return Reading(text, [Request(text, text=text)])
+    added = {mention.entry.group for clause, mentions in clauses for mention in mentions if clause.intent == "add"}
+    requests: dict[str, Request] = {}
+    for clause, mentions in clauses:
+        if clause.intent == "describe":
+            ignored.append(" ".join(clause.words))
+        if clause.intent in ("keep", "describe"):
+            continue
+        prompt, rest = _remainder(clause, mentions, is_known)
+        ignored += rest
+        for index, mention in enumerate(sorted(mentions + prompt, key=lambda mention: min(mention.places))):
+            entry = mention.entry
+            if clause.intent == "replace" and entry.group in added - {""}:
+                continue
+            # In "no glasses red hair", the negation ends with its object.
+            is_removed = clause.intent != "add" and (index == 0 or bool(known.THINGS & set(entry.phrase.split())))
+            request = _resolve(mention, is_removed)
+            key = entry.group if entry.group in known.DYED and not is_removed else request.edit
+            earlier = requests.get(key, request)
+            ignored += [earlier.text] if earlier.filter != request.filter else []  # hair has only one colour
+            requests[key] = earlier if earlier.filter == request.filter and request.strength == 1 else request
+    found = list(requests.values())
+    said = set(re.findall(r"[\w']+", text.lower()))
+    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
+    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
+    # The text model does best with the user's own words: "a man with a mustache".
+    if is_plain and not is_known and all(clause.intent == "add" for clause, _ in clauses):
+        found = [Request(text, True, text=text)]
+    elif is_plain and len(found) == 1:
+        found = [replace(found[0], edit=text)]
+    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
 
 
-def _read_clause(clause: Clause, names: Collection[str]) -> list[Request]:
-    text = clause.text
-    if (name := text.replace(" ", "_")) in names:
-        return _read(name, names)
-    content = without(text, known.REMOVAL, known.NEGATION, known.KEEP)
-    degree = math.prod(factor for words, factor in known.DEGREES.items() if words.search(content))
-    is_less, is_more = bool(known.LESS.search(content)), bool(known.MORE.search(content))
-    content = without(content, *known.DEGREES, known.LESS, known.MORE)
-    phrase = without(normalise(content.replace("-", " ")), known.SUBJECT, known.FILLER)
-    if clause.intent == "keep" or not phrase:  # in "a man without glasses", the subject is no request
-        return []
-    entry, phrase, size = _look_up_with_size(phrase)
-    if entry is None and clause.intent == "add" and not is_less and all(map(_look_up, phrase.split())):
-        # A row of adjectives: "a smiling old man".
-        return [request for word in phrase.split() for request in _read_clause(Clause(word, "add"), names)]
-    entry = entry or next((other for other in known.GENERAL_SYNONYMS if re.fullmatch(other.pattern, phrase)), None)
-    entry = entry or Synonyms(phrase, "")
-    is_quality = bool(entry.edit) and not entry.is_worn  # "more feminine" and "less old" are plain comparatives
-    if clause.intent == "remove":
-        return [_reversed(entry, phrase, 1.0, text)]
-    if is_less and size == 1:
-        return [_reversed(entry, phrase, degree * (1 if is_quality else WEAKER), text)]
-    if is_less:  # "a less bushy beard" is still a beard
-        strength = WEAKER if size > 1 else 1.0
-    elif size != 1:
-        strength = size
+def _named(name: str) -> Entry:
+    return next((entry for entry in known.ENTRIES.values() if entry.edit == name), Entry(name, name))
+
+
+def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
+    if clause.intent == "add" and (name := "_".join(clause.words)) in names:
+        return [Mention(_named(name), list(range(len(clause.words))))]
+    return find_mentions(clause.words)
+
+
+def _remainder(clause: Clause, mentions: Sequence[Mention], is_known: bool) -> tuple[list[Mention], list[str]]:
+    """Return what a clause says besides its known edits: as a prompt or none, and as runs of ignored words."""
+    words, used = clause.words, {index for mention in mentions for index in mention.places}
+    left = [index for index, word in enumerate(words) if index not in used and content([word])]
+    said = [words[index] for index in left if words[index] not in known.NOISE]
+    if mentions:
+        styles = HAIRSTYLES if any(mention.entry.group == "hair" for mention in mentions) else set()
+        wanted = FEATURES - HAIRSTYLES | styles
+        parts = [index for index in left if words[index] in known.PARTS and index - 1 in left]
+        kept = [i for i in left if words[i] in wanted or i in parts or i + 1 in parts or (i + 1 in left and words[i + 1] in wanted)]
+        kept = [index for index in kept if words[index] not in known.NOISE]
+        phrase = [words[index] for index in kept] + (["hair"] if styles & set(said) else [])
     else:
-        strength = 1 + (STRONGER - 1) * degree if is_more and not is_quality else degree
-    prompt = phrase if entry.filter else re.sub("^(with|wearing) ", "", content)
-    return [Request(entry.edit or prompt, not entry.edit, strength, entry.filter, text)]
+        is_wanted = (FEATURES | known.STYLES | known.IMPOSSIBLE.keys()) & set(said) or "style" in said[1:]
+        is_wanted = is_wanted or (known.PARTS & set(said) and len(said) > 1) or re.search("looks? like|into", " ".join(words))
+        is_wanted = (is_wanted or not is_known) and (said or (not is_known and "a" in words and SUBJECTS & set(words)))
+        kept = [i for i in range(len(words)) if is_wanted and words[i] not in known.INSTRUCTIONS | known.NOISE]
+        phrase = [words[index] for index in kept if not known.is_modifier(words[index])]
+        phrase = content(phrase) if clause.intent != "add" else phrase
+        phrase = [*phrase[1:], phrase[0]] if phrase and phrase[0] in known.PARTS else phrase  # "make her hair curly"
+    if clause.intent == "replace" and (words[0] != "not" or is_known) and not known.IMPOSSIBLE.keys() & set(said):
+        kept = []
+        left = [index for index in left if words[index] not in known.PARTS]
+    if any(mention.entry.group == "style" for mention in mentions):
+        left = [index for index in left if words[index] != "style"]
+    rest = "".join(f" {word}" if index in left and index not in kept else "," for index, word in enumerate(words))
+    modifiers = [] if mentions else list(filter(known.is_modifier, words))
+    prompt = [Mention(Entry(" ".join(phrase)), kept, modifiers)] if kept and phrase else []
+    return prompt, [run.strip() for run in rest.split(",") if run]
 
 
-def _reversed(entry: Synonyms, phrase: str, amount: float, text: str) -> Request:
-    if entry.opposite:
-        return replace(_read(entry.opposite, [entry.opposite])[0], strength=amount, text=text)
-    return Request(entry.edit or phrase, not entry.edit, -amount, text=text)
+def _resolve(mention: Mention, is_removed: bool) -> Request:
+    """Work out the direction and the strength."""
+    entry, said = mention.entry, mention.modifiers
+    degree = math.prod(float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said))
+    size = next((known.SIZES[word] for word in said if word in known.SIZES), 1.0)
+    is_quality = bool(entry.edit) and entry.group not in WORN  # "more feminine" and "less old" are plain comparatives
+    if is_removed or ("less" in said and size == 1):
+        amount = degree * (1 if is_removed or is_quality else WEAKER)
+        return _request(known.ENTRIES[entry.opposite], amount) if entry.opposite else _request(entry, -amount)
+    if "less" in said:  # "a less bushy beard" is still a beard
+        return _request(entry, WEAKER if size > 1 else 1.0)
+    if size != 1 and not any(word.endswith("%") for word in said):
+        return _request(entry, size)
+    return _request(entry, 1 + (STRONGER - 1) * degree if "more" in said and not is_quality else degree)
 
 
-def _look_up_with_size(phrase: str) -> tuple[Synonyms | None, str, float]:
-    """Look up "a bushy beard" or "15 years older": return the entry, the phrase without its size, and the factor."""
-    if age := known.YEARS.fullmatch(phrase):
-        return _look_up(age["phrase"]), age["phrase"], int(age["years"]) / known.YEARS_PER_STRENGTH
-    if entry := _look_up(phrase):
-        return entry, phrase, 1.0
-    adjective, _, rest = phrase.partition(" ")
-    # Big glasses and thick black hair have another shape, which a strength can't give them.
-    if (entry := _look_up(rest)) and entry.opposite != "glasses_off" and ":" not in entry.filter:
-        for words, factor in known.SIZES.items():
-            if words.fullmatch(adjective):
-                return entry, rest, factor
-    return None, phrase, 1.0
+def _request(entry: Entry, strength: float) -> Request:
+    request = Request(entry.edit or entry.phrase, not entry.edit, 1.0, entry.filter, entry.phrase)
+    return _with_strength(request, strength)
 
 
-def _look_up(phrase: str) -> Synonyms | None:
-    """Look up a phrase without filler words among the edits, the effects and the dyes."""
-    for entry in known.SYNONYMS:
-        if re.fullmatch(entry.pattern, phrase):
-            return entry
-    letters = _letters(phrase)
-    for name, phrases in effect_table().phrases.items():
-        if letters in map(_letters, (name, *phrases)):
-            return Synonyms(phrase, "", filter=name)
-    for dye, pattern in known.DYE_PHRASES:
-        if (match := re.fullmatch(pattern, phrase)) and find_colour(match["colour"], dye) is not None:
-            return Synonyms(phrase, "", filter=f"{dye}:{match['colour']}" if match["colour"] else dye)
-    colour, _, noun = phrase.rpartition(" ")
-    if find_colour(colour, "hair") is not None and (hair := _look_up(noun)) and hair.opposite == "beard_off":
-        return Synonyms(phrase, "", hair.opposite, f"{hair.filter}:{colour}")
-    return None
+def _with_strength(request: Request, strength: float) -> Request:
+    """Set the strength, and word it: the page names an edit by a text without punctuation."""
+    if strength == request.strength:
+        return request
+    phrase = re.sub(r"^no | \d+ percent$", "", request.text)
+    text = f"{'no ' * (strength < 0)}{phrase}{f' {100 * abs(strength):.0f} percent' * (abs(strength) != 1)}"
+    return replace(request, strength=strength, filter=request.filter if strength >= 0 else "", text=text)
 
 
-def _letters(phrase: str) -> str:
-    """Make "make-up", "make up" and "some makeup" equal."""
-    return re.sub("[ -]", "", without(normalise(phrase), known.SUBJECT, known.FILLER))
+def _check_possible(prompt: Request) -> None:
+    said, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
+    if known.STYLES & set(said) or ("style" in said and not (known.PARTS | FEATURES) & set(said)):
+        remedy = (
+            "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
+            f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
+        )
+        raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
+    for word in (word for word in said if word in known.IMPOSSIBLE):
+        finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
+        raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
+
+
+def _nearest(prompt: str, count: int = 3) -> list[str]:
+    """Return the known edits that share most words with a prompt, and then most letters."""
+    scores: dict[str, float] = dict.fromkeys(DYE_EXAMPLES, 0.0)
+    for entry in (*map(Entry, DYE_EXAMPLES), *(entry for entry in known.all_entries() if entry.edit or entry.filter)):
+        for phrase in (entry.phrase, *entry.phrases):
+            shared = len(set(content(prompt.split())) & set(phrase.split())) * (2 if phrase == entry.phrase else 1)
+            score = shared + SequenceMatcher(None, prompt, phrase).ratio()
+            scores[entry.phrase] = max(score, scores.get(entry.phrase, 0))
+    return sorted(scores, key=scores.__getitem__, reverse=True)[:count]

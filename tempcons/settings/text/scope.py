@@ -7,7 +7,38 @@ import re
 from dataclasses import dataclass, replace
 
 from tempcons.settings.surface import SurfaceConfig, SurfaceRegion
-from tempcons.settings.text import vocabulary as known
+from tempcons.settings.text.vocabulary import EMPTY
+
+
+def _words(pattern: str) -> re.Pattern[str]:
+    return re.compile(rf"\b(?:{pattern})\b", re.IGNORECASE)
+
+
+# The parts of the head that a prompt may name.
+HAIR = _words(
+    r"(?<!facial )hair\w*|bald\w*|bangs|fringe|curl\w*|braid\w*|afro|\w*locks|locs|ponytail|wig"
+    r"|blonde?|brunette|redhead|shaved head|hat|cap|beanie|hood|helmet|\w*scarf"
+)
+HAIR_QUALIFIER = _words(
+    r"very|head|thin|thick|big|shaved|cut|dark|light|black|brown|red|gr[ae]y|white"
+    r"|long|short|straight|wavy|curly|spiky|messy"
+)
+BALD = _words(r"bald|hairless|shaved head")
+VIVID_HAIR = _words(r"(blue|green|purple|violet|pink|turquoise|rainbow)[ -](\w+ )?hair\w*")
+OPENINGS = _words(r"\w*glasses|ears?|earrings?|eyes?(?! (shadow|make|liner))|wink\w*|teeth|tongue|open mouth|surprised")
+SINGLE_PARTS = {
+    "ears": _words(r"(\w+ ){0,2}ear(ring)?s?"),
+    "mouth": _words(r"(\w+ ){0,2}(mouth|teeth|tongue)( open| out)?"),
+    "eyes": _words(r"(\w+ ){0,2}(eyes?|wink|winking)( \w+)?"),
+}
+REGIONS: dict[SurfaceRegion, re.Pattern[str]] = {
+    "moustache": _words(r"mo?ustache\w*"),
+    "goatee": _words(r"goatee"),
+    "beard": _words(r"beard\w*|stubble|unshaven|facial hair|o?clock shadow"),
+    "lips": _words(r"lips?|lipstick"),
+    "eyes": _words(r"(eye)?brows?|eye ?(shadow|liner|make-?up)|mascara|lashes"),
+}
+SKIN_TONE = _words(r"skin(ned)?|tan|tanned|sun(burn|tan)\w*|pale|complexion")
 
 
 @dataclass(frozen=True)
@@ -32,16 +63,16 @@ class Scope:
 
 def scope_of(prompt: str) -> Scope:
     """Return the scope of a prompt for the generator."""
-    rest = known.without(prompt, known.HAIR, known.HAIR_QUALIFIER, known.ADJECTIVE, known.FILLER, known.SUBJECT)
-    names_hair = bool(known.HAIR.search(prompt))
-    is_hair_only = names_hair and not re.search(r"\w", rest)
-    part = next((part for part, pattern in known.SINGLE_PARTS.items() if pattern.fullmatch(prompt)), None)
-    regions = [region for region, pattern in known.REGIONS.items() if pattern.search(prompt)]
+    rest = re.findall(r"\w[\w']*", HAIR_QUALIFIER.sub(" ", HAIR.sub(" ", prompt.lower())))
+    names_hair = bool(HAIR.search(prompt))
+    is_hair_only = names_hair and EMPTY.issuperset(rest)
+    part = next((part for part, pattern in SINGLE_PARTS.items() if pattern.fullmatch(prompt)), None)
+    regions = [region for region, pattern in REGIONS.items() if pattern.search(prompt)]
     return Scope(
-        needs_replacement=names_hair or bool(known.OPENINGS.search(prompt)),
+        needs_replacement=names_hair or bool(OPENINGS.search(prompt)),
         only_part="hair" if is_hair_only else part,
         region=regions[0] if len(regions) == 1 else "face",
-        changes_skin_tone=bool(known.SKIN_TONE.search(prompt)),
-        removes_hair=is_hair_only and bool(known.BALD.search(prompt)),
-        has_vivid_hair=bool(known.VIVID_HAIR.search(prompt)),
+        changes_skin_tone=bool(SKIN_TONE.search(prompt)),
+        removes_hair=is_hair_only and bool(BALD.search(prompt)),
+        has_vivid_hair=bool(VIVID_HAIR.search(prompt)),
     )
