@@ -34,7 +34,7 @@ entries:
   sad: {filter: sad, group: mood, phrases: [sadness, frown, frowning, upset, depressed, miserable, gloomy, crying, cry, melancholy]}
   older: {edit: older, filter: older, opposite: younger, group: age, phrases: [old, age, aged, aging, ageing, elderly, senior, ancient, mature]}
   wrinkles: {edit: older, filter: older, opposite: smooth skin, phrases: [wrinkle, wrinkled, wrinkly, fine lines, crow's feet]}
-  younger: {edit: younger, opposite: older, group: age, phrases: [young, youthful, youth, de age, de aged, de aging, rejuvenate]}
+  younger: {edit: younger, opposite: older, group: age, phrases: [young, youthful, youth, de age, de aged, de aging, facelift, rejuvenate]}
   feminine: {edit: feminine, opposite: masculine, group: gender, phrases: [female, feminize, feminise, womanly, girly]}
   masculine: {edit: masculine, opposite: feminine, group: gender, phrases: [male, manly, manlier, masculinize, macho]}
   cartoon: {edit: nada_pixar, group: style, phrases: [pixar, cartoonish, cartoony, cartoonify, toon, toonify, animated, disney]}
@@ -112,7 +112,8 @@ words:
     photorealistic photoreal realistic hyperrealistic hyper ultra realism lifelike 4k 8k 16k 1080p hd uhd hdr highres res resolution
     highly high best top quality detailed detail details intricate masterpiece sharp focus cinematic lighting studio professional dslr
     raw bokeh depth field film grain 35mm 50mm 85mm lens octane unreal engine trending artstation award winning digital concept art
-    photograph photography headshot closeup shot beautiful stunning gorgeous natural naturally nice cool 1girl 1boy solo
+    photograph photography headshot closeup shot beautiful stunning gorgeous natural naturally nice cool perfect
+    symmetrical symmetric expressive texture textured visible shiny flowing glowing lovely amazing viewer camera 1girl 1boy solo
   # Next to a known edit, other words are a prompt only if they describe a part or name a feature.
   part: >-
     hair eyes lips skin nose ears mouth teeth tongue chin jaw jawline cheeks cheekbones forehead eyebrows brows lashes eyelashes
@@ -126,7 +127,20 @@ words:
   correctable: remove without instead replace change slightly years curly shave smiling young happy pixar bearded spectacles shades
   other: >-
     ace bear blend blind block board bond boulder brow bush busy certain changed changes cheek closer curtain feminist fully gay hairy
-    line makes pin prices prince pump rogue roses sailing save shadows shout sibling smoke special spectacular think tin win year yours
+    line makes whiten pin prices prince pump rogue roses sailing save shadows shout sibling smoke special spectacular think tin win year yours
+
+# The known edits to offer for a raw prompt with one of these words. For other prompts, the spelling decides.
+nearest:
+  blond hair, red hair, grey hair: hair bald balding bangs fringe curls curly braids afro dreadlocks wig haircut hairstyle bob bun
+  beard, goatee, stubble: sideburns mullet
+  smile, red lipstick, surprised: mouth teeth lips tongue dimples
+  blue eyes, closed eyes, eye make-up: eyes lashes eyelashes wink winking
+  thick eyebrows, angry, eye make-up: eyebrows brows
+  tan, smooth skin, freckles: skin complexion pale scar
+  slim, chubby, masculine: nose chin jaw jawline cheeks cheekbones neck
+  sad, angry, surprised: tired scared afraid disgusted confused
+  younger, smooth skin, chubby: child kid baby teen teenager
+  glasses, sunglasses, make-up: hat cap beanie helmet crown earring earrings piercing
 
 # A word after "turn him into a" or "make her look like a", and what that asks for.
 roles:
@@ -184,9 +198,11 @@ idioms:
   shaved? (off )?((his|her|my|the) )?(head|hair)( off)?: make bald
   (clean|close) shaved?: clean shaven
   shaved: shave
+  (that |the |his |her )?frown upside down: smile
   (?<=pissed) off|(?<=show) off: ""
   (lose|drop|lost)( \w+){0,2} (weight|pounds|kilos|kg|lbs): make slim
   (gain|gained|put on|add)( \w+){0,2} (weight|pounds|kilos|kg|lbs): make chubby
+  (less|not) serious: smile
   serious|neutral|straight face|poker face: no smile
   (\d+ )?(fe)?male to (fe)?male: \3male
   as (it is|is|they are)|the same|alone: unchanged

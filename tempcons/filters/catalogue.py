@@ -17,6 +17,7 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
+from tempcons.filters.settings import MAX_STRENGTH
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import DYES, effect_table
@@ -59,7 +60,8 @@ def is_filter_name(text: str) -> bool:
         return True
     with suppress(ConfigError):  # then it is reported as a missing clip
         edits = Catalogue().names("edit")
-        return all(request.filter or request.edit in edits for request in parse_text(name, edits).requests)
+        reading = parse_text(name, edits)  # with ignored words, "old holiday clips" is rather a missing folder
+        return not reading.ignored and all(request.filter or request.edit in edits for request in reading.requests)
     return False
 
 
@@ -78,7 +80,8 @@ def find_filter(text: str) -> Filter:
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
     name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
-    if name in filter_names() and not text.endswith(SUFFIX):
+    is_sentence = colour.startswith(" ") or ":" in colour  # "hair: red, eyes: blue"
+    if name in filter_names() and not text.endswith(SUFFIX) and not is_sentence:
         return _load_ready_made(name, colour if colon else None)
     if os.path.isdir(path):
         return load_filter(path / f"filter{SUFFIX}")
@@ -98,7 +101,14 @@ def find_filter(text: str) -> Filter:
 
 
 def filter_for_requests(requests: Sequence[Request]) -> Filter:
-    """Stack the filters of requests that all have one."""
+    """Stack the filters of requests that all have one.
+
+    Raises:
+        ConfigError: a strength is out of range.
+    """
+    for request in (request for request in requests if not 0 < request.strength <= MAX_STRENGTH):
+        finding = f"{request.filter} can't have the strength {request.strength:g}"
+        raise ConfigError("filter", finding, f"give one above 0 and up to {MAX_STRENGTH:g}")
     filters = [find_filter(request.filter).scaled(request.strength) for request in requests]
     names = [request.filter if request.strength == 1 else request.text for request in requests]
     return replace(stack(filters), name="+".join(names))

@@ -120,6 +120,24 @@ def test_typed_names_choose_their_tiles(app):
     assert app.page.locator(".message:not(.busy)").count() == 0
 
 
+def test_a_sentence_chooses_its_tiles_and_the_page_names_what_it_ignored(app):
+    for text, chosen in (
+        ("change hair color to red", ["hair:red"]),
+        ("replace his glasses with sunglasses", ["hair:red", "sunglasses"]),
+        ("(green hair:1.2)", ["green hair 120 percent", "sunglasses"]),
+        ("beerd, photorealistic, 8k", ["beard", "green hair 120 percent", "sunglasses"]),
+    ):
+        app.type_edit(text)
+        for name in chosen:
+            app.page.locator(f'.tile[data-edit="{name}"][aria-pressed=true]').wait_for()
+        assert app.chosen == chosen
+    app.picture("beard:1")
+    app.message("'beerd' is taken for 'beard'. ignored: 'photorealistic', '8k'").wait_for()
+    app.type_edit("anime style")
+    app.message("restyle one keyframe").wait_for()
+    assert app.chosen == chosen and app.message("download").count() == 0
+
+
 def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
     """The server's answers are played here, because the real download has 0.4 GB."""
     tiles = {tile["name"]: tile for tile in app.evaluate("fetch('/tiles').then(r => r.json())")["tiles"]}
@@ -129,14 +147,14 @@ def test_the_text_model_is_announced_and_no_text_is_lost_meanwhile(app):
         if state["is_here"]:
             route.fulfill(json={"tiles": [tiles["glasses"]], "shown": True})
         elif route.request.url.endswith("&ask"):
-            route.fulfill(json={"download_mb": 441})
+            route.fulfill(json={"download_mb": 441, "notes": ["It is tried as a raw prompt"]})
         else:
             downloads.append(route)
 
     app.page.route("**/words?*", answer)
     app.type_edit("a little beard")
     app.message("a download of 0.4 GB").wait_for()
-    assert downloads == []
+    assert downloads == [] and app.message("raw prompt").count() == 1
     app.page.locator(".message .primary").click()
     app.message("Downloading").wait_for()
     with app.page.expect_response("**/words?*bookish*"):

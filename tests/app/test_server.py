@@ -73,7 +73,9 @@ def test_a_prompt_asks_before_it_downloads_the_text_model(tmp_path, monkeypatch)
     monkeypatch.setenv("TEMPCONS_OFFLINE", "1")
 
     async def conversation(client: TestClient) -> None:
-        assert await (await client.post("/words?text=curly hair&ask")).json() == {"download_mb": 441}
+        answer = await (await client.post("/words?text=curly hair&ask")).json()
+        assert answer.keys() == {"download_mb", "notes"} and answer["download_mb"] == 441
+        assert "raw prompt, which may not work" in answer["notes"][0]
         assert (await (await client.post("/words?text=glasses")).json())["shown"]
         assert (await client.post("/words?text=curly hair")).status == 422
 

@@ -83,7 +83,9 @@ def test_the_command_says_how_it_reads_a_text(text, meaning, capsys):
 
 @pytest.mark.parametrize("text", PHRASES)
 def test_the_pages_tiles_mean_the_same(text):
-    for request, tile in zip(parse_text(text, NAMES).requests, tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True):
+    for request, tile in zip(
+        parse_text(text, NAMES).requests, tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True
+    ):
         assert tile.is_filter == bool(request.filter) == (LIBRARY.find(Choice(tile.name, 1)) is not None)
         if not tile.is_filter or request.strength != 1:  # its name is parsed again when it is rendered
             [again] = parse_text(tile.name, NAMES).requests

@@ -10,15 +10,14 @@ from typing import Literal
 
 from tempcons.settings.text import vocabulary as known
 from tempcons.settings.text.tokens import tokenize
-from tempcons.settings.text.vocabulary import content, words
+from tempcons.settings.text.vocabulary import NOUNS, content, words
 
 # "replace" marks what gives way to something else, and "describe" how the person looks now.
 Intent = Literal["add", "remove", "keep", "replace", "describe"]
 ADD, REMOVE, NEGATION, KEEP = words("add"), words("remove", "removed"), words("negation"), words("keep", "kept")
 CONJUNCTIONS, POSSESSIVES, HAIRSTYLES = words("conjunction"), words("possessive"), words("hairstyle")
-OPENERS = ADD | NEGATION | words("remove", "keep") | {"take", "replace", "swap", "instead-of"}
+OPENERS = ADD | NEGATION | words("remove", "keep") | {"want", "need", "take", "replace", "swap", "instead-of"}
 CLOSERS, REPLACE = words("removed", "kept"), words("replace")
-NOUNS = known.PARTS | known.THINGS
 STATEMENT = re.compile(r"\b((he|she|i|hair|eyes) (\w+ly )?(is|are|am|has|have|looks?|wears)|he's|she's|i'm)\b")
 
 
@@ -48,7 +47,7 @@ def split_clauses(tokens: Sequence[str]) -> list[Clause]:
         if previous and said & OPENERS - NEGATION and previous.intent == "add" and _is_statement(previous):
             previous.intent = "describe"
         clauses.append(clause)
-    _lend_nouns(clauses)
+    _complete(clauses)
     return clauses
 
 
@@ -87,7 +86,7 @@ def _intent(clause: Clause, previous: Clause | None) -> Intent:
         return "replace"
     if negations or said & REMOVE:
         return "remove"
-    if previous and previous.intent in ("remove", "keep") and not said & ADD:
+    if previous and previous.intent in ("remove", "keep") and not said & OPENERS:
         is_object = first in known.THINGS | known.PARTS and len(content(said)) == 1
         is_object |= first in POSSESSIVES and (content(clause.words) or [""])[-1] in NOUNS | words("feature")
         is_listed = clause.conjunction == "and" or (clause.conjunction == "," and previous.words[0] != "no")
@@ -106,14 +105,18 @@ def _is_adjectives(clause: Clause, least: int = 1) -> bool:
     return len(said) >= least and (is_adjective[-1] or known.is_colour(" ".join(said))) and not NOUNS & set(said)
 
 
-def _lend_nouns(clauses: Sequence[Clause]) -> None:
-    """Give bare adjectives their noun: that of "long, blond hair", or of "change the hair to red"."""
+def _complete(clauses: Sequence[Clause]) -> None:
+    """Complete clauses from their neighbours: "long, blond hair", "change the hair to red", "green hair and eyes"."""
     for index, clause in enumerate(clauses):
+        before, after, said = clauses[:index][::-1], clauses[index + 1 :], content(clause.words)
+        if len(said) == 1 and said[0] in known.DYED.keys() - known.THINGS and clause.intent == "add":
+            joined = [other for other in after[:1] if other.conjunction == "and"]
+            joined = joined or (list(before[:1]) if clause.conjunction == "and" else [])
+            clause.words += [word for other in joined for word in other.words if known.is_colour(word)]
         if not _is_adjectives(clause) or "tan" in clause.words:
             continue
-        before, after = clauses[:index][::-1], clauses[index + 1 :]
-        looks_back = clause.conjunction in ("to", "into") or {"it", "them"} & set(clause.words)
-        looks_back = looks_back or (before and (content(before[0].words) or [""])[0] in known.PARTS)
+        looks_back = clause.conjunction in ("to", "into") or not {"it", "them"}.isdisjoint(clause.words)
+        looks_back |= bool(before) and ((content(before[0].words) or [""])[0] in known.PARTS)
         if not looks_back and {"blond", "brunette", "ginger", *HAIRSTYLES} & set(clause.words):
             clause.words.append("hair")
             continue

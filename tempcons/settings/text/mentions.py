@@ -10,7 +10,7 @@ from tempcons.settings.text.vocabulary import DYED, Entry, content
 
 LONGEST_PHRASE = 5  # words
 HAIR_COLOURS = ("blond", "brunette", "ginger")  # they need no noun
-NOUNS = known.PARTS | known.THINGS | known.IMPOSSIBLE.keys() | known.words("feature") - {"pale"}
+NOUNS = known.NOUNS | known.words("feature") - {"pale"}
 
 
 @dataclass
@@ -34,7 +34,8 @@ def find_mentions(words: list[str]) -> list[Mention]:
         owner = next((mention for mention in mentions if max(mention.places) > index), mentions[-1])
         following = next((i for i in places if i > index and words[i] not in known.SIZES), None)
         if word in known.SIZES:  # big glasses and thick black hair have another shape, which no strength gives them
-            fits = owner.entry.group not in ("glasses", "hair", "eyes") and (following is None or words[following] not in NOUNS or following in used)
+            is_for_other = following is not None and following not in used and words[following] in NOUNS
+            fits = owner.entry.group not in ("glasses", "hair", "eyes") and not is_for_other
         else:  # not "a very nice beard"
             fits = word.endswith("%") or following is None or following in used
         if fits:
@@ -48,8 +49,8 @@ def _phrases(words: list[str], places: list[int]) -> list[Mention]:
     entries = {
         "".join(content(re.split("[ _-]", re.sub("make.up", "makeup", phrase.lower())))): entry
         for entry in known.all_entries()
-        if entry.phrase not in ("glasses off", "beard off") or entry.phrases
-        for phrase in (*entry.phrases, *([] if entry.phrase.endswith(" off") else [entry.phrase]))
+        for phrase in (entry.phrase, *entry.phrases)
+        if not phrase.endswith(" off")  # the clause's intent says that
     }
     mentions, free = [], set(places)
     for length in range(LONGEST_PHRASE, 0, -1):
@@ -62,7 +63,9 @@ def _phrases(words: list[str], places: list[int]) -> list[Mention]:
                 continue
             beside = {words[index] for index in places[max(start - 1, 0) : start + 2]} - {said[0]}
             # "Thin lips" aren't a slim face, and "thin brows" aren't the effect that is named brows.
-            is_adjective = entry.group == "weight" and beside & (known.PARTS - {"cheeks"} or set()) | (beside & known.THINGS if said[0] in known.SIZES else set())
+            is_adjective = entry.group == "weight" and beside & (
+                known.NOUNS if said[0] in known.SIZES else known.PARTS
+            ) - {"cheeks"}
             if length > 1 or not (is_adjective or (said[0] in known.PARTS and beside)):
                 mentions.append(Mention(entry, places[start : start + length]))
                 free -= set(mentions[-1].places)
@@ -76,7 +79,9 @@ def _dyes(words: list[str], places: list[int], mentions: list[Mention]) -> list[
     nouns = [index for index in nouns if index not in taken or taken[index].entry.group not in ("age", "mood")]
     colours = [i for i in places if i not in taken and (words[i] in MODIFIERS or known.is_colour(words[i]))]
     # "Red hair blue eyes", or "hair red eyes blue".
-    is_postfix = bool(nouns and colours) and words[nouns[0]] in DYED and nouns[0] < colours[0] and colours[-1] > nouns[-1]
+    is_postfix = (
+        bool(nouns and colours) and words[nouns[0]] in DYED and nouns[0] < colours[0] and colours[-1] > nouns[-1]
+    )
     owned: dict[int, list[int]] = {index: [] for index in nouns if words[index] == "lipstick"}
     for index in colours:
         before, after = [i for i in nouns if i < index][-1:], [i for i in nouns if i > index][:1]
@@ -90,7 +95,9 @@ def _dyes(words: list[str], places: list[int], mentions: list[Mention]) -> list[
         if owner in taken and taken[owner].entry.group == "beard":
             entry, (colour, used) = taken[owner].entry, _colour(words, said, "hair")
             if colour:
-                taken[owner].entry = entry._replace(phrase=f"{colour} {entry.phrase}", edit="", filter=f"{entry.filter}:{colour}")
+                taken[owner].entry = entry._replace(
+                    phrase=f"{colour} {entry.phrase}", edit="", filter=f"{entry.filter}:{colour}"
+                )
                 taken[owner].places += used
         elif owner not in taken and (dye := "hair" if words[owner] in HAIR_COLOURS else DYED.get(words[owner])):
             colour, used = _colour(words, said, dye)

@@ -6,22 +6,21 @@ import shlex
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from difflib import SequenceMatcher, get_close_matches
+from difflib import get_close_matches
 
 from tempcons.errors import ConfigError
 from tempcons.settings.prompts import check_length
 from tempcons.settings.retouch import Retouch, retouches_named
 from tempcons.settings.text import vocabulary as known
-from tempcons.settings.text.clauses import HAIRSTYLES, Clause, split_clauses
+from tempcons.settings.text.clauses import Clause, split_clauses
 from tempcons.settings.text.mentions import Mention, find_mentions
+from tempcons.settings.text.remainder import split_remainder
 from tempcons.settings.text.tokens import tokenize
 from tempcons.settings.text.vocabulary import Entry, content
 
 MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
 WEAKER, STRONGER = 0.5, 1.5
-FEATURES, SUBJECTS = known.words("feature", "hairstyle"), known.words("subject")
 WORN = ("glasses", "beard")  # the groups of things that can be taken off
-DYE_EXAMPLES = ("blond hair", "red hair", "red lipstick", "blue eyes")
 
 
 @dataclass(frozen=True)
@@ -60,7 +59,7 @@ class Reading:
         notes += [f"ignored: {', '.join(map(repr, self.ignored))}"] if self.ignored else []
         for prompt in (request for request in self.requests if request.is_prompt and not request.filter):
             finding = f"{prompt.text!r} is no known edit, so it is tried as a raw prompt, which may not work"
-            notes.append(f"{finding}; the nearest known edits: {', '.join(_nearest(prompt.edit))}")
+            notes.append(f"{finding}; the nearest known edits: {_nearest(prompt.edit)}")
         return notes
 
     def __str__(self) -> str:
@@ -107,9 +106,23 @@ def _read(text: str, names: Collection[str]) -> Reading:
         return Reading(text, [_request(_named(text), 1)])
     tokens, ignored, corrected = tokenize(text)
     clauses = [(clause, _mentions(clause, names)) for clause in split_clauses(tokens)]
-    is_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
-    if " " not in text and (corrected or not is_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
+    has_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
+    if " " not in text and (corrected or not has_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
         return Reading(text, [Request(text, text=text)])
+    found = _requests(clauses, has_known, ignored)
+    said = set(re.findall(r"[\w']+", text.lower()))
+    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
+    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
+    # The text model does best with the user's own words: "a man with a mustache".
+    if is_plain and not has_known and all(clause.intent == "add" for clause, _ in clauses):
+        found = [Request(text, True, text=text)]
+    elif is_plain and len(found) == 1:
+        found = [replace(found[0], edit=text)]
+    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
+
+
+def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, ignored: list[str]) -> list[Request]:
+    """Return what the clauses ask for, and append the words that play no part to ``ignored``."""
     added = {mention.entry.group for clause, mentions in clauses for mention in mentions if clause.intent == "add"}
     requests: dict[str, Request] = {}
     for clause, mentions in clauses:
@@ -117,29 +130,22 @@ def _read(text: str, names: Collection[str]) -> Reading:
             ignored.append(" ".join(clause.words))
         if clause.intent in ("keep", "describe"):
             continue
-        prompt, rest = _remainder(clause, mentions, is_known)
+        prompt, rest = split_remainder(clause, mentions, has_known)
         ignored += rest
         for index, mention in enumerate(sorted(mentions + prompt, key=lambda mention: min(mention.places))):
             entry = mention.entry
-            if clause.intent == "replace" and entry.group in added - {""}:
+            gives_way = clause.intent == "replace" or (clause.intent == "remove" and entry.group in known.DYED)
+            if gives_way and entry.group in added - {""}:
                 continue
             # In "no glasses red hair", the negation ends with its object.
-            is_removed = clause.intent != "add" and (index == 0 or bool(known.THINGS & set(entry.phrase.split())))
+            is_removed = clause.intent != "add" and (index == 0 or entry.phrase in known.THINGS)
             request = _resolve(mention, is_removed)
-            key = entry.group if entry.group in known.DYED and not is_removed else request.edit
+            key = entry.group if entry.group in (*known.DYED, "style") and not is_removed else request.edit
             earlier = requests.get(key, request)
-            ignored += [earlier.text] if earlier.filter != request.filter else []  # hair has only one colour
-            requests[key] = earlier if earlier.filter == request.filter and request.strength == 1 else request
-    found = list(requests.values())
-    said = set(re.findall(r"[\w']+", text.lower()))
-    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
-    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
-    # The text model does best with the user's own words: "a man with a mustache".
-    if is_plain and not is_known and all(clause.intent == "add" for clause, _ in clauses):
-        found = [Request(text, True, text=text)]
-    elif is_plain and len(found) == 1:
-        found = [replace(found[0], edit=text)]
-    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
+            is_same = earlier.edit == request.edit
+            ignored += [] if is_same else [earlier.text]  # hair has only one colour, and a run one style
+            requests[key] = earlier if is_same and request.strength == 1 else request
+    return list(requests.values())
 
 
 def _named(name: str) -> Entry:
@@ -152,41 +158,12 @@ def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
     return find_mentions(clause.words)
 
 
-def _remainder(clause: Clause, mentions: Sequence[Mention], is_known: bool) -> tuple[list[Mention], list[str]]:
-    """Return what a clause says besides its known edits: as a prompt or none, and as runs of ignored words."""
-    words, used = clause.words, {index for mention in mentions for index in mention.places}
-    left = [index for index, word in enumerate(words) if index not in used and content([word])]
-    said = [words[index] for index in left if words[index] not in known.NOISE]
-    if mentions:
-        styles = HAIRSTYLES if any(mention.entry.group == "hair" for mention in mentions) else set()
-        wanted = FEATURES - HAIRSTYLES | styles
-        parts = [index for index in left if words[index] in known.PARTS and index - 1 in left]
-        kept = [i for i in left if words[i] in wanted or i in parts or i + 1 in parts or (i + 1 in left and words[i + 1] in wanted)]
-        kept = [index for index in kept if words[index] not in known.NOISE]
-        phrase = [words[index] for index in kept] + (["hair"] if styles & set(said) else [])
-    else:
-        is_wanted = (FEATURES | known.STYLES | known.IMPOSSIBLE.keys()) & set(said) or "style" in said[1:]
-        is_wanted = is_wanted or (known.PARTS & set(said) and len(said) > 1) or re.search("looks? like|into", " ".join(words))
-        is_wanted = (is_wanted or not is_known) and (said or (not is_known and "a" in words and SUBJECTS & set(words)))
-        kept = [i for i in range(len(words)) if is_wanted and words[i] not in known.INSTRUCTIONS | known.NOISE]
-        phrase = [words[index] for index in kept if not known.is_modifier(words[index])]
-        phrase = content(phrase) if clause.intent != "add" else phrase
-        phrase = [*phrase[1:], phrase[0]] if phrase and phrase[0] in known.PARTS else phrase  # "make her hair curly"
-    if clause.intent == "replace" and (words[0] != "not" or is_known) and not known.IMPOSSIBLE.keys() & set(said):
-        kept = []
-        left = [index for index in left if words[index] not in known.PARTS]
-    if any(mention.entry.group == "style" for mention in mentions):
-        left = [index for index in left if words[index] != "style"]
-    rest = "".join(f" {word}" if index in left and index not in kept else "," for index, word in enumerate(words))
-    modifiers = [] if mentions else list(filter(known.is_modifier, words))
-    prompt = [Mention(Entry(" ".join(phrase)), kept, modifiers)] if kept and phrase else []
-    return prompt, [run.strip() for run in rest.split(",") if run]
-
-
 def _resolve(mention: Mention, is_removed: bool) -> Request:
     """Work out the direction and the strength."""
     entry, said = mention.entry, mention.modifiers
-    degree = math.prod(float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said))
+    degree = math.prod(
+        float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said)
+    )
     size = next((known.SIZES[word] for word in said if word in known.SIZES), 1.0)
     is_quality = bool(entry.edit) and entry.group not in WORN  # "more feminine" and "less old" are plain comparatives
     if is_removed or ("less" in said and size == 1):
@@ -215,7 +192,7 @@ def _with_strength(request: Request, strength: float) -> Request:
 
 def _check_possible(prompt: Request) -> None:
     said, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
-    if known.STYLES & set(said) or ("style" in said and not (known.PARTS | FEATURES) & set(said)):
+    if known.STYLES & set(said) or ("style" in said and not known.words("part", "feature", "hairstyle") & set(said)):
         remedy = (
             "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
             f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
@@ -226,12 +203,11 @@ def _check_possible(prompt: Request) -> None:
         raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
 
 
-def _nearest(prompt: str, count: int = 3) -> list[str]:
-    """Return the known edits that share most words with a prompt, and then most letters."""
-    scores: dict[str, float] = dict.fromkeys(DYE_EXAMPLES, 0.0)
-    for entry in (*map(Entry, DYE_EXAMPLES), *(entry for entry in known.all_entries() if entry.edit or entry.filter)):
-        for phrase in (entry.phrase, *entry.phrases):
-            shared = len(set(content(prompt.split())) & set(phrase.split())) * (2 if phrase == entry.phrase else 1)
-            score = shared + SequenceMatcher(None, prompt, phrase).ratio()
-            scores[entry.phrase] = max(score, scores.get(entry.phrase, 0))
-    return sorted(scores, key=scores.__getitem__, reverse=True)[:count]
+def _nearest(prompt: str) -> str:
+    """List three known edits: those for the same part of the head, or else those of the most similar spelling."""
+    said, phrases = (
+        content(tokenize(prompt)[0]),
+        [entry.phrase for entry in known.ENTRIES.values() if entry.filter or entry.edit],
+    )
+    related = (known.NEAREST[word] for word in reversed(said) if word in known.NEAREST)
+    return next(related, ", ".join(get_close_matches(" ".join(said), phrases, cutoff=0)))

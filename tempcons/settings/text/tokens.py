@@ -11,24 +11,27 @@ from tempcons.settings.text.vocabulary import TABLE
 VALID = frozenset(re.findall("[a-z]+", str(TABLE)))  # words that are never corrected
 YEARS_PER_STRENGTH = 30
 MIDDLE_AGE = 35  # the person's age isn't known, so a wanted age gives only the direction
-WEIGHT = re.compile(r"(?:(?<!\d):+ ?|(?:strength|weight|intensity):? |(?<![\w/.])(?=\d?\.\d))(\d?\.?\d+)(?![\w%]| ?[%y])")
+WEIGHT = re.compile(
+    r"(?:(?<!\d):+ ?|(?:strength|weight|intensity):? |(?<![\w/.])(?=\d?\.\d))(\d?\.?\d+)(?![\w%]| ?[%y])"
+)
 SPAN_OF_YEARS = re.compile(r"\b(\d\d?) (years?|yrs?|decades?)\b(?! old\b| of age)( younger| off| ago| older)?")
 AGE = re.compile(
-    r"\b(?:(?:aged?|age of|age \w+ to|looks?|like|he's|she's|was|were|is|him|her|me|at|in (?:his|her|my)) (\d\d?\d?)s?\b"
+    r"\b(?:(?:aged?|age of|age \w+ to|looks?|like|about|around|be|he's|she's|was|were|is|"
+    r"him|her|me|at|in (?:his|her|my)) (\d\d?\d?)s?\b"
     r"(?![%\w]| (?:years?|yrs?|y ?o)\b)|(\d\d?\d?) ?(?:(?:years?|yrs?) (?:old|of age)|y ?o)\b)"
 )
 ROLE = re.compile(r"\b(into|to|as|like|(?:make|turn) (?:him|her|me)) an? (?:(\w+) )?(\w+)(?= ,| with| and| please|$)")
 
 
 def tokenize(text: str) -> tuple[list[str], list[str], dict[str, str]]:
-    """Return the words of a text, with "," for any punctuation; its asides; and the correction of each misspelt word."""
+    """Return a text's words, with "," for punctuation; its asides; and the correction of each misspelt word."""
     names = {word.lower() for word in re.findall(r"(?<=\w )[A-Z][a-z]+", text)}
     text, asides = text.lower().replace("\u2019", "'"), []
     for pattern in TABLE["asides"]:
         while match := re.search(pattern, text):
             asides.append(match[1].strip())
             text = text[: match.start(1)] + text[match.end(1) :]
-    text = WEIGHT.sub(lambda match: f" {100 * float(match[1]):.0f}% ", re.sub(r"[-=]+>", " to ", text))
+    text = WEIGHT.sub(lambda match: f" {100 * float(match[1]):.0f}% ", re.sub(r"[-=]+>", " convert to ", text))
     text = re.sub(r"[,;.!?()\[\]|\n]| -+ ", " , ", re.sub(r"(?<=\d) ?(%|percent)", "% ", re.sub("[&+]", " and ", text)))
     tokens = re.findall(r"\d+%|#?[^\W_]+(?:'\w+)?|[,/]|[^\x00-\x7f\w\s\u2010-\u201f]", text)
     corrected = _corrections(set(tokens) - names)
@@ -45,17 +48,22 @@ def _corrections(tokens: set[str]) -> dict[str, str]:
     targets = set(re.findall("[a-z]+", " ".join(chain(phrases, *table.phrases.values()))))
     unknown = [word for word in sorted(tokens - targets - VALID) if word.isalpha() and not known.is_colour(word)]
     near = {word: [target for target in sorted(targets) if _is_slip(word, target)] for word in unknown}
-    return {word: get_close_matches(word, meant, 1, 0)[0] for word, meant in near.items() if meant}
+    splits = [(word, word[:index], word[index:]) for word in unknown for index in range(3, len(word))]
+    glued = {word: f"{first} {second}" for word, first, second in splits if first in targets and second in known.NOUNS}
+    return glued | {word: get_close_matches(word, meant, 1, 0)[0] for word, meant in near.items() if meant}
 
 
 def _is_slip(word: str, meant: str) -> bool:
-    """Whether a word is another with two letters swapped, one too few or many, or a wrong vowel; or nearly a long one."""
+    """Whether a word is another with a suffix, swapped letters, one too few or many, or a wrong vowel."""
+    if re.sub("(i[sz]e|ify|ish)$", "", word) == meant or re.sub(r"(.)\1$", r"\1", word) == meant:
+        return True
     if word[0] != meant[0] or abs(len(word) - len(meant)) > len(meant) // 4:
         return False
-    swaps = (word[:i] + word[i + 1] + word[i] + word[i + 2 :] for i in range(len(word) - 1))
-    has_same_consonants = len(word) == len(meant) > 4 and re.sub("[aeiouy]", "a", word) == re.sub("[aeiouy]", "a", meant)
-    cutoff = 0.75 if len(meant) > 7 and word[:4] == meant[:4] else 0.85
-    return meant in swaps or has_same_consonants or bool(get_close_matches(word, [meant], 1, cutoff))
+    has_same_consonants = len(word) == len(meant) > 4 and re.sub("[aeiouy]", "a", word) == re.sub(
+        "[aeiouy]", "a", meant
+    )
+    cutoff = 0.75 if len(meant) > 7 and word[:4] == meant[:4] else 0.85  # long words have few neighbours
+    return sorted(word) == sorted(meant) or has_same_consonants or bool(get_close_matches(word, [meant], 1, cutoff))
 
 
 def _span_of_years(match: re.Match[str]) -> str:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import yaml
 
 from tempcons.settings.colours import find_colour
-from tempcons.settings.effects import DYES, effect_table
+from tempcons.settings.effects import DYES, Dye, effect_table
 
 FILE = Path(__file__).parents[2] / "assets" / "vocabulary.yaml"
 TABLE = yaml.load(FILE.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
@@ -34,13 +34,19 @@ def _by_word(section: str) -> dict[str, str]:
 
 
 ENTRIES = {phrase: Entry(phrase, **fields) for phrase, fields in TABLE["entries"].items()}
-IMPOSSIBLE, ROLES = _by_word("impossible"), _by_word("roles")
+IMPOSSIBLE, ROLES, NEAREST = map(_by_word, ("impossible", "roles", "nearest"))
 DEGREES, SIZES = ({word: float(factor) for word, factor in _by_word(name).items()} for name in ("degrees", "sizes"))
 STYLES, PARTS, THINGS, NOISE = frozenset(TABLE["styles"].split()), words("part"), words("thing"), words("noise")
 MARKERS = words("add", "remove", "removed", "negation", "keep", "kept", "replace") | {"instead-of"}
 INSTRUCTIONS = MARKERS | words("filler")  # a prompt is better without them
 EMPTY = INSTRUCTIONS | words("article", "subject", "conjunction")
-DYED = {"hair": "hair", "lips": "lipstick", "lipstick": "lipstick", "eyes": "eyes"}  # the dye of each noun
+NOUNS = PARTS | THINGS | frozenset(IMPOSSIBLE)
+DYED: dict[str, Dye] = {
+    "hair": "hair",
+    "lips": "lipstick",
+    "lipstick": "lipstick",
+    "eyes": "eyes",
+}  # the dye of each noun
 
 
 def is_modifier(word: str) -> bool:
