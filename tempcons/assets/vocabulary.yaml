@@ -99,11 +99,11 @@ words:
     please pls plz thanks thank thx hi hello hey ok okay yes yeah so too any some pair set of from to into for by as at in on onto out
     up down over around across all both also just only maybe now well again back instead like kind sort bit can can't could would will
     should must might may shall let let's lets try need needs want wants wanna i i'd i'm i've im id me my myself you your u we us our
-    he he's hes his him she she's shes her hers they their them it its one this that these those the there here what how if when who
+    he he's hes his him she she's shes her hers they their them it its this that these those the there here what how if when who
     why is are was were be been being am do does did has have had having get gets got getting go goes take taking look looks looked
     appear appears seem wear wears see show use create generate render draw edit become becomes love wish possible able help
     color colour colored coloured shade expression effect filter version type character rim rims rimmed framed nada
-  article: a an it's looking
+  article: a an one it's looking
   subject: >-
     person person's people man man's woman woman's guy guy's girl girl's boy boy's lady dude subject face face's video clip photo
     picture image portrait selfie

@@ -15,8 +15,7 @@ from tempcons.settings.components import TARGET, Component, components_in, is_co
 from tempcons.settings.folders import make_importable
 from tempcons.settings.migration import migrate_edit
 from tempcons.settings.old_names import EDITOR_SETTINGS
-from tempcons.settings.text.parser import parse_text, split_strength
-from tempcons.settings.text.vocabulary import is_colour
+from tempcons.settings.text.parser import parse_text
 from tempcons.settings.typed import build_dataclass, settings_of
 
 BUNDLED = Catalogue()
@@ -91,9 +90,6 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
     If NAME is free text, it resolves to the edits that it names in everyday words, or else to ``edit=words``.
     """
     known = [option for option in catalogue.names("edit") if option != "stack"]
-    name, colon, strength = split_strength(item)[0].partition(":")
-    if colon and name in known and strength.isalpha() and not is_colour(strength):
-        raise ConfigError("config", f"edit.stack: {item}", "NAME or NAME:STRENGTH expected")
     parts = []
     for request in parse_text(item, known).requests:
         edit, is_prompt = request.edit, request.is_prompt

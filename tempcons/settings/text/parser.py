@@ -77,6 +77,9 @@ def parse_text(text: str, names: Collection[str] = ()) -> Reading:
     """
     check_length("an edit", text)
     words, strength = split_strength(text)
+    name, _, value = words.partition(":")
+    if name in names and value.isalpha() and not known.is_colour(value):
+        raise ConfigError("config", f"{value!r} in {text!r} is no strength", "NAME or NAME:STRENGTH expected")
     reading = _read(words, names)
     for request in (request for request in reading.requests if request.is_prompt and not request.filter):
         _check_possible(request)
