@@ -17,11 +17,12 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.faces.masks import parsing
 from tempcons.filters.file import SUFFIX, load_filter
 from tempcons.filters.filter import Filter, stack
+from tempcons.filters.settings import MAX_STRENGTH
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import DYES, effect_table
 from tempcons.settings.retouch import retouches_named
-from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, describe, parse_text
+from tempcons.settings.text.parser import MISSPELLING_CUTOFF, Request, parse_text
 from tempcons.weights.arrays import asset_licence
 
 log = logging.getLogger(__name__)
@@ -59,7 +60,8 @@ def is_filter_name(text: str) -> bool:
         return True
     with suppress(ConfigError):  # then it is reported as a missing clip
         edits = Catalogue().names("edit")
-        return all(request.filter or request.edit in edits for request in parse_text(name, edits))
+        reading = parse_text(name, edits)  # with ignored words, "old holiday clips" is rather a missing folder
+        return not reading.ignored and all(request.filter or request.edit in edits for request in reading.requests)
     return False
 
 
@@ -78,23 +80,35 @@ def find_filter(text: str) -> Filter:
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
     name, path = ALIASES.get(name, name), Path(os.path.expanduser(text))
-    if name in filter_names() and not text.endswith(SUFFIX):
+    is_sentence = colour.startswith(" ") or ":" in colour  # "hair: red, eyes: blue"
+    if name in filter_names() and not text.endswith(SUFFIX) and not is_sentence:
         return _load_ready_made(name, colour if colon else None)
     if os.path.isdir(path):
         return load_filter(path / f"filter{SUFFIX}")
     if os.path.exists(path) or text.endswith(SUFFIX):
         return load_filter(path)
-    requests = parse_text(text, edits := Catalogue().names("edit"))
-    for request in (request for request in requests if not request.filter):
+    reading = parse_text(text, edits := Catalogue().names("edit"))
+    if " " not in text and (reading.corrected or not all(r.filter or r.edit in edits for r in reading.requests)):
+        raise ConfigError("filter", f"no filter or file called {text!r}", near_names(name, filter_names()))
+    for request in (request for request in reading.requests if not request.filter):
         if request.edit in edits:
             raise _needs_run_error(text, request)
-        raise ConfigError("filter", f"no filter or file called {request.text!r}", near_names(name, filter_names()))
-    log.info("filter: %s", describe(text, requests))
-    return filter_for_requests(requests)
+        remedy = f"{reading.notes[-1]}; only a run tries it: tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
+        raise ConfigError("filter", f"no filter or file called {request.text!r}", remedy)
+    for line in (reading, *reading.notes):
+        log.info("filter: %s", line)
+    return filter_for_requests(reading.requests)
 
 
 def filter_for_requests(requests: Sequence[Request]) -> Filter:
-    """Stack the filters of requests that all have one."""
+    """Stack the filters of requests that all have one.
+
+    Raises:
+        ConfigError: a strength is out of range.
+    """
+    for request in (request for request in requests if not 0 < request.strength <= MAX_STRENGTH):
+        finding = f"{request.filter} can't have the strength {request.strength:g}"
+        raise ConfigError("filter", finding, f"give one above 0 and up to {MAX_STRENGTH:g}")
     filters = [find_filter(request.filter).scaled(request.strength) for request in requests]
     names = [request.filter if request.strength == 1 else request.text for request in requests]
     return replace(stack(filters), name="+".join(names))

@@ -4,19 +4,23 @@ import math
 import re
 import shlex
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
 
 from tempcons.errors import ConfigError
-from tempcons.settings.colours import find_colour
-from tempcons.settings.effects import effect_table
 from tempcons.settings.prompts import check_length
 from tempcons.settings.retouch import Retouch, retouches_named
 from tempcons.settings.text import vocabulary as known
-from tempcons.settings.text.clauses import Clause, normalise, split_clauses
-from tempcons.settings.text.vocabulary import STRONGER, WEAKER, Synonyms, without
+from tempcons.settings.text.clauses import Clause, split_clauses
+from tempcons.settings.text.mentions import Mention, find_mentions
+from tempcons.settings.text.remainder import split_remainder
+from tempcons.settings.text.tokens import tokenize
+from tempcons.settings.text.vocabulary import Entry, content
 
 MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
+WEAKER, STRONGER = 0.5, 1.5
+WORN = ("glasses", "beard")  # the groups of things that can be taken off
 
 
 @dataclass(frozen=True)
@@ -39,8 +43,31 @@ class Request:
         return name if self.strength == 1 else f"{name} at {self.strength:.2g}"
 
 
-def parse_text(text: str, names: Collection[str] = ()) -> list[Request]:
-    """Return the one or more edits that a text asks for. A misspelt name is returned as a name.
+@dataclass(frozen=True)
+class Reading:
+    """How a text was understood."""
+
+    text: str
+    requests: list[Request]
+    ignored: Sequence[str] = ()
+    corrected: dict[str, str] = field(default_factory=dict)  # misspelt words
+
+    @property
+    def notes(self) -> list[str]:
+        """What the user should know: corrected and ignored words, and raw prompts with the nearest known edits."""
+        notes = [f"{word!r} is taken for {meant!r}" for word, meant in self.corrected.items()]
+        notes += [f"ignored: {', '.join(map(repr, self.ignored))}"] if self.ignored else []
+        for prompt in (request for request in self.requests if request.is_prompt and not request.filter):
+            finding = f"{prompt.text!r} is no known edit, so it is tried as a raw prompt, which may not work"
+            notes.append(f"{finding}; the nearest known edits: {_nearest(prompt.edit)}")
+        return notes
+
+    def __str__(self) -> str:
+        return f"{self.text!r} is read as: {' + '.join(map(str, self.requests))}"
+
+
+def parse_text(text: str, names: Collection[str] = ()) -> Reading:
+    """Read the one or more edits that a text asks for. A single word that is a misspelt name is returned as a name.
 
     Args:
         names: the names of all edits.
@@ -49,117 +76,141 @@ def parse_text(text: str, names: Collection[str] = ()) -> list[Request]:
         ConfigError: the text is too long, asks for no change, or for one that can't be made.
     """
     check_length("an edit", text)
-    requests = _read(text, names)
-    if not requests:
+    words, strength = split_strength(text)
+    name, _, value = words.partition(":")
+    if name in names and value.isalpha() and not known.is_colour(value):
+        raise ConfigError("config", f"{value!r} in {text!r} is no strength", "NAME or NAME:STRENGTH expected")
+    reading = _read(words, names)
+    for request in (request for request in reading.requests if request.is_prompt and not request.filter):
+        _check_possible(request)
+    if not reading.requests:
         raise ConfigError("edit", f"{text!r} asks for no change", "name what to change; everything else stays")
-    for request in (request for request in requests if request.is_prompt and not request.filter):
-        for pattern, reason in known.IMPOSSIBLE.items():
-            if any(re.search(rf"\b({pattern})$", clause.text) for clause in split_clauses(request.edit)):
-                remedy = f"a run with {shlex.quote(f'edit.target={request.edit}')} tries it anyway"
-                raise ConfigError("edit", f"{request.text!r} can't be made: {reason}", remedy)
-    return requests
+    scaled = [_with_strength(request, request.strength * strength) for request in reading.requests]
+    return replace(reading, text=text, requests=scaled)
 
 
-def describe(text: str, requests: Sequence[Request]) -> str:
-    """Say how a text was understood."""
-    return f"{text!r} is read as: {' + '.join(map(str, requests))}"
+def split_strength(text: str) -> tuple[str, float]:
+    """Split ``TEXT:STRENGTH``. With several colons, each number belongs to its own clause, and the text stays whole."""
+    words, _, strength = text.partition(":")
+    with suppress(ValueError):
+        return words, float(strength or 1)
+    return text, 1.0
 
 
 def retouches_for_prompt(text: str) -> tuple[Retouch, ...]:
     """Return the retouches that do all that a prompt asks for, such as "blond hair"; none for any other prompt."""
-    retouches = [request.retouches for request in _read(text, ())]
-    return sum(retouches, ()) if all(retouches) else ()
+    reading = _read(text, ())
+    retouches = [request.retouches for request in reading.requests]
+    return sum(retouches, ()) if all(retouches) and not reading.ignored else ()
 
 
-def _read(text: str, names: Collection[str]) -> list[Request]:
+def _read(text: str, names: Collection[str]) -> Reading:
     if text in names:
-        return [
-            Request(text, filter=next((entry.filter for entry in known.SYNONYMS if entry.edit == text), ""), text=text)
-        ]
-    clauses = list(split_clauses(text))
-    requests = [request for clause in clauses for request in _read_clause(clause, names)]
-    is_plain = all(request.is_prompt and request.strength == 1 for request in requests)
-    if is_plain and all(clause.intent != "keep" for clause in clauses):
-        # The text model does best with the user's own words: "a man with a mustache".
-        if not any(request.filter for request in requests):
-            is_name = " " not in text and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF)
-            return [Request(text, not is_name, text=text)]
-        if len(requests) == 1:
-            return [replace(requests[0], edit=text)]
-    return list(dict.fromkeys(requests))
+        return Reading(text, [_request(_named(text), 1)])
+    tokens, ignored, corrected = tokenize(text)
+    clauses = [(clause, _mentions(clause, names)) for clause in split_clauses(tokens)]
+    has_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
+    if " " not in text and (corrected or not has_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
+        return Reading(text, [Request(text, text=text)])
+    found = _requests(clauses, has_known, ignored)
+    said = set(re.findall(r"[\w']+", text.lower()))
+    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
+    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
+    # The text model does best with the user's own words: "a man with a mustache".
+    if is_plain and not has_known and all(clause.intent == "add" for clause, _ in clauses):
+        found = [Request(text, True, text=text)]
+    elif is_plain and len(found) == 1:
+        found = [replace(found[0], edit=text)]
+    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
 
 
-def _read_clause(clause: Clause, names: Collection[str]) -> list[Request]:
-    text = clause.text
-    if (name := text.replace(" ", "_")) in names:
-        return _read(name, names)
-    content = without(text, known.REMOVAL, known.NEGATION, known.KEEP)
-    degree = math.prod(factor for words, factor in known.DEGREES.items() if words.search(content))
-    is_less, is_more = bool(known.LESS.search(content)), bool(known.MORE.search(content))
-    content = without(content, *known.DEGREES, known.LESS, known.MORE)
-    phrase = without(normalise(content.replace("-", " ")), known.SUBJECT, known.FILLER)
-    if clause.intent == "keep" or not phrase:  # in "a man without glasses", the subject is no request
-        return []
-    entry, phrase, size = _look_up_with_size(phrase)
-    if entry is None and clause.intent == "add" and not is_less and all(map(_look_up, phrase.split())):
-        # A row of adjectives: "a smiling old man".
-        return [request for word in phrase.split() for request in _read_clause(Clause(word, "add"), names)]
-    entry = entry or next((other for other in known.GENERAL_SYNONYMS if re.fullmatch(other.pattern, phrase)), None)
-    entry = entry or Synonyms(phrase, "")
-    is_quality = bool(entry.edit) and not entry.is_worn  # "more feminine" and "less old" are plain comparatives
-    if clause.intent == "remove":
-        return [_reversed(entry, phrase, 1.0, text)]
-    if is_less and size == 1:
-        return [_reversed(entry, phrase, degree * (1 if is_quality else WEAKER), text)]
-    if is_less:  # "a less bushy beard" is still a beard
-        strength = WEAKER if size > 1 else 1.0
-    elif size != 1:
-        strength = size
-    else:
-        strength = 1 + (STRONGER - 1) * degree if is_more and not is_quality else degree
-    prompt = phrase if entry.filter else re.sub("^(with|wearing) ", "", content)
-    return [Request(entry.edit or prompt, not entry.edit, strength, entry.filter, text)]
+def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, ignored: list[str]) -> list[Request]:
+    """Return what the clauses ask for, and append the words that play no part to ``ignored``."""
+    added = {mention.entry.group for clause, mentions in clauses for mention in mentions if clause.intent == "add"}
+    requests: dict[str, Request] = {}
+    for clause, mentions in clauses:
+        if clause.intent == "describe":
+            ignored.append(" ".join(clause.words))
+        if clause.intent in ("keep", "describe"):
+            continue
+        prompt, rest = split_remainder(clause, mentions, has_known)
+        ignored += rest
+        for index, mention in enumerate(sorted(mentions + prompt, key=lambda mention: min(mention.places))):
+            entry = mention.entry
+            gives_way = clause.intent == "replace" or (clause.intent == "remove" and entry.group in known.DYED)
+            if gives_way and entry.group in added - {""}:
+                continue
+            # In "no glasses red hair", the negation ends with its object.
+            is_removed = clause.intent != "add" and (index == 0 or entry.phrase in known.THINGS)
+            request = _resolve(mention, is_removed)
+            key = entry.group if entry.group in (*known.DYED, "style") and not is_removed else request.edit
+            earlier = requests.get(key, request)
+            is_same = earlier.edit == request.edit
+            ignored += [] if is_same else [earlier.text]  # hair has only one colour, and a run one style
+            requests[key] = earlier if is_same and request.strength == 1 else request
+    return list(requests.values())
 
 
-def _reversed(entry: Synonyms, phrase: str, amount: float, text: str) -> Request:
-    if entry.opposite:
-        return replace(_read(entry.opposite, [entry.opposite])[0], strength=amount, text=text)
-    return Request(entry.edit or phrase, not entry.edit, -amount, text=text)
+def _named(name: str) -> Entry:
+    return next((entry for entry in known.ENTRIES.values() if entry.edit == name), Entry(name, name))
 
 
-def _look_up_with_size(phrase: str) -> tuple[Synonyms | None, str, float]:
-    """Look up "a bushy beard" or "15 years older": return the entry, the phrase without its size, and the factor."""
-    if age := known.YEARS.fullmatch(phrase):
-        return _look_up(age["phrase"]), age["phrase"], int(age["years"]) / known.YEARS_PER_STRENGTH
-    if entry := _look_up(phrase):
-        return entry, phrase, 1.0
-    adjective, _, rest = phrase.partition(" ")
-    # Big glasses and thick black hair have another shape, which a strength can't give them.
-    if (entry := _look_up(rest)) and entry.opposite != "glasses_off" and ":" not in entry.filter:
-        for words, factor in known.SIZES.items():
-            if words.fullmatch(adjective):
-                return entry, rest, factor
-    return None, phrase, 1.0
+def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
+    if clause.intent == "add" and (name := "_".join(clause.words)) in names:
+        return [Mention(_named(name), list(range(len(clause.words))))]
+    return find_mentions(clause.words)
 
 
-def _look_up(phrase: str) -> Synonyms | None:
-    """Look up a phrase without filler words among the edits, the effects and the dyes."""
-    for entry in known.SYNONYMS:
-        if re.fullmatch(entry.pattern, phrase):
-            return entry
-    letters = _letters(phrase)
-    for name, phrases in effect_table().phrases.items():
-        if letters in map(_letters, (name, *phrases)):
-            return Synonyms(phrase, "", filter=name)
-    for dye, pattern in known.DYE_PHRASES:
-        if (match := re.fullmatch(pattern, phrase)) and find_colour(match["colour"], dye) is not None:
-            return Synonyms(phrase, "", filter=f"{dye}:{match['colour']}" if match["colour"] else dye)
-    colour, _, noun = phrase.rpartition(" ")
-    if find_colour(colour, "hair") is not None and (hair := _look_up(noun)) and hair.opposite == "beard_off":
-        return Synonyms(phrase, "", hair.opposite, f"{hair.filter}:{colour}")
-    return None
+def _resolve(mention: Mention, is_removed: bool) -> Request:
+    """Work out the direction and the strength."""
+    entry, said = mention.entry, mention.modifiers
+    degree = math.prod(
+        float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said)
+    )
+    size = next((known.SIZES[word] for word in said if word in known.SIZES), 1.0)
+    is_quality = bool(entry.edit) and entry.group not in WORN  # "more feminine" and "less old" are plain comparatives
+    if is_removed or ("less" in said and size == 1):
+        amount = degree * (1 if is_removed or is_quality else WEAKER)
+        return _request(known.ENTRIES[entry.opposite], amount) if entry.opposite else _request(entry, -amount)
+    if "less" in said:  # "a less bushy beard" is still a beard
+        return _request(entry, WEAKER if size > 1 else 1.0)
+    if size != 1 and not any(word.endswith("%") for word in said):
+        return _request(entry, size)
+    return _request(entry, 1 + (STRONGER - 1) * degree if "more" in said and not is_quality else degree)
 
 
-def _letters(phrase: str) -> str:
-    """Make "make-up", "make up" and "some makeup" equal."""
-    return re.sub("[ -]", "", without(normalise(phrase), known.SUBJECT, known.FILLER))
+def _request(entry: Entry, strength: float) -> Request:
+    request = Request(entry.edit or entry.phrase, not entry.edit, 1.0, entry.filter, entry.phrase)
+    return _with_strength(request, strength)
+
+
+def _with_strength(request: Request, strength: float) -> Request:
+    """Set the strength, and word it: the page names an edit by a text without punctuation."""
+    if strength == request.strength:
+        return request
+    phrase = re.sub(r"^no | \d+ percent$", "", request.text)
+    text = f"{'no ' * (strength < 0)}{phrase}{f' {100 * abs(strength):.0f} percent' * (abs(strength) != 1)}"
+    return replace(request, strength=strength, filter=request.filter if strength >= 0 else "", text=text)
+
+
+def _check_possible(prompt: Request) -> None:
+    said, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
+    if known.STYLES & set(said) or ("style" in said and not known.words("part", "feature", "hairstyle") & set(said)):
+        remedy = (
+            "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
+            f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
+        )
+        raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
+    for word in (word for word in said if word in known.IMPOSSIBLE):
+        finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
+        raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
+
+
+def _nearest(prompt: str) -> str:
+    """List three known edits: those for the same part of the head, or else those of the most similar spelling."""
+    said, phrases = (
+        content(tokenize(prompt)[0]),
+        [entry.phrase for entry in known.ENTRIES.values() if entry.filter or entry.edit],
+    )
+    related = (known.NEAREST[word] for word in reversed(said) if word in known.NEAREST)
+    return next(related, ", ".join(get_close_matches(" ".join(said), phrases, cutoff=0)))
