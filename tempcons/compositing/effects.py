@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from tempcons.compositing.baking.effect_surface import effect_surface
+from tempcons.compositing.baking.effect_surface import changes_face, effect_surface
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.eye_colour import EyeColour
@@ -11,8 +11,10 @@ from tempcons.compositing.layers.hair_colour import HairColour
 from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.scalp import ScalpBackground
 from tempcons.compositing.layers.smooth_skin import SmoothSkin
+from tempcons.compositing.layers.surface import Surface
 from tempcons.compositing.layers.tan import Tan
 from tempcons.compositing.layers.wrinkles import WrinkleRemoval
+from tempcons.errors import ConfigError
 from tempcons.settings.colours import parse_colour
 from tempcons.settings.effects import Effect, EffectLayer
 from tempcons.settings.retouch import Retouch
@@ -39,4 +41,10 @@ def is_openly_licensed(retouches: Iterable[Retouch]) -> bool:
 
 def mesh_layer_for(retouch: Retouch) -> Layer:
     """Return the layer of a retouch, before it is fitted to a person. Raises ConfigError for an invalid effect."""
-    return LAYERS[retouch.effect.layer](retouch.effect).scaled(retouch.strength)
+    layer = LAYERS[retouch.effect.layer](retouch.effect)
+    if isinstance(layer, Surface) and not changes_face(layer):
+        remedy = (
+            "the face spans x from 0 to 1.1 and y from -1 to 1.8; check places, opacities, and that a mask has white"
+        )
+        raise ConfigError("effects", f"{retouch.kind} changes no pixel of a face", remedy)
+    return layer.scaled(retouch.strength)

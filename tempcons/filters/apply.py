@@ -16,7 +16,7 @@ from tempcons.faces.tracking.tracker import Tracker
 from tempcons.filters.filter import Filter
 from tempcons.filters.settings import ApplySettings
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
-from tempcons.video.buffer import Frame
+from tempcons.video.buffer import Frame, full_window
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 
@@ -41,7 +41,7 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
     layers = filter_.scaled(settings.strength).layers
     adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
-    has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
+    has_face, has_glasses, is_covered, shows_edit = np.zeros((4, len(amounts)), bool)
 
     trackers: list[Tracker] = []  # one for each pass
 
@@ -62,11 +62,20 @@ def apply_filter(filter_: Filter, source: Path, targets: Targets, settings: Appl
                     raise NoFaceError("apply", finding, "choose another, or align.face=all")
                 remedy = "it must be a fortieth of the frame's longer side or more"
                 raise NoFaceError("apply", f"no face in {clip.source}", remedy)
+            # Reading whole frames is slow, so it ends with the first one that changes.
+            before = (
+                frame.read(full_window(frame)).copy() if heads and amounts[index] and not shows_edit.any() else None
+            )
             renderer.render(int(clip.frame_ids[index]), frame, heads, amounts[index])
+            shows_edit[index] = before is not None and not np.array_equal(before, frame.read(full_window(frame)))
             yield frame
 
     with opencv_in_one_thread():
         files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
+    if not shows_edit.any():
+        log.warning(
+            "apply: %s changes no pixel of %s; check its strength and what it covers", filter_.name, source.name
+        )
     if missing := id_ranges(clip.frame_ids[~has_face].tolist()):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)
         if any(trackers[0].shows_others) and settings.person.face == "auto" and not settings.person.is_named:

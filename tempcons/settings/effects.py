@@ -5,14 +5,16 @@ Places and lengths are in head coordinates (:mod:`tempcons.faces.pose`), on the 
 
 import os
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 import yaml
 
 from tempcons.errors import ConfigError, check_number
+from tempcons.settings.effect_file import read_values
 from tempcons.settings.typed import build_dataclass
 
 BUNDLED = Path(__file__).parents[1] / "assets" / "effects" / "effects.yaml"
@@ -23,6 +25,37 @@ DYES: tuple[Dye, ...] = "hair", "lipstick", "eyes"
 Point = tuple[float, float]
 Rgb = tuple[float, float, float]
 EffectLayer = Literal["surface", "skin_tone", Dye, "grey_hair", "ageing", "smooth", "wrinkles", "closed_eyes", "scalp"]
+# The layers that read each key of an effect.
+LAYERS_OF = {
+    "colour": (*DYES, "grey_hair", "ageing"),
+    "absorption": ("skin_tone",),
+    **dict.fromkeys(("pigments", "action_units", "shifts", "furrows", "eye_opening"), ("surface",)),
+}
+
+
+class Unit(NamedTuple):
+    """What a number means. Its limit is far beyond useful values, and catches pixels, percentages and 0 to 255."""
+
+    limit: float  # of the magnitude
+    meaning: str
+    is_signed: bool = True
+
+    def check(self, name: str, values: float | Sequence[float]) -> None:
+        """Raise ConfigError, with the unit and the range, if a value is outside the range."""
+        low, listed = -self.limit if self.is_signed else 0, values if isinstance(values, Sequence) else [values]
+        if not all(low <= value <= self.limit for value in listed):
+            text = ", ".join(f"{value:g}" for value in listed)
+            finding = f"{name} = [{text}]" if len(listed) > 1 else f"{name} = {text}"
+            raise ConfigError("config", finding, f"give {self.meaning}, from {low:g} to {self.limit:g}")
+
+
+PLACE = Unit(4, "eye distances from between the eyes, not pixels (the tip of the nose is at [0, 0.52])")
+LENGTH = Unit(4, "eye distances, not pixels (the face is about 2 wide)", is_signed=False)
+SHIFT = Unit(2, "eye distances, not pixels (0.1 is a clear change)")
+BRIGHTNESS = Unit(10, "multiples of the skin's brightness, not 0 to 255 (red is [1.5, 0.2, 0.2])", is_signed=False)
+FRACTION = Unit(3, "a fraction, not a percentage or 0 to 255 (1 is all)")
+WEIGHT = Unit(10, "a factor, not a percentage (1 is full)")
+LOG_INTENSITY = Unit(10, "log intensities, not 0 to 255 (a tan is [0.17, 0.3, 0.44])")
 
 
 @dataclass(frozen=True)
@@ -35,6 +68,9 @@ class Spot:
     slope: float = 0.0  # by which its outer side rises
 
     def __post_init__(self) -> None:
+        PLACE.check("centre", self.centre)
+        LENGTH.check("radius", self.radius)
+        WEIGHT.check("opacity", self.opacity)
         check_number("radius", min(self.radius), 0, above=True)
 
 
@@ -50,6 +86,8 @@ class Pigment:
     def __post_init__(self) -> None:
         if (self.colour is None) == (self.absorption is None) or not (self.spots or self.mask):
             raise ConfigError("config", "an incomplete pigment", "give either colour or absorption, and spots or mask")
+        BRIGHTNESS.check("colour", self.colour or ())
+        FRACTION.check("absorption", self.absorption or ())
 
 
 @dataclass(frozen=True)
@@ -61,6 +99,9 @@ class ActionUnit:
     shift: Point
 
     def __post_init__(self) -> None:
+        PLACE.check("centre", self.centre)
+        LENGTH.check("radius", self.radius)
+        SHIFT.check("shift", self.shift)
         check_number("radius", min(self.radius), 0, above=True)
 
 
@@ -70,6 +111,9 @@ class PointShift:
 
     points: list[int]
     shift: Point
+
+    def __post_init__(self) -> None:
+        SHIFT.check("shift", self.shift)
 
 
 @dataclass(frozen=True)
@@ -81,6 +125,10 @@ class Furrow:
     depth: float  # fraction of the light that it takes
 
     def __post_init__(self) -> None:
+        for point in self.path:
+            PLACE.check("a point of path", point)
+        LENGTH.check("width", self.width)
+        FRACTION.check("depth", self.depth)
         check_number("width", self.width, 0, above=True)
         check_number("the number of points of a path", len(self.path), 2)
 
@@ -99,6 +147,30 @@ class Effect:
     shifts: list[PointShift] = field(default_factory=list)
     furrows: list[Furrow] = field(default_factory=list)
     eye_opening: float = 0.0  # relative change of the gap between the lids
+
+    def __post_init__(self) -> None:
+        LOG_INTENSITY.check("absorption", self.absorption)
+        FRACTION.check("eye_opening", self.eye_opening)
+
+    @classmethod
+    def from_setting(cls, values: Any, where: str) -> "Effect":
+        """Build an entry of a file. Raises ConfigError, also if its layer ignores a key, or has nothing to render."""
+        try:
+            effect = build_dataclass(cls, values, where)
+        except ConfigError as error:
+            finding = error.what if where in error.what else f"{where}: {error.what}"
+            raise ConfigError("config", finding, error.hint) from error
+        given = [key for key in LAYERS_OF if getattr(effect, key) != getattr(cls(), key)]
+        for key in (key for key in given if effect.layer not in LAYERS_OF[key]):
+            needed = " or ".join(f"layer: {layer}" for layer in LAYERS_OF[key])
+            if "layer" in values:
+                raise ConfigError("config", f"{where}: layer: {effect.layer} ignores {key}", f"it needs {needed}")
+            remedy = f"add {needed}, or move {key} into one of pigments"
+            raise ConfigError("config", f"{where} has {key}, but lacks the key layer", remedy)
+        if not given and effect.layer in ("surface", "skin_tone"):
+            keys = " or ".join(key for key, layers in LAYERS_OF.items() if effect.layer in layers)
+            raise ConfigError("config", f"{where} changes no pixel", f"give it {keys}")
+        return effect
 
     @property
     def displaces(self) -> bool:
@@ -169,8 +241,7 @@ def _merged_table(own_file: str | None) -> EffectTable:
 
 def _read(path: Path) -> EffectTable:
     try:
-        loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast
-        table = build_dataclass(EffectTable, yaml.load(path.read_bytes(), loader) or {}, "")
+        table = build_dataclass(EffectTable, read_values(path), "")
     except (OSError, yaml.YAMLError) as error:
         finding = f"can't read {path} ({' '.join(str(error).split())})"
         raise ConfigError("effects", finding, f"correct it, or unset {OWN_FILE_VARIABLE}") from error

@@ -1,11 +1,14 @@
 """Retouches: effects that need no generator, each with a strength and a colour."""
 
 from dataclasses import dataclass, replace
+from typing import Any
 
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.settings.colours import parse_colour
-from tempcons.settings.effects import DYES, Effect, effect_table
+from tempcons.settings.effects import BUNDLED, DYES, LAYERS_OF, WEIGHT, Effect, effect_table
 from tempcons.settings.typed import build_dataclass
+
+FILTER_FILES = BUNDLED.parents[1] / "filters"
 
 
 @dataclass(frozen=True)
@@ -38,5 +41,22 @@ def retouches_named(text: str) -> tuple[Retouch, ...]:
     """
     table, (name, colon, colour) = effect_table(), text.partition(":")
     if text in table.combinations:
-        return tuple(build_dataclass(Retouch, part, f"combinations.{text}") for part in table.combinations[text].parts)
+        if not (parts := table.combinations[text].parts):
+            raise ConfigError("effects", f"combinations.{text} changes no pixel", "give it parts")
+        return tuple(_part_of(text, part) for part in parts)
     return (Retouch(name, colour=colour if colon else None),) if name in DYES or text in table.phrases else ()
+
+
+def _part_of(combination: str, values: dict[str, Any]) -> Retouch:
+    """Build one part of a combination, or raise ConfigError."""
+    table, where, kind = effect_table(), f"combinations.{combination}", str(values.get("kind"))
+    if kind not in table.effects and kind in (path.stem for path in FILTER_FILES.glob("*.safetensors")):
+        remedy = f"leave it out, and name both: tempcons apply {combination} {kind} CLIP"
+        raise ConfigError("effects", f"{where}: {kind} is a ready-made filter, not an effect", remedy)
+    if kind not in table.effects and kind in table.combinations:
+        raise ConfigError("effects", f"{where}: {kind} is a combination, not an effect", "list its parts instead")
+    retouch = build_dataclass(Retouch, values, where)
+    WEIGHT._replace(is_signed=False).check(f"{where}: strength", retouch.strength)
+    if retouch.colour is not None and retouch.effect.layer not in LAYERS_OF["colour"]:
+        raise ConfigError("effects", f"{where}: {kind} takes no colour", f"only {', '.join(DYES)} do")
+    return retouch

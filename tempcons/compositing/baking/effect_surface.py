@@ -6,11 +6,13 @@ import numpy as np
 from PIL import Image
 
 from tempcons.compositing.layers.displacement import Displacement
-from tempcons.compositing.layers.surface import CHART, SCATTERING, Surface, chart_coordinates
+from tempcons.compositing.layers.surface import CHART, NEGLIGIBLE, SCATTERING, Surface, chart_coordinates
 from tempcons.compositing.light import SKIN_HUE
 from tempcons.errors import ConfigError
 from tempcons.faces.template import load_template
 from tempcons.settings.effects import Effect, Furrow, Pigment
+
+MESH_REACH = 4.0  # eye distances; the chart gives texels without a triangle a larger x
 
 
 def effect_surface(effect: Effect) -> Surface:
@@ -28,6 +30,13 @@ def effect_surface(effect: Effect) -> Surface:
         kept, added = kept * (1 + alpha * (factor.clip(max=1) - 1)), added + alpha * ((factor - 1).clip(0) - added)
     displacement = _displacement(effect) if effect.displaces else Displacement.none()
     return Surface((kept.clip(0) - 1).astype(np.float32), added.astype(np.float32), displacement)
+
+
+def changes_face(surface: Surface) -> bool:
+    """Return whether a surface colours any texel of the mesh, or moves any of its points."""
+    on_mesh, moved = chart_coordinates()[0] < MESH_REACH, surface.displacement
+    changes = surface.darken[on_mesh], surface.brighten[on_mesh], moved.offsets, moved.gains
+    return any(np.abs(change).max() > NEGLIGIBLE for change in changes)
 
 
 def read_mask(path: str) -> np.ndarray:
