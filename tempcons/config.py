@@ -35,7 +35,7 @@ from tempcons.training.logger_settings import parse_loggers
 from tempcons.training.settings import TrainerConfig
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
-from tempcons.weights.settings import FamilyConfig
+from tempcons.weights.settings import FACE_RECOGNITION, FamilyConfig
 
 PHASES = ("direct", "latent", "generator", "both", "full")
 DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
@@ -81,7 +81,7 @@ class Config:
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
     seed: int
     every_frame: bool  # False: a composited video is made from keyframes only
-    excerpt_frames: int | None  # limit on the keyframes that are inverted for a person; None: invert all frames
+    excerpt_frames: int | None  # keyframes of a scene for a layer on the mesh, 10 at most; None: invert all frames
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
@@ -157,7 +157,7 @@ class Config:
         """Return the names of all downloads that the run needs."""
         names = self.family.official_weights(self.inversion.encoder)
         names += [name for part in self.generated_parts for name in part.official_weights()]
-        names += [FACE_MESH, EYE_LANDMARKS]
+        names += [FACE_MESH, EYE_LANDMARKS, *([FACE_RECOGNITION] if self.metrics.identity else [])]
         names += [name for baseline in self.baselines.values() for name in baseline.official_weights()]
         names += [name for other in self.others for name in other.official_weights()]
         return list(dict.fromkeys(names))

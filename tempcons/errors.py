@@ -66,6 +66,12 @@ class WeightsError(TempconsError):
     """Network weights that are missing, damaged or of another shape."""
 
 
+class MissingWeightsError(WeightsError):
+    """Published weights that haven't been downloaded."""
+
+    names: Sequence[str] = ()  # in the registry
+
+
 class NotCachedError(Exception):
     """A dry run reached a stage that isn't in the cache."""
 

@@ -4,6 +4,7 @@ clip -> geometry -> aligned frames -> latents -> direct edit -> phase 1 -> phase
 """
 
 import logging
+from contextlib import nullcontext
 from pathlib import Path
 
 import numpy as np
@@ -14,6 +15,7 @@ from tempcons.person import Person, Rendered, invert_person
 from tempcons.planning.plan import PlannedLayer, choose_recipe
 from tempcons.runtime.latest import point_latest
 from tempcons.stages.delivery import deliver, print_summary, save_report
+from tempcons.stages.dry_run import without_downloads
 from tempcons.stages.editors import adapt_editors, prepare_editors
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
@@ -36,7 +38,8 @@ def run(config: Config, folder: Path) -> dict[str, float]:
         KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
     """
     config = config.for_this_machine()
-    with open_job(config, folder) as job:  # clip, networks, cache, loggers
+    downloads = without_downloads(config) if config.dry_run else nullcontext()
+    with downloads, open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonEdit] = []
         for person_config in configs_per_person(job):
             person_config = prepare_editors(person_config, job)  # such as learning a style

@@ -51,7 +51,8 @@ def prepare_run(config: Config, folder: Path) -> torch.device:
     for path in (folder, Path(config.output.cache)):
         check_folder(path)
     fetch_files(config)
-    registry.require(config.official_weights())
+    # A dry run has fetched nothing, and goes on until it needs such a file.
+    registry.require(n for n in config.official_weights() if not (config.dry_run and registry.entry(n).when_needed))
     random.seed(config.seed)
     np.random.seed(config.seed)
     torch.manual_seed(config.seed)
@@ -110,7 +111,12 @@ def fetch_files(config: Config) -> None:
     """
     for person in (config, *config.others):
         check_texts(person.edit)
-    fetch_packaged([*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])])
+    fetch_packaged(needed_files(config))
+
+
+def needed_files(config: Config) -> list[str]:
+    """Return the names of the published files that a run needs before its first stage."""
+    return [*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])]
 
 
 def check_folder(folder: Path) -> None:

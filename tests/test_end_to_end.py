@@ -24,6 +24,7 @@ from tempcons.cache import find_damage
 from tempcons.config import PHASES
 from tempcons.errors import NotCachedError
 from tempcons.stages import keyframes
+from tempcons.weights import registry
 
 FRAMES = 6
 VIDEOS = {
@@ -111,6 +112,7 @@ def test_half_precision_is_close_to_single_precision(base):
 
 
 def test_identity_is_measured_if_asked_for(base, monkeypatch):
+    registry.entry("facenet-vggface2").path.touch()
     monkeypatch.setattr(
         "tempcons.stages.job.load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3)))
     )

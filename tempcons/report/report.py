@@ -29,13 +29,14 @@ from tempcons.metrics import delivered
 from tempcons.metrics.evaluate import VideoMetrics, metric_conditions
 from tempcons.metrics.ewarp import safe_ratio
 from tempcons.metrics.full_frames import Metrics
-from tempcons.metrics.identity import FACENET_RECORD
 from tempcons.metrics.table import cells, columns_of, print_table, write_per_frame
 from tempcons.person import Person
 from tempcons.report.page import Video, data_url, templates, title_of
 from tempcons.results import Clip, Edited, Rendering
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
+from tempcons.weights import registry
+from tempcons.weights.settings import FACE_RECOGNITION
 
 PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
@@ -137,7 +138,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
 
 def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
     """Return a run's manifest: its stages, its source, every network with its licence, and the machine."""
-    networks = [FACENET_RECORD] if config.metrics.identity else []
+    networks = [registry.record(FACE_RECOGNITION)] if config.metrics.identity else []
     steps = [context.cache.info(Path(step["path"])) for step in context.cache.records]
     return {
         "steps": context.cache.records,

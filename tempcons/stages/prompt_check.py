@@ -56,6 +56,13 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
     return replace(config, edit=replace(config.edit, strength=1.0, stack=checked))
 
 
+def downloads(config: Config) -> list[str]:
+    """Return the names of the files that the check fetches for a run's prompts."""
+    edits = [person.edit for person in (config, *config.others) if person.edit.domain == "in"]
+    composites = config.phase == "full" or config.draft
+    return [WEIGHTS] if composites and any(_is_checked(part) for edit in edits for part in edit.parts) else []
+
+
 def _is_checked(part: EditConfig) -> bool:
     return part.check_result and part.strength != 0 and not part.prompt_retouches
 

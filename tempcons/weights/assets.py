@@ -49,15 +49,18 @@ def read_asset(path: Path, kind: str | None = None) -> Asset:
         with safe_open(path, "pt") as file:
             header = file.metadata()
             tensors = {name: file.get_tensor(name) for name in file.keys()}  # noqa: SIM118
+        record = {"name": path.stem, "kind": header["kind"], "sha256": hash_file(path)}
+        record |= {"licence": header["licence"], "card": header["card"]}
+        config = dict(json.loads(header["config"]))
+    except (KeyError, TypeError, ValueError) as error:
+        raise WeightsError("weights", f"{path} has a damaged header", "make it again, or reinstall") from error
     except (SafetensorError, OSError) as error:
         raise WeightsError("weights", f"can't read {path} ({error})", "make it again, or reinstall") from error
     if kind not in (None, header["kind"]):
         raise WeightsError("weights", f"{path} holds {header['kind']}, not {kind}")
-    record = {"name": path.stem, "kind": header["kind"], "sha256": hash_file(path)}
-    record |= {"licence": header["licence"], "card": header["card"]}
     # Clone, because the last bits of a matrix product depend on the memory alignment of its operands.
     tensors = {n: value.float().clone() if value.is_floating_point() else value for n, value in tensors.items()}
-    return Asset(tensors, json.loads(header["config"]), record)
+    return Asset(tensors, config, record)
 
 
 def save_asset(

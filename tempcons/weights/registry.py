@@ -14,7 +14,7 @@ from pathlib import Path
 import yaml
 
 from tempcons.cache import hash_file, write_json
-from tempcons.errors import WeightsError, near_names
+from tempcons.errors import MissingWeightsError, WeightsError, near_names
 
 CACHE_VARIABLE = "TEMPCONS_CACHE"
 MANIFEST = Path(__file__).with_name("manifest.yaml")
@@ -40,11 +40,24 @@ class Entry:
     skip_bytes: int = 0  # this many leading bytes are left out; ``sha256`` is that of the rest
     when_needed: bool = False  # whether a run that needs the file downloads it automatically
     first_bytes_sha256: str | None = None  # of ``first_bytes`` as they are published, before any conversion
+    in_torch_cache: bool = False  # its own package keeps it in PyTorch's cache, from where it is copied
 
     @property
     def path(self) -> Path:
         """The local path of the file, whether or not it exists."""
         return weights_folder() / self.file
+
+    @property
+    def local_source(self) -> Path | None:
+        """A copy on this machine that saves the download, if there is one."""
+        home = os.environ.get("TORCH_HOME") or Path(os.environ.get("XDG_CACHE_HOME") or "~/.cache", "torch")
+        copy = Path(os.path.expanduser(home), "checkpoints", self.file).absolute()
+        return copy if self.in_torch_cache and copy.is_file() else None
+
+    @property
+    def is_on_machine(self) -> bool:
+        """Whether the file can be used without a download."""
+        return self.path.is_file() or self.local_source is not None
 
 
 def weights_folder() -> Path:
@@ -74,14 +87,16 @@ def require(names: Iterable[str]) -> dict[str, Path]:
     """Return the paths of the named weights, after checking that all of them exist.
 
     Raises:
-        WeightsError: some are missing; the error lists them and the command that fetches them.
+        MissingWeightsError: some are missing; the error lists them and the command that fetches them.
     """
     paths = {name: entry(name).path for name in names}
     missing = [name for name, path in paths.items() if not path.is_file()]
     if missing:
         settings = run_settings()
         command = fetch_command("--for", *settings) if settings else fetch_command(*missing)
-        raise WeightsError("weights", f"missing: {', '.join(missing)}", command)
+        error = MissingWeightsError("weights", f"missing: {', '.join(missing)}", command)
+        error.names = missing
+        raise error
     return paths
 
 

@@ -10,6 +10,7 @@ from tempcons.settings.typed import convert_value
 from tempcons.weights.registry import entries
 
 LPIPS = "alexnet"
+FACE_RECOGNITION = "facenet-vggface2"
 # The weights of the official encoders, by inversion method (Sections 4.1 and 4.2).
 ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
 MOBILE = "mobilestylegan-ffhq"

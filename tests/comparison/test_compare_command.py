@@ -16,6 +16,7 @@ from torch.nn.functional import normalize
 
 from tempcons.commands.compare import names_of
 from tempcons.metrics import identity
+from tempcons.weights import registry
 
 FRAMES, DROPPED_OUT = 10, 6
 
@@ -82,10 +83,9 @@ def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
     assert "larger 128x96" in sizes and sizes in (folder / "report.html").read_text(encoding="utf-8")
 
 
-def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch):
-    monkeypatch.setenv("TORCH_HOME", str(tmp_path))
-    (tmp_path / "checkpoints").mkdir()
-    (tmp_path / "checkpoints" / identity.FACENET_FILE).touch()
+def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch, request):
+    request.addfinalizer((weights := registry.entry("facenet-vggface2").path).unlink)
+    weights.touch()
     monkeypatch.setattr(identity, "load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3))))
     assert compare("talk", "steady", "flickering").code == 0
     source, steady, flickering = (row["tl_id"] for row in results(tmp_path)[1]["videos"].values())

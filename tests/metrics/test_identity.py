@@ -1,7 +1,7 @@
 """TL-ID and TG-ID, with a fake network that embeds a face's colour, and the loader's errors."""
 
 import math
-from urllib.error import URLError
+from dataclasses import replace
 
 import facenet_pytorch
 import numpy as np
@@ -10,11 +10,14 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.cache import hash_file
 from tempcons.errors import WeightsError
 from tempcons.frames import Frames
 from tempcons.metrics.evaluate import VideoMetrics
-from tempcons.metrics.identity import embed, load_face_network, similarities, with_identity
+from tempcons.metrics.identity import embed, is_downloaded, load_face_network, similarities, with_identity
 from tempcons.metrics.table import columns_of
+from tempcons.weights import registry
+from tempcons.weights.settings import FACE_RECOGNITION
 
 CPU = torch.device("cpu")
 
@@ -54,10 +57,28 @@ def test_identity_as_stable_as_the_source_scores_1():
     assert "tl_id" not in columns_of({"a": metrics["direct"].summary})
 
 
-def test_failed_download_gives_a_clear_error(monkeypatch):
-    def offline(pretrained: str) -> None:
-        raise URLError("no route")
+@pytest.fixture
+def torch_copy(tmp_path, monkeypatch):
+    """The place of the weights in PyTorch's cache, on an offline machine that has none."""
+    for name, value in {"TEMPCONS_CACHE": tmp_path, "TORCH_HOME": tmp_path / "torch", "TEMPCONS_OFFLINE": 1}.items():
+        monkeypatch.setenv(name, str(value))
+    (tmp_path / "torch" / "checkpoints").mkdir(parents=True)
+    return tmp_path / "torch" / "checkpoints" / registry.entry(FACE_RECOGNITION).file
 
-    monkeypatch.setattr(facenet_pytorch, "InceptionResnetV1", offline)
-    with pytest.raises(WeightsError, match=r"metrics\.identity needs .*no route.*; go online once"):
+
+def test_the_network_is_not_downloaded_offline(torch_copy):
+    assert not is_downloaded()
+    with pytest.raises(WeightsError, match=r"TEMPCONS_OFFLINE is set.*fetch facenet-vggface2=FILE"):
         load_face_network(CPU)
+
+
+def test_a_copy_in_pytorchs_cache_is_used_if_it_has_the_published_hash(torch_copy, monkeypatch):
+    published = facenet_pytorch.InceptionResnetV1(classify=True, num_classes=3)
+    torch.save(published.state_dict(), torch_copy)
+    with pytest.raises(WeightsError, match="281cebca expected"):
+        load_face_network(CPU)
+    item = replace(registry.entry(FACE_RECOGNITION), sha256=hash_file(torch_copy))
+    monkeypatch.setitem(registry.entries(), FACE_RECOGNITION, item)
+    assert is_downloaded()
+    published.classify, faces = False, torch.rand(1, 3, 160, 160)
+    assert torch.allclose(load_face_network(CPU)(faces), published.eval()(faces), atol=1e-6)
