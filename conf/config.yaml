@@ -33,8 +33,8 @@ phase: full
 seed: 0
 # render the edit on every frame; false: on keyframes only (docs/layers.md). A recipe may set it.
 every_frame: false
-# layers on the mesh are fitted on keyframes alone, at most this many for each person; null: invert all frames
-excerpt_frames: 72
+# layers on the mesh are fitted on keyframes alone, at most this many for each scene (2 to 10); null: invert all frames
+excerpt_frames: 10
 # a quick preview of the whole video without the phases; a full run reuses its codes
 draft: false
 # flow fields that warp the generator's frames by the motion that its codes miss, if every frame is rendered; 0: none

@@ -44,7 +44,7 @@ class PhaseSettings:
     schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short warm-up, then decay to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
-    steps: int | None = None  # maximum number of optimiser steps per epoch; None: no limit
+    steps: int | None = None  # maximum number of optimiser steps per epoch; 0: no training; None: no limit
     patch: float = 1.0  # side of the square that a step renders of both frames, as a fraction of theirs
     noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
     growth: float = 0.0  # ``steps`` holds for 32 frames, and grows with this power of their number
@@ -106,7 +106,7 @@ class Recipe:
         for name, phase in (("phase1", self.phase1), ("phase2", self.phase2)):
             check_number(f"{name}.lr", phase.lr, 0, above=True)
             check_number(f"{name}.epochs", phase.epochs, 0)
-            check_number(f"{name}.steps", phase.steps or 1, 1)
+            check_number(f"{name}.steps", phase.steps, 0)
             check_number(f"{name}.noise_lr", phase.noise_lr, 0)
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:

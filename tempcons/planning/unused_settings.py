@@ -1,4 +1,4 @@
-"""Warnings about settings of an edit that were given, but have no effect in this run."""
+"""Warnings about settings that were given, but have no effect in this run."""
 
 import inspect
 import logging
@@ -8,6 +8,7 @@ from typing import Any
 
 import yaml
 
+from tempcons.compositing.baking.keyframes import MAX_PER_SCENE
 from tempcons.editing.config import TIMES, EditConfig
 from tempcons.editing.editors import TextStyle
 from tempcons.editing.editors.inputs import FileEditor
@@ -27,7 +28,7 @@ LAYER_SETTINGS = ("layer", "reversed_layer", "retouch", *LAYER_OF)
 
 
 def warn_of_unused_settings(edit: EditConfig, composed: dict[str, Any], composites: bool) -> None:
-    """Log a warning for each given setting that no part of the edit reads.
+    """Log a warning for each given setting that no part of the edit reads, or that exceeds what is used.
 
     Args:
         composed: the run's settings as plain values.
@@ -37,6 +38,8 @@ def warn_of_unused_settings(edit: EditConfig, composed: dict[str, Any], composit
         reasons = [_why_unused(name, part, composed, composites) for part in edit.parts]
         if all(reasons):
             log.warning("edit.%s has no effect: %s", name, reasons[0])
+    if (limit := composed["excerpt_frames"]) and limit > MAX_PER_SCENE:  # saved runs have 72, so it is no error
+        log.warning("excerpt_frames=%d counts as %d, the most keyframes that a scene gets", limit, MAX_PER_SCENE)
 
 
 def warn_of_edit_with_people(composed: dict[str, Any]) -> None:

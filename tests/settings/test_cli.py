@@ -2,6 +2,7 @@
 
 import errno
 import io
+import json
 import os
 import re
 import shlex
@@ -187,6 +188,14 @@ def test_a_dry_run_names_the_first_step_to_make(run, tmp_path):
     assert "all stages are in the cache" in run("--dry-run").out
     assert "edit: not in the cache" in run("--dry-run", "edit=beard").out
     assert sorted(tmp_path.rglob("*")) == before
+
+
+def test_no_steps_leave_the_direct_edit_as_it_is(run, tmp_path):
+    assert run("phase=latent", "phase1.steps=-1").errors == ["error: config: phase1.steps = -1; 0 or more"]
+    assert run("phase=latent", "recipe=paper", "+phase1.steps=0").code == 0
+    [path] = {path.resolve() for path in tmp_path.rglob("metrics.json") if "cache" not in path.parts}
+    metrics = json.loads(path.read_text(encoding="utf-8"))
+    assert metrics["phase1"]["e_warp"] == pytest.approx(metrics["direct"]["e_warp"], rel=1e-3)
 
 
 NAMES = ["Vidéo.mp4", "视频.mp4", "Recording at 3.14.15\u202fPM.mov", "Tom's clip.mp4", "a (1).mp4", "a=b.mp4"]
