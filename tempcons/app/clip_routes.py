@@ -13,7 +13,8 @@ from aiohttp import web
 
 from tempcons.app.export import Export, Plan
 from tempcons.app.finished import Results
-from tempcons.app.keyframes import bake_keyframe, painted_canvas, timeline_marks
+from tempcons.app.keyframes import bake_keyframe, painted_canvas, timeline_marks, without_keyframe
+from tempcons.app.library import Painting
 from tempcons.app.messages import describe_error
 from tempcons.app.opening import open_file
 from tempcons.app.pictures import PreviewImage, render_frame, render_portrait
@@ -24,7 +25,6 @@ from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.painting.run import Baked
 from tempcons.results import Span
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.weights.fetch import fetch_packaged
@@ -40,7 +40,7 @@ class ClipRoutes:
     def routes(self) -> list[web.RouteDef]:
         gets = {"source": self.source, "frame": self.frame, "face": self.face, "part": self.still}
         gets |= {"canvas": self.canvas, "filter": self.filter, "hold": self.hold, "keyframes": self.keyframes}
-        posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint}
+        posts = {"face": self.choose_faces, "part": self.trim, "paint": self.paint, "unpaint": self.remove_keyframe}
         posts |= {"save": self.save, "run": self.run, "stop": self.stop}
         return [
             web.get("/exports", self.exports),
@@ -123,8 +123,8 @@ class ClipRoutes:
     async def canvas(self, request: web.Request) -> web.Response:
         """Return the frame ``id`` at full size, as a PNG to paint on; ``with`` names a painting to show on it."""
         session = self._session(request)
-        frame_id = _frame_id(request, session)
-        png = await asyncio.to_thread(painted_canvas, session, frame_id, self._painting(request))
+        frame_id, painting = _frame_id(request, session), self._painting(request)
+        png = await asyncio.to_thread(painted_canvas, session, frame_id, painting.baked if painting else None)
         return download(png, f"{session.clip.source.stem}_frame_{frame_id}.png", "image/png")
 
     async def paint(self, request: web.Request) -> web.Response:
@@ -134,21 +134,29 @@ class ClipRoutes:
         """
         session, picture = self._session(request), await receive(request, self._workspace)
         try:
-            baked = await asyncio.to_thread(bake_keyframe, session, picture, self._painting(request))
+            painting = await asyncio.to_thread(bake_keyframe, session, picture, self._painting(request))
         except TempconsError as error:
             message = describe_error(TempconsError("paint", error.what), picture, session.clip.source)
             hint = "Download a frame, edit the face, hair or clothes, and keep the whole head in the picture."
             raise web.HTTPUnprocessableEntity(text=f"{message}. {hint}") from error
-        tile = self._workspace.library.add(baked.filter, "Paint")
-        self._workspace.library.paintings[tile.name, session.clip.source] = baked
-        return web.json_response({"tile": asdict(tile), "left_out": baked.left_out})
+        tile = self._workspace.library.add_painting(painting, session.clip.source)
+        return web.json_response({"tile": asdict(tile), "left_out": painting.baked.left_out})
+
+    async def remove_keyframe(self, request: web.Request) -> web.Response:
+        """Return the tile of the painting ``with`` without its keyframe ``id``; null if no keyframe is left."""
+        session, painting = self._session(request), self._painting(request)
+        if painting is None or (frame_id := _frame_id(request, session)) not in painting.pictures:
+            raise InputError("page", "There is no such keyframe")
+        rest = await asyncio.to_thread(without_keyframe, session, painting, frame_id)
+        tile = None if rest is None else asdict(self._workspace.library.add_painting(rest, session.clip.source))
+        return web.json_response({"tile": tile})
 
     async def keyframes(self, request: web.Request) -> web.Response:
         """Return the timeline's marks for the painting that ``with`` names; null if it isn't one of this file."""
         painting = self._painting(request)
-        return web.json_response(painting and timeline_marks(painting))
+        return web.json_response(painting and timeline_marks(painting.baked))
 
-    def _painting(self, request: web.Request) -> Baked | None:
+    def _painting(self, request: web.Request) -> Painting | None:
         return self._workspace.library.paintings.get(
             (request.query.get("with", ""), self._session(request).clip.source)
         )

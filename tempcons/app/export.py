@@ -1,7 +1,6 @@
 """Write a result in worker processes. It is made in the temporary folder, and only the edited file is kept."""
 
 import asyncio
-import pickle
 import shlex
 import shutil
 from collections.abc import Sequence
@@ -11,10 +10,10 @@ from typing import Any, NamedTuple
 
 from tempcons.app.chosen_face import job_kind, part_arguments
 from tempcons.app.finished import Finished, Results
+from tempcons.app.handover import save_handover
 from tempcons.app.jobs import NICENESS, POLL_S, WorkerProcess
+from tempcons.app.own_styles import OwnStyle
 from tempcons.app.workspace import Workspace
-from tempcons.compositing.layers.portrait.layer import Portrait
-from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import TempconsError
 from tempcons.filters.file import SUFFIX, save_filter
 from tempcons.filters.filter import Filter
@@ -52,6 +51,7 @@ class Plan:
     passes: list[FilterPass]
     span: Span  # of the filters
     labels: list[str]  # of the edits, for the file's name
+    styles: Sequence[OwnStyle] = ()  # the loaded ones that the run uses
 
 
 def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
@@ -60,12 +60,6 @@ def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
     times = {name: seconds - offset_s for name, seconds in times.items() if seconds is not None and seconds >= offset_s}
     arguments = [f"edit.{name}={seconds:.3f}s" for name, seconds in times.items()]
     return [*arguments, f"edit.fade={span.fade_s:g}s"] if arguments else []
-
-
-def _as_exported(filter_: Filter) -> Filter:
-    """Return a filter as its file gives it back, but with all of its sprites."""
-    layers = (layer if isinstance(layer, Portrait) else decode_layer(*encode_layer(layer)) for layer in filter_.layers)
-    return replace(filter_, layers=tuple(layers))
 
 
 class Export:
@@ -107,9 +101,10 @@ class Export:
             command = "\n".join(shlex.join(["tempcons", *arguments]) for arguments in commands)
             filters = list(folder.glob(f"filter_*{SUFFIX}"))
             notes = list(dict.fromkeys(note for job in self._jobs for note in job.notes))
-            self.result = await asyncio.to_thread(
-                self._results.add, stored, file, filters, name, command, folder, notes
-            )
+            result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, folder, notes)
+            for style in self.plan.styles:  # so that the command outlasts the temporary folder
+                await asyncio.to_thread(style.copy_to, stored)
+            self.result = result
             await self._jobs[0].wait()  # a run writes its other files after the video
         except TempconsError as error:
             self.error = error
@@ -128,16 +123,14 @@ class Export:
         if self.plan.run is not None:
             file = await self._run_pipeline(self.plan.run, folder)
             commands.append([f"clip.path={name}", *self._workspace.options.arguments, *self.plan.run])
+            commands[0] += [f"--config-dir={stored}"] if self.plan.styles else []
         for number, filter_pass in enumerate(self.plan.passes, 1):
             if self._is_stopped:
                 break
             path = await asyncio.to_thread(save_filter, folder / f"filter_{number}{SUFFIX}", filter_pass.filter)
             settings = self._filter_settings(filter_pass, is_first=not commands)
-            # A filter file lacks what a painting has for this clip alone, so the worker gets the layers themselves.
-            await asyncio.to_thread(
-                path.with_suffix(".pickle").write_bytes, pickle.dumps(_as_exported(filter_pass.filter))
-            )
-            file = await self._apply(path.with_suffix(".pickle"), file, settings)
+            await asyncio.to_thread(save_handover, path.with_suffix(""), filter_pass.filter)
+            file = await self._apply(path.with_suffix(""), file, settings)
             commands.append(["apply", str(stored / path.name), "PREVIOUS_RESULT" if commands else name, *settings])
         return file, commands
 
@@ -182,9 +175,8 @@ class Export:
         span = span_arguments(self.plan.span, offset_s)
         return [filter_pass.face, *trim, *span, *self._workspace.options.render_arguments]
 
-    async def _apply(self, filter_path: Path, source: Path, settings: Sequence[str]) -> Path:
-        folder = filter_path.with_suffix("")
-        task = ["apply", str(filter_path), str(source), str(folder), *settings]
+    async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
+        task = ["apply", str(folder), str(source), *settings]
         await self._wait(self._start(task, "filter", self._filter_stages[:1]))
         return next(folder.glob("full.*"), source)  # there is none if the export was stopped
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -13,9 +14,12 @@ from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
 from tempcons.filters.filter import Filter
 from tempcons.results import Span
+from tempcons.settings.catalogue import Catalogue
+from tempcons.settings.folders import folders_in
 
 if TYPE_CHECKING:
     from tempcons.app.editor import FrameEditor
+    from tempcons.editing.config import EditConfig
 
 MAX_EDITORS = 6  # a quick and a refined one for three people; others are opened again from the cache
 
@@ -49,22 +53,31 @@ def open_clip(arguments: Arguments) -> tuple[list[int], set[str]]:
 
 def bake(arguments: Arguments, edit: str) -> tuple[Filter | None, list[str]]:
     """Call :meth:`FrameEditor.bake`, and return its warnings too."""
-    from tempcons.editing.parse import parse_stack
-
     editor, notes = _editor(arguments), list[str]()
     with forward_warnings(notes.append):
-        return editor.bake(parse_stack([edit], editor.context.family.name)), notes
+        return editor.bake(_stack(arguments, [edit])), notes
 
 
 def draw(frame_id: int, people: Sequence[tuple[Arguments, list[str]]], span: Span) -> np.ndarray | None:
     """Return a frame (H, W, 3) at full size, with the edits of one person after the other."""
-    from tempcons.editing.parse import parse_stack
-
     image = None
     for arguments, edits in people:
-        editor = _editor(arguments)
-        image = editor.draw(frame_id, replace(parse_stack(edits, editor.context.family.name), span=span), image)
+        image = _editor(arguments).draw(frame_id, replace(_stack(arguments, edits), span=span), image)
     return image
+
+
+def _stack(arguments: Arguments, edits: list[str]) -> EditConfig:
+    """Build edits for an editor as its run would, with those of its config folders."""
+    from tempcons.editing.parse import parse_edit
+
+    return parse_edit({"stack": edits}, _editor(arguments).context.family.name, Catalogue(folders_in(arguments)))
+
+
+def check_style(path: Path, family: str) -> None:
+    """Raise WeightsError for a style file that is damaged, too new, or for another family."""
+    from tempcons.styles.file import read_style
+
+    read_style(path, family)
 
 
 def files_for_text(texts: Sequence[str], family: str) -> list[str]:

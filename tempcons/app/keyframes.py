@@ -1,10 +1,12 @@
 """Edited frames on the page: hand one out, bake it when it comes back, and mark it on the timeline."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
+from tempcons.app.library import Painting
 from tempcons.app.opening import clamp_part
 from tempcons.app.session import Session
 from tempcons.compositing.renderer import Renderer
@@ -31,10 +33,26 @@ def painted_canvas(session: Session, frame_id: int, painting: Baked | None) -> b
     return encode_frame(session.clip, frame_id, frame.pixels)
 
 
-def bake_keyframe(session: Session, picture: Path, earlier: Baked | None) -> Baked:
+def bake_keyframe(session: Session, picture: Path, earlier: Painting | None) -> Painting:
     """Bake an edited frame. If its name says which frame it is, only the frames around that one are read."""
-    footage = _footage(session, frame_id_in(picture))
-    return bake_pictures(footage, [picture], PaintSettings(footage.settings), earlier)
+    return _bake(_footage(session, frame_id_in(picture)), picture, earlier)
+
+
+def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Painting | None:
+    """Return a painting without the keyframe of one frame; None if that is its only one."""
+    pictures = {other: picture for other, picture in painting.pictures.items() if other != frame_id}
+    if not pictures:
+        return None
+    keyframes = [baked for baked in painting.baked.keyframes if baked.frame_id != frame_id]
+    last = list(pictures)[-1]  # baking one of the others again merges all of them
+    earlier = Painting(replace(painting.baked, keyframes=keyframes), pictures)
+    return _bake(_footage(session, last), pictures[last], earlier, (last,))
+
+
+def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tuple[int, ...] = ()) -> Painting:
+    settings = PaintSettings(footage.settings, frames=frames)
+    baked = bake_pictures(footage, [picture], settings, earlier.baked if earlier else None)
+    return Painting(baked, (earlier.pictures if earlier else {}) | {baked.frame_ids[0]: picture})
 
 
 def timeline_marks(painting: Baked) -> dict[str, Any]:
@@ -44,7 +62,7 @@ def timeline_marks(painting: Baked) -> dict[str, Any]:
         worst = min(range(first, last + 1), key=lambda frame_id: by_frame.get(frame_id, 1))
         poor.append({"first": first, "last": last, "worst": worst})
     keyframes = sorted({baked.frame_id for baked in painting.keyframes})
-    return {"keyframes": keyframes, "poor": poor, "beyond_face": any(baked.sprites for baked in painting.keyframes)}
+    return {"keyframes": keyframes, "poor": poor}
 
 
 def _footage(session: Session, around: int | None) -> Footage:

@@ -6,6 +6,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
+from tempcons.app.own_styles import OwnStyle
 from tempcons.app.tiles import OWN, Tile, list_tiles
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.errors import ConfigError
@@ -15,7 +16,7 @@ from tempcons.filters.settings import MAX_STRENGTH
 from tempcons.painting.run import Baked
 from tempcons.settings.text.parser import parse_text
 
-OWN_PREFIX = "own:"
+OWN_PREFIX, STYLE_PREFIX = "own:", "own_style_"
 CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")
 
 
@@ -27,6 +28,13 @@ class Choice(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.name}:{self.strength:g}"
+
+
+class Painting(NamedTuple):
+    """Edited keyframes of one clip."""
+
+    baked: Baked
+    pictures: dict[int, Path]  # the uploaded files, by frame id
 
 
 def parse_person(text: str) -> tuple[str, list[Choice]]:
@@ -49,19 +57,39 @@ class Library:
     Attributes:
         tiles: by name, in the page's order.
         paintings: by the name of their tile, and the file that they were painted on.
+        styles: the loaded ones, by the name of their tile and edit.
     """
 
     def __init__(self, family: str) -> None:
         self.tiles = {tile.name: tile for tile in list_tiles(family)}
         self._own: dict[str, Filter] = {}
-        self.paintings: dict[tuple[str, Path | None], Baked] = {}
+        self.paintings: dict[tuple[str, Path | None], Painting] = {}
+        self.styles: dict[str, OwnStyle] = {}
 
-    def add(self, filter_: Filter, title: str) -> Tile:
+    def add(self, filter_: Filter, title: str, group: str = "") -> Tile:
         """Add a filter that was loaded or painted, and return its tile."""
-        tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN)
+        tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN, group)
         if any(isinstance(layer, Glasses) for layer in filter_.layers):
             tile = Tile(tile.name, title, title, OWN, "glasses", low=1.0, high=1.0)
         self.tiles[tile.name], self._own[tile.name] = tile, filter_
+        return tile
+
+    def add_painting(self, painting: Painting, source: Path) -> Tile:
+        """Add a version of a painting, and return its tile. Earlier versions stay, for undo."""
+        tile = self.add(painting.baked.filter, "Paint", "paint")
+        self.paintings[tile.name, source] = painting
+        return tile
+
+    def add_style(self, file: Path, config_folder: Path) -> Tile:
+        """Add a style file as an edit in a config folder, and return its tile.
+
+        Raises:
+            InputError: the folder can't be written to.
+        """
+        style = OwnStyle(f"{STYLE_PREFIX}{secrets.token_hex(4)}", file)
+        style.copy_to(config_folder)
+        tile = Tile(style.name, file.stem, file.stem, OWN, "style", high=1.0, is_filter=False, has_run=True)
+        self.tiles[tile.name], self.styles[tile.name] = tile, style
         return tile
 
     def find(self, choice: Choice, source: Path | None = None) -> Filter | None:
@@ -73,8 +101,10 @@ class Library:
             ConfigError: an unknown colour, or a filter that was loaded before the program was restarted.
         """
         if painting := self.paintings.get((choice.name, source)):
-            return painting.for_clip
-        if choice.name.startswith(OWN_PREFIX):
+            return painting.baked.for_clip
+        if choice.name in self.styles:
+            return None
+        if choice.name.startswith((OWN_PREFIX, STYLE_PREFIX)):
             if choice.name not in self._own:
                 raise ConfigError("page", "This filter is no longer loaded", "load it again")
             return self._own[choice.name]

@@ -33,12 +33,19 @@ class Options:
         composed = cli.compose(arguments)
         shared = [argument for argument in arguments if argument.partition("=")[0] in SETTINGS]
         results = Path(composed.output.root).expanduser() / "app"
-        return cls(tuple(arguments), temporary, results, composed.family.name, parse_settings(shared))
+        options = cls(tuple(arguments), temporary, results, composed.family.name, parse_settings(shared))
+        options.own_edits.mkdir(parents=True, exist_ok=True)  # Hydra warns of a folder that doesn't exist
+        return options
 
     @property
     def render_arguments(self) -> list[str]:
         """The arguments that say how a video is encoded."""
         return [argument for argument in self.arguments if argument.startswith("render.")]
+
+    @property
+    def own_edits(self) -> Path:
+        """The config folder with the edits of loaded styles."""
+        return self.temporary / "conf"
 
     @property
     def only_face(self) -> str:
@@ -49,6 +56,7 @@ class Options:
         """Return the settings that all runs on a file start from. The user's ``output.cache`` wins over ours."""
         return [
             *DEFAULTS,
+            f"--config-dir={self.own_edits}",
             setting("output.cache", self.temporary / "cache"),
             *(argument for argument in self.arguments if not argument.startswith(("align.face=", "align.face_box="))),
             setting("clip.path", source),

@@ -47,7 +47,9 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         run += span_arguments(span)
     labels = [library.label(choice.name) for _, choices in edits for choice in choices]
     layers = [len(choices) for choices in by_run.values()]
-    return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels)
+    names = {choice.name for choices in by_run.values() for choice in choices}
+    styles = [style for name, style in library.styles.items() if name in names]
+    return Plan(part, None if run is None else _with_part(session, run), layers, passes, span, labels, styles)
 
 
 def plan_run(session: Session, settings: Sequence[str]) -> Plan:

@@ -20,7 +20,7 @@ from tempcons.app.tiles import OWN, edit_names, tiles_for_text
 from tempcons.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import ConfigError, TempconsError
-from tempcons.filters.file import load_filter
+from tempcons.filters.file import holds_style, load_filter
 from tempcons.settings.text.parser import describe, parse_text
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged
@@ -132,9 +132,13 @@ class Server:
         return web.json_response(answer | {"shown": is_shown})
 
     async def add_filter(self, request: web.Request) -> web.Response:
-        """Load the filter file in the request's body, and return its tile."""
+        """Load the filter or style file in the request's body, and return its tile."""
         path = request[SOURCE] = await receive(request, self.workspace)
-        tile = self.workspace.library.add(await asyncio.to_thread(load_filter, path), path.stem)
+        if holds_style(path):
+            await self.workspace.generate(generator_process.check_style, path, self.options.family)
+            tile = self.workspace.library.add_style(path, self.options.own_edits)
+        else:
+            tile = self.workspace.library.add(await asyncio.to_thread(load_filter, path), path.stem)
         return web.json_response({"tile": asdict(tile)})
 
     async def finished(self, request: web.Request) -> web.Response:

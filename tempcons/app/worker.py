@@ -5,7 +5,6 @@ It reports to the server through files next to its log: its progress events, its
 
 import logging
 import os
-import pickle
 import signal
 import sys
 from collections.abc import Callable
@@ -40,14 +39,14 @@ def run(folder: str, *settings: str) -> None:
     pipeline.run(config, Path(folder))
 
 
-def apply(filter_path: str, source: str, folder: str, *settings: str) -> None:
-    """Apply a filter that the server has pickled to a video or a photo, and write the result into a folder."""
+def apply(folder: str, source: str, *settings: str) -> None:
+    """Apply the filter that the server has put into a folder to a video or a photo, and write the result there."""
+    from tempcons.app.handover import load_handover
     from tempcons.filters.apply import apply_filter
     from tempcons.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
-    filter_ = pickle.loads(Path(filter_path).read_bytes())
-    apply_filter(filter_, Path(source), Targets(Path(folder)), parse_settings(settings))
+    apply_filter(load_handover(Path(folder)), Path(source), Targets(Path(folder)), parse_settings(settings))
 
 
 TASKS: dict[str, Callable[..., None]] = {"invert": invert, "run": run, "apply": apply}

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from tempcons.video.write import atomic_file
 
 SUFFIX = ".safetensors"
 FORMAT, VERSION = "tempcons-filter", 1
+STYLE_KIND = "generator_difference"  # in the header of a style file
 MAX_BYTES = 16_000_000  # per file
 MAX_LAYERS = 8
 MAX_TEXT = 400  # characters of the name and of each licence
@@ -66,6 +68,9 @@ def load_filter(path: Path) -> Filter:
     if path.suffix.lower() in VIDEO_SUFFIXES:
         remedy = "name the filter first, as in: tempcons apply beard talk.mp4"
         raise InputError("filter", f"{path} is a video, not a filter", remedy)
+    if holds_style(path):
+        remedy = f"it needs a run: tempcons clip.path=CLIP edit=examples {shlex.quote(f'edit.file={path}')}"
+        raise InputError("filter", f"{path} is a style, not a filter", remedy)
     if (size := path.stat().st_size) > MAX_BYTES:
         finding = f"{path} has {size / 1e6:.0f} MB; a filter has at most {MAX_BYTES / 1e6:.0f} MB"
         raise InputError("filter", finding, f"give the filter{SUFFIX} of a run")
@@ -79,6 +84,15 @@ def load_filter(path: Path) -> Filter:
     except (SafetensorError, OSError, ValueError, TypeError, KeyError, RecursionError) as error:
         reason = _printable(f"no {error}" if isinstance(error, KeyError) else str(error))[:120]
         raise InputError("filter", f"{path} is damaged, or not a filter ({reason})", "copy or make it again") from error
+
+
+def holds_style(path: Path) -> bool:
+    """Return whether a file's header is that of a style, which only a run can use. This needs no PyTorch."""
+    try:
+        with safe_open(path, "np") as file:
+            return (file.metadata() or {}).get("kind") == STYLE_KIND
+    except (SafetensorError, OSError):
+        return False
 
 
 def _read_description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:

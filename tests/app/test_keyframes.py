@@ -21,7 +21,7 @@ async def paint_and_save(server, clip, png):
         painted = await client.post(f"{route}/paint", params={"name": "a_frame_1.png"}, data=png)
         tile = (await painted.json())["tile"]["name"]
         marks = await client.get(f"{route}/keyframes", params={"with": tile})
-        assert await marks.json() == {"keyframes": [1], "poor": [], "beyond_face": True}
+        assert await marks.json() == {"keyframes": [1], "poor": []}
         assert (await client.post(f"{route}/save", params={"person": tile})).ok
         while "result" not in (run := (await (await client.get(route)).json())["run"]):
             assert not run["error"]
@@ -39,3 +39,4 @@ def test_the_saved_video_has_the_edit_of_the_clothes(tmp_path):
     [video], [filter_] = ((tmp_path / "app").rglob(pattern) for pattern in ("*.mp4", "*.safetensors"))
     assert read_all(video)[2, 335, 190].tolist() == pytest.approx([20, 220, 20], abs=15)
     assert not load_filter(filter_).layers[0].sprites
+    assert not list(tmp_path.rglob("*.pickle")) and list(tmp_path.rglob("filter_1/filter.safetensors"))

@@ -59,10 +59,13 @@ def test_space_plays_the_edit_in_a_loop_even_on_a_tile(app):
 def test_alike_tiles_replace_each_other_and_glasses_have_no_slider(app):
     app.toggle("glasses", "goatee", "lipstick", "sunglasses", "moustache", "lipstick:berry")
     assert app.chosen == ["lipstick:berry", "moustache", "sunglasses"]
-    assert app.page.locator(".slider span").all_inner_texts() == ["Moustache", "Berry lipstick"]
+    assert app.page.locator(".slider span").all_inner_texts() == ["Sunglasses", "Moustache", "Berry lipstick"]
+    assert app.page.locator(".slider input").count() == 2
     strong = app.picture("lipstick:berry:1")
     app.slide("[aria-label='Moustache'][type=range]", 0.2)
     assert changed(strong, app.picture("moustache:0.2")) > 100
+    app.page.get_by_role("button", name="Turn off Sunglasses").click()
+    assert app.chosen == ["lipstick:berry", "moustache"]
 
 
 def test_slow_tiles_show_their_time(app):
@@ -86,12 +89,12 @@ def test_an_outdated_picture_says_so(app):
 
 def test_the_tiles_are_one_stop_of_the_tab_key(app):
     frame = app.page.input_value("#time")
-    app.page.focus("#words button")
+    app.page.focus("#put-canvas")
     for key in ("Tab", "Home", "ArrowRight", "Enter", "ArrowDown", "Enter"):
         app.page.keyboard.press(key)
     assert app.chosen == ["goatee", "sunglasses"] and app.page.input_value("#time") == frame
-    stops = [app.page.keyboard.press("Tab") or app.evaluate("document.activeElement.id") for _ in range(9)]
-    assert (stops[0], stops[-1]) == ("get-canvas", "go")
+    stops = [app.page.keyboard.press("Tab") or app.evaluate("document.activeElement.id") for _ in range(8)]
+    assert (stops[0], stops[-1]) == ("save-filter", "go")
 
 
 def test_undo_and_redo(app):
@@ -221,8 +224,10 @@ def test_a_painted_frame_becomes_a_filter(app, tmp_path):
     left, top, right, bottom = app.evaluate(f"fetch('/clips/{app.clip_id}').then(r => r.json())")["faces"][0]["box"]
     cheek = round(0.72 * left + 0.28 * right), round(0.42 * top + 0.58 * bottom)
     cv2.imwrite(str(path), cv2.circle(cv2.imread(str(path)), cheek, 8, (220, 60, 20), cv2.FILLED))
-    app.drop(path)
+    app.toggle("lipstick")
+    app.drop(path.rename(tmp_path / "Untitled-1.png"))
     app.page.get_by_role("button", name="Paint", exact=True, pressed=True).wait_for()
+    assert "lipstick" in app.chosen
     app.slide("#time", 60)
     painted = app.picture("own:", 60)
     assert ((painted - plain)[..., 2] > 40).sum() > 60
@@ -244,9 +249,20 @@ def test_keyframes_beyond_the_face_are_marked_and_extended(app, tmp_path):
     assert is_green(cv2.imread(str(path))), "the next frame has the edit so far"
     app.drop(path)
     app.page.locator("#marks .keyframe").nth(1).wait_for()
-    assert len(app.chosen) == 1
+    assert len(app.chosen) == 1 and app.page.get_by_role("button", name="Paint", exact=True).count() == 1
     first.click()
     assert is_green(app.picture("own:", 10))
+    app.page.get_by_role("button", name="Remove it").click()
+    first.wait_for(state="detached")
+    assert app.page.locator("#marks .keyframe").get_attribute("title") == "Keyframe at 0:01.3"
+    assert is_green(app.picture(app.chosen[0], 10))
+    assert app.page.get_by_role("button", name="Paint", exact=True).count() == 1
+    app.page.locator("#marks .keyframe").click()
+    app.page.get_by_role("button", name="Remove it").click()
+    assert not is_green(app.picture())
+    app.click("#undo")
+    app.click("#undo")
+    app.page.locator("#marks .keyframe").nth(1).wait_for()
 
 
 def test_edits_are_saved_as_a_filter_and_loaded_again(app, tmp_path):
@@ -288,6 +304,25 @@ def test_picture_timeline_and_save_fit_the_window(app, width, height):
     assert app.evaluate("document.documentElement.scrollWidth") <= width
     ours = "[...document.querySelectorAll('#tiles section:not(:last-child) .tile span')]"
     assert app.evaluate(f"{ours}.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)") == []
+    app.page.set_viewport_size(LOW_WINDOW)
+
+
+@pytest.mark.parametrize(("width", "height", "rows"), [(1366, 768, 3), (375, 667, 2)])
+def test_keyframe_buttons_tiles_and_three_edits_show_at_once(app, width, height, rows):
+    app.toggle("glasses", "goatee", "lipstick")
+    app.page.set_viewport_size({"width": width, "height": height})
+    app.evaluate("document.querySelector('#panel').scrollTop = 0")
+    tiles = [f"[data-edit='{name}'] img" for name in ("narrow_glasses", "stubble", "hair:blue")[:rows]]
+    edits = [f".slider[data-edit={name}] button" for name in app.chosen]
+    assert [part for part in ("#get-canvas", "#put-canvas", *tiles, *edits, "#go") if not app.is_in_window(part)] == []
+    assert app.evaluate(f'document.querySelector("{tiles[-1]}").getBoundingClientRect().bottom') <= app.evaluate(
+        "document.querySelector('#actions').getBoundingClientRect().top"
+    )
+    overflowing = """[...document.querySelectorAll('.tile small:not(:empty)')].filter((badge) => {
+      const inner = badge.getBoundingClientRect(), outer = badge.parentElement.getBoundingClientRect();
+      return inner.left < outer.left || inner.right > outer.right || badge.scrollWidth > badge.clientWidth;
+    }).map((badge) => badge.textContent)"""
+    assert app.page.text_content("[data-edit=surprised] small") == "needs a run" and app.evaluate(overflowing) == []
     app.page.set_viewport_size(LOW_WINDOW)
 
 

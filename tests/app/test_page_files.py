@@ -1,5 +1,8 @@
 """Files of several kinds, dropped on the page in headless Chromium."""
 
+from fractions import Fraction
+
+import av
 import numpy as np
 import pytest
 from app_page import changed
@@ -44,9 +47,39 @@ def test_a_photo_inherits_nothing_and_is_never_called_a_video(browser, frames, t
     photo = browser.result(tmp_path)
     assert photo.name == "me (sunglasses).jpg" and changed(np.array(Image.open(photo)), frames[0]) > 1000
     browser.page.keyboard.press("Escape")
+    browser.page.locator("#go:focus").wait_for()
     browser.click("#show-results")
     browser.page.locator("#made button", has_text="me (sunglasses)").click()
     browser.wait_for("document.querySelector('#result').open && document.querySelector('#photo').naturalWidth === 640")
+    browser.page.keyboard.press("Escape")
+    browser.page.locator("#made button:focus").wait_for()
+
+
+def test_another_file_replaces_edits_only_after_a_question(browser, frames, tmp_path):
+    browser.open_file(encode(tmp_path / "me.mp4", frames[:2]))
+    clip = browser.clip_id
+    browser.toggle("goatee")
+    Image.fromarray(frames[0, :, ::-1][:, 140:500]).save(tmp_path / "other.png")
+    for path in (tmp_path / "other.png", encode(tmp_path / "other.mp4", frames[2:4])):
+        browser.drop(path)
+        question = browser.message("lose your")
+        assert path.name in question.inner_text()
+        question.get_by_role("button", name="Close the message").click()
+        assert (browser.clip_id, browser.chosen) == (clip, ["goatee"])
+    browser.drop(tmp_path / "other.png")
+    browser.page.get_by_role("button", name="Open it").click()
+    browser.page.locator("body[data-view=photo]").wait_for()
+    assert browser.chosen == []
+
+
+def test_non_square_pixels_are_saved_at_the_size_that_a_player_shows(browser, frames, tmp_path):
+    squeezed = np.stack([np.array(Image.fromarray(frame).resize((480, 360))) for frame in frames[:2]])
+    browser.open_file(encode(tmp_path / "wide.mp4", squeezed, pixel=Fraction(4, 3)))
+    browser.toggle("glasses")
+    browser.click("#go")
+    with av.open(str(browser.result(tmp_path))) as saved:
+        [stream] = saved.streams.video
+        assert (stream.width, stream.height, stream.sample_aspect_ratio or 1) == (640, 360, 1)
     browser.page.keyboard.press("Escape")
 
 

@@ -1,8 +1,17 @@
 """The generator's edits on the page, in headless Chromium: baked from one frame, refined, and made by a run."""
 
+import shlex
+import shutil
+from pathlib import Path
+
+import numpy as np
 import pytest
 from app_page import AppPage, changed
+from safetensors.numpy import save_file
 from videos import demo_clip, encode, read_all
+
+from tempcons.api import compose
+from tempcons.weights.arrays import asset_path
 
 pytestmark = pytest.mark.slow
 FRAMES = 6
@@ -85,3 +94,29 @@ def test_best_quality_runs_the_pipeline_adds_the_filters_and_keeps_no_unedited_f
     assert [path.name for path in folder.iterdir() if path.suffix not in (".json", ".safetensors")] == ["full.mp4"]
     app.page.locator("#report").wait_for()
     assert app.evaluate("fetch(document.querySelector('#report').href).then(response => response.ok)")
+
+
+def test_a_style_file_becomes_a_tile_that_a_run_saves(app, tmp_path, source, output_root):
+    app.page.keyboard.press("Escape")
+    app.click("#reset")
+    plain, style = app.picture(), tmp_path / "my ink.safetensors"
+    save_file({"a": np.zeros(1)}, style, {"kind": "generator_difference"})
+    app.upload("#filter-file", style)
+    app.message("my ink.safetensors has a damaged header").get_by_role("button").click()
+    shutil.copyfile(asset_path("nada_sketch"), style)
+    app.toggle("angry")
+    app.upload("#filter-file", style)
+    app.page.get_by_role("button", name="my ink", exact=True, pressed=True).wait_for()
+    [name] = app.chosen
+    assert changed(plain, app.picture(name)) > 10_000
+    app.click("#go")
+    video = app.result(tmp_path)
+    assert video.name == "me (my ink).mp4" and np.ptp(read_all(video), axis=-1).mean() < 12, "a sketch has no colour"
+    command = shlex.split(app.page.text_content("#command"))
+    [part] = compose(*command[1:]).edit.parts
+    assert (
+        Path(part.editor.file).is_relative_to(output_root) and Path(part.editor.file).read_bytes() == style.read_bytes()
+    )
+    app.page.keyboard.press("Escape")
+    app.open_file(source)
+    assert app.page.text_content(f"[data-edit={name}] small") == "needs a run"

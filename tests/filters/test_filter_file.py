@@ -18,6 +18,7 @@ from tempcons.errors import ConfigError, InputError
 from tempcons.faces.template import load_template
 from tempcons.filters.file import FORMAT, MAX_BYTES, load_filter, save_filter
 from tempcons.filters.filter import Filter, stack
+from tempcons.weights.arrays import asset_path
 
 RAMP = np.linspace(0, 1, 3 * CHART**2, dtype=np.float32).reshape(CHART, CHART, 3)
 SURFACE = Surface(-RAMP, 3 * RAMP[::-1], Displacement.none()._replace(gains=np.array([0.2, -0.1, 0])))
@@ -113,3 +114,8 @@ def test_a_stack_has_one_pair_of_glasses_on_top_and_the_strictest_licence():
     assert both.layers[1] is GLASSES and not both.commercial_use and both.licences == {"a": "NC", "b": "MIT"}
     with pytest.raises(ConfigError, match="more than one pair"):
         stack([pair, pair])
+
+
+def test_a_style_is_named_with_the_command_that_takes_it():
+    with pytest.raises(InputError, match=r"is a style, not a filter; .*edit=examples .*edit\.file="):
+        load_filter(asset_path("nada_sketch"))

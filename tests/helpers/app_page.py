@@ -39,12 +39,14 @@ class AppPage(Chromium):
         )
 
     def open_file(self, path: Path) -> None:
-        """Drop a video or a photo, and wait for its first picture."""
-        before = self.clip_id
+        """Drop a video or a photo, agree to open it if the page asks, and wait for its first picture."""
+        before, question = self.clip_id, self.page.get_by_role("button", name="Open it")
         self.drop(path)
-        self.page.wait_for_function(
-            "id => (JSON.parse(localStorage['tempcons-page'] ?? '{}').clipId ?? '') !== id", arg=before
-        )
+        while self.clip_id == before:
+            assert not self.page.locator(".message.error").count(), self.page.inner_text("#messages")
+            if question.count():
+                question.click()
+            self.page.wait_for_timeout(50)
         self.wait_for(f"window.drawn.at(-1)?.url?.includes('{self.clip_id}')")
 
     @property

@@ -17,6 +17,12 @@ function hold() {
   held = { clipId: store.clipId, socket: openSocket(`/clips/${store.clipId}/hold`) };
 }
 
+// Let the server delete a file that it has opened, but that is never shown.
+export function release(clipId) {
+  const socket = openSocket(`/clips/${clipId}/hold`);
+  socket.addEventListener("open", () => socket.close());
+}
+
 function createRow({ clip, name }) {
   const onclick = () => post(`/clips/${clip}/stop`).catch(showError);
   return create("p", {}, create("span"), create("button", { className: "link", ariaLabel: `Stop saving ${name}`, onclick }, "Stop"));

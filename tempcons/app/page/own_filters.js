@@ -1,43 +1,49 @@
-// The user's own filters: painted on a frame, loaded from a file, or saved to one.
+// The user's own filters and styles: painted on a frame, loaded from a file, or saved to one.
 
 import { download, upload } from "./api.js";
 import { $, onFile } from "./dom.js";
 import { paintingToExtend } from "./keyframes.js";
 import { showMessage, whileBusy } from "./messages.js";
 import { pause, player } from "./player.js";
-import { addTile, asksWho, choices, formatPerson, on, places, store } from "./store.js";
+import { addTile, asksWho, canReset, choices, formatPerson, on, places, store } from "./store.js";
 import { choose } from "./tiles.js";
 
 export const isFilterFile = ({ name }) => name.endsWith(".safetensors");
 
-// A picture with the name of a frame that was downloaded from the open file.
-export function isPaintedFrame({ name, type }) {
-  return store.view === "file" && type.startsWith("image/") && name.startsWith(`${store.clip.name.replace(/\.\w+$/, "")}_frame_`);
-}
+// Browsers give some pictures no type.
+export const isPicture = ({ name, type }) => type.startsWith("image/") || /\.(avif|heic|heif|jfif|tiff?|webp)$/i.test(name);
 
-// Upload a file, and turn its tile on for whoever was chosen when the upload began, in place of the tile that it extends.
+// Upload a file, and turn its tile on for whoever was chosen when the upload began.
 async function add(path, file, extended = "") {
   const { clipId } = store, where = store.view === "start" || asksWho() ? null : places();
   const answer = await upload(path, file, { with: extended }), { tile } = answer;
   addTile(tile);
-  if (!where || clipId !== store.clipId) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
-  else choose({ ...store.tiles.get(tile.name), replaces: extended }, where);
+  if (store.view === "camera" && !tile.is_filter) showMessage(`${tile.label} is a style, which needs a video or a photo.`);
+  else if (!where || clipId !== store.clipId) showMessage(`${tile.label} is loaded. You find it under “Your own”.`);
+  else choose(store.tiles.get(tile.name), where);
   return answer;
 }
 
 export const loadFilter = (file) => whileBusy(`Loading ${file.name}…`, () => add("/filters", file));
 
-export function addPaint(file) {
+// Add a keyframe. If the picture is refused as one, the message offers openInstead, if that is given.
+export function addPaint(file, openInstead) {
   return whileBusy("Putting the edit on the video…", async () => {
-    const { left_out: leftOut } = await add(`/clips/${store.clipId}/paint`, file, await paintingToExtend());
-    if (leftOut.length) showMessage("Edits of the background, or inside the eyes and the mouth, are left out.");
+    try {
+      const { left_out: leftOut } = await add(`/clips/${store.clipId}/paint`, file, paintingToExtend());
+      if (leftOut.length) showMessage("Edits of the background, or inside the eyes and the mouth, are left out.");
+    } catch (error) {
+      if (error.status !== 422 || !openInstead) throw error;
+      const question = `Or open it instead${canReset() ? ", and lose your edits" : ""}?`;
+      showMessage(`${error.message} ${question}`, { action: { label: "Open it", run: openInstead } });
+    }
   });
 }
 
 $("get-canvas").addEventListener("click", () => {
   pause();
   whileBusy("Getting the frame…", async () => {
-    const name = await download(`/clips/${store.clipId}/canvas?id=${player.frame}&with=${await paintingToExtend()}`);
+    const name = await download(`/clips/${store.clipId}/canvas?id=${player.frame}&with=${paintingToExtend()}`);
     showMessage(`Paint on ${name} in any program, then drop it here.`);
   });
 });

@@ -1,11 +1,11 @@
 // The entry point: opens files, switches between the views, follows the server's state, and handles the keyboard.
 
 import { get, post, upload } from "./api.js";
-import { watchExports } from "./background.js";
+import { release, watchExports } from "./background.js";
 import { startCamera } from "./camera.js";
 import { $, onFile, sleep } from "./dom.js";
-import { clearMessages, showError, showMessage, whileBusy } from "./messages.js";
-import { addPaint, isFilterFile, isPaintedFrame, loadFilter } from "./own_filters.js";
+import { ask, clearMessages, showError, showMessage, whileBusy } from "./messages.js";
+import { addPaint, isFilterFile, isPicture, loadFilter } from "./own_filters.js";
 import { player, seek, togglePlay } from "./player.js";
 import { listResults } from "./results.js";
 import { canRedo, canReset, canUndo, emit, enter, forgetSaved, on, redo, reset, saved, store, undo } from "./store.js";
@@ -17,14 +17,17 @@ const POLL_MS = 500;
 
 // Opening
 
-// What is open stays until the server has opened the new file.
-function open(name, send) {
+// What is open stays until the server has opened the new file, and until the user has agreed to lose its edits.
+async function open(name, send, hasAgreed = false) {
   clearMessages();
-  return whileBusy(`Opening ${name}…`, async () => {
-    const { clip: clipId } = await send(), wasSaving = store.clip?.run?.progress;
-    await showFile({ clipId });
-    if (wasSaving) showMessage("The previous file is still being saved. It will appear under “Saved”.");
-  });
+  const { clip: clipId } = (await whileBusy(`Opening ${name}…`, send)) ?? {};
+  if (!clipId) return;
+  clearMessages(); // such as the same question about a file that was dropped meanwhile
+  const hasEdits = Object.values(saved()?.edit.people ?? {}).some((list) => list.length) || (store.view === "file" && canReset());
+  if (hasEdits && !hasAgreed && !(await ask(`Open ${name}, and lose your current edits?`, "Open it"))) return release(clipId);
+  const wasSaving = store.clip?.run?.progress;
+  await whileBusy(`Opening ${name}…`, () => showFile({ clipId }));
+  if (wasSaving) showMessage("The previous file is still being saved. It will appear under “Saved”.");
 }
 
 // Show a file that the server has open, with the user's earlier choices if there are any.
@@ -35,10 +38,15 @@ async function showFile({ clipId, defaultTrim, who, ...earlier }) {
   watch(clip);
 }
 
-function openFile(file) {
+function openFile(file, hasAgreed) {
   if (isFilterFile(file)) loadFilter(file);
-  else if (isPaintedFrame(file)) addPaint(file);
-  else open(file.name, () => upload("/clips", file));
+  else open(file.name, () => upload("/clips", file), hasAgreed);
+}
+
+// Editors and image models name their results as they like, so any picture may be a keyframe.
+function dropFile(file) {
+  if (store.view === "file" && isPicture(file)) addPaint(file, () => openFile(file, true));
+  else openFile(file);
 }
 
 async function resume() {
@@ -122,7 +130,7 @@ for (const type of ["dragover", "dragleave", "drop"]) {
   addEventListener(type, (event) => {
     event.preventDefault();
     document.body.classList.toggle("over", type === "dragover");
-    if (type === "drop" && event.dataTransfer.files.length) openFile(event.dataTransfer.files[0]);
+    if (type === "drop" && event.dataTransfer.files.length) dropFile(event.dataTransfer.files[0]);
   });
 }
 

@@ -67,6 +67,7 @@ async function deleteShown() {
   $("result").close();
   await request(`/finished/${encodeURIComponent(id)}`, { method: "DELETE" });
   await listResults();
+  if (document.activeElement === document.body) $("show-results").focus(); // its entry in the list had the focus
 }
 
 // The original plays in step with the result.

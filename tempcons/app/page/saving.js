@@ -5,11 +5,12 @@ import { $ } from "./dom.js";
 import { showError, showMessage, whileBusy } from "./messages.js";
 import { pause } from "./player.js";
 import { showReport, showResult } from "./results.js";
-import { editQuery, emit, on, store, timeOf, trimmed } from "./store.js";
+import { editQuery, emit, isPrompt, on, store, timeOf, trimmed } from "./store.js";
 import { sendTrim } from "./timeline.js";
 import { describeProgress, formatMinutes } from "./waits.js";
 
 let isStarting = false;
+let pressed = $("go"); // the button that started the last export
 let known = {}; // what has been shown of the server's state: {clipId, resultId, error, whole}
 
 const chosenTiles = () => Object.values(store.edit.people).flat().map(({ name }) => store.tiles.get(name));
@@ -17,10 +18,11 @@ const chosenTiles = () => Object.values(store.edit.people).flat().map(({ name })
 async function save(quality) {
   const { clipId, clip } = store, query = editQuery();
   query.set("quality", quality);
-  if (chosenTiles().some((tile) => tile.isAdded && !tile.is_filter)) {
+  if (chosenTiles().some(isPrompt)) {
     showMessage("If your words need a run, it checks that they show. The first time, it downloads 0.4 GB more for that.");
   }
   isStarting = true;
+  pressed = $(quality === "best" ? "best" : "go");
   pause();
   showButtons();
   await whileBusy("Preparing…", async () => {
@@ -67,6 +69,13 @@ function showNews() {
   known = { clipId, resultId: result?.id, error, whole: clip.whole };
 }
 
+// Saving disables its button, which loses the focus, so the dialog has nothing to return that to.
+function restoreFocus() {
+  const isLost = document.activeElement === document.body || $("result").contains(document.activeElement);
+  if (isLost && !$("result").open && store.view === "file") (pressed.disabled ? $("other") : pressed).focus();
+}
+
+$("result").addEventListener("close", restoreFocus);
 $("go").addEventListener("click", () => save("now"));
 $("best").addEventListener("click", () => save("best"));
 $("stop").addEventListener("click", () => post(`/clips/${store.clipId}/stop`).catch(showError));

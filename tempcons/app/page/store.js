@@ -56,7 +56,7 @@ export function turnOn(tile, where) {
   const tileOf = ({ name }) => store.tiles.get(name);
   let dropped = null;
   updateChoices((before) => {
-    const list = before.filter((choice) => ![tile.name, tile.replaces].includes(choice.name) && !conflict(tileOf(choice), tile));
+    const list = before.filter((choice) => choice.name !== tile.name && !conflict(tileOf(choice), tile));
     list.push({ name: tile.name, strength: Math.min(1, tile.high) });
     const reshaping = list.filter((choice) => tileOf(choice).reshapes);
     if (reshaping.length > MAX_RESHAPING) dropped = reshaping[0];
@@ -85,6 +85,8 @@ export function setNotes(notes) {
   store.notes = notes;
   emit("notes");
 }
+
+export const isPrompt = (tile) => tile.isAdded && !tile.is_filter && tile.group !== "style";
 
 export function addTile(tile) {
   if (store.tiles.has(tile.name)) return;
@@ -152,9 +154,9 @@ function announce() {
 export const saved = () => JSON.parse(localStorage.getItem(STORAGE_KEY));
 export const forgetSaved = () => localStorage.removeItem(STORAGE_KEY);
 
-// Show a file or the camera, with a history of its own. Nothing carries over but the user's own filters.
+// Show a file or the camera, with a history of its own. Nothing carries over but the user's own filters and styles.
 export function enter(view, { clipId = null, clip = null, who = "", edit = blankEdit(), added = [] } = {}) {
-  for (const tile of store.tiles.values()) if (tile.isAdded && !tile.is_filter) store.tiles.delete(tile.name);
+  for (const tile of store.tiles.values()) if (isPrompt(tile)) store.tiles.delete(tile.name);
   for (const tile of added) store.tiles.set(tile.name, tile);
   Object.assign(store, { view, clipId, clip, who, edit, notes: {} });
   [past, future, present] = [[], [], JSON.stringify(edit)];

@@ -1,9 +1,9 @@
-// The tiles, each with a small picture of the user's own face, and a slider for each chosen one.
+// The tiles, each with a small picture of the user's own face, and a row with a slider for each chosen one.
 
 import { request } from "./api.js";
 import { $, create, icon } from "./dom.js";
 import { showMessage } from "./messages.js";
-import { asksWho, choices, commit, currentFace, formatPerson, on, places, setStrength, store, turnOff, turnOn, wearers } from "./store.js";
+import { asksWho, choices, commit, currentFace, formatPerson, isPrompt, on, places, setStrength, store, turnOff, turnOn, wearers } from "./store.js";
 import { keepOneTabStop } from "./tile_keys.js";
 import { formatMinutes } from "./waits.js";
 
@@ -11,6 +11,8 @@ const SECTIONS = ["Glasses", "Facial hair", "Hair", "Skin and lips", "Face", "St
 const BLANK = "data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg'/>";
 
 const buttons = () => [...$("tiles").querySelectorAll(".tile")];
+// Each upload makes a version of the painting, which undo can return to. Only the one that was on last has a tile.
+let lastPainting = null, paintingCount = 0;
 const inView = new Set();
 const observer = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) inView[isIntersecting ? "add" : "delete"](target);
@@ -48,13 +50,17 @@ function createTile(tile) {
 function showAvailable() {
   const lacks = currentFace()?.lacks ?? ["glasses_off", "beard_off"];
   $("tiles").disabled = $("text").disabled = asksWho();
+  const paintings = [...store.tiles.values()].filter(({ group }) => group === "paint");
+  if (paintings.length > paintingCount) [lastPainting, paintingCount] = [paintings.at(-1), paintings.length];
+  lastPainting = paintings.find(({ name }) => wearers(name).length) ?? lastPainting;
   for (const button of buttons()) {
     const tile = store.tiles.get(button.dataset.edit);
     button.hidden = store.view === "camera" ? !tile.is_filter : lacks.includes(tile.name);
+    button.hidden ||= tile.group === "paint" && tile.name !== lastPainting.name && !wearers(tile.name).length;
     showWait(button, tile);
   }
   for (const section of $("tiles").children) {
-    section.hidden = section !== $("tiles").lastChild && !section.querySelector(".tile:not([hidden])"); // the tools follow the last
+    section.hidden = !section.querySelector(".tile:not([hidden])");
   }
   keepOneTabStop();
 }
@@ -69,10 +75,12 @@ function showWait(button, tile) {
 function describeWait(tile) {
   if (tile.is_filter || !store.clip) return [""];
   if (tile.needs_run && !currentFace()?.whole) return ["needs a run", "it shows once the face is learned, which choosing it starts"];
+  const isOwnStyle = tile.group === "style" && tile.section === "Your own";
+  if (isOwnStyle && !currentFace()?.whole) return ["needs a run", "it shows on one frame first, and saving it takes a run"];
   if (tile.isBaked || store.clip.photo) return ["< 1 min", "it is made for this face first"];
   if (currentFace()?.whole) return ["slow", "each frame is generated when it is first shown"];
   const wait = formatMinutes(store.clip.inversion_s);
-  if (tile.isAdded) return [`≤ ${wait}`, `a text may need about ${wait} before it plays`];
+  if (isPrompt(tile)) return [`≤ ${wait}`, `a text may need about ${wait} before it plays`];
   return [`~ ${wait}`, `it shows on one frame first; the whole video needs about ${wait}`];
 }
 
@@ -96,14 +104,14 @@ function showChoices() {
     const count = wearers(button.dataset.edit).length;
     button.ariaPressed = count === places().length || (count ? "mixed" : false);
   }
-  const adjustable = chosen.filter(({ name }) => store.tiles.get(name).low < store.tiles.get(name).high); // not accessories
   const rows = [...$("sliders").children];
-  if (rows.map((row) => row.dataset.edit).join("+") !== adjustable.map(({ name }) => name).join("+")) {
-    $("sliders").replaceChildren(...adjustable.map(({ name }) => createSlider(store.tiles.get(name))));
-    $("sliders").scrollTop = $("sliders").scrollHeight;
+  if (rows.map((row) => row.dataset.edit).join("+") !== chosen.map(({ name }) => name).join("+")) {
+    $("sliders").replaceChildren(...chosen.map(({ name }) => createSlider(store.tiles.get(name))));
+    $("sliders").scrollTo($("sliders").scrollWidth, $("sliders").scrollHeight);
   }
-  adjustable.forEach(({ strength }, index) => {
+  chosen.forEach(({ strength }, index) => {
     const [, input, output] = $("sliders").children[index].children;
+    if (input.type !== "range") return;
     input.value = strength;
     input.ariaValueText = output.textContent = `${Math.round(100 * strength)} %`;
     input.style.setProperty("--now", `${(100 * (strength - input.min)) / (input.max - input.min)}%`);
@@ -115,7 +123,8 @@ function createSlider({ name, label, low, high }) {
   input.addEventListener("input", () => setStrength(name, Number(input.value)));
   input.addEventListener("change", commit);
   const remove = create("button", { className: "plain", ariaLabel: `Turn off ${label}`, onclick: () => turnOff(name) }, icon("close"));
-  const row = create("div", { className: "slider" }, create("span", { title: label }, label), input, create("output"), remove);
+  const strength = low < high ? [input, create("output")] : [create("small", {}, "on")]; // an accessory has none
+  const row = create("div", { className: "slider" }, create("span", { title: label }, label), ...strength, remove);
   row.dataset.edit = name;
   return row;
 }
