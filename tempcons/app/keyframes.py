@@ -1,10 +1,13 @@
 """Edited frames on the page: hand one out, bake it when it comes back, and mark it on the timeline."""
 
+from dataclasses import replace
+from itertools import count
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
+from tempcons.app.library import Painting
 from tempcons.app.opening import clamp_part
 from tempcons.app.session import Session
 from tempcons.compositing.renderer import Renderer
@@ -13,7 +16,7 @@ from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import LAG
 from tempcons.filters.settings import ApplySettings
 from tempcons.painting.canvas import encode_frame, frame_id_in
-from tempcons.painting.filters import Baked, bake_pictures
+from tempcons.painting.filters import Baked, PaintedKeyframe, bake_pictures
 from tempcons.painting.footage import Footage
 from tempcons.painting.settings import PaintSettings
 from tempcons.video.buffer import RgbBuffer
@@ -24,17 +27,34 @@ def painted_canvas(session: Session, frame_id: int, painting: Baked | None) -> b
     """Return a frame at full size as a PNG, with a painting on the face that is nearest to the painted one."""
     frame = RgbBuffer(session.clip.frames.take(frame_id))
     if painting is not None:
-        footage, painted = _footage(session, frame_id), painting.keyframes[-1].keyframe.head
+        footage, last = _footage(session, frame_id), painting.keyframes[-1]
         heads = list(footage.heads())[footage.position_of(frame_id)]
-        heads.sort(key=lambda head: float(np.linalg.norm(head.points - painted.points)))
-        Renderer(painting.for_clip.layers).render(frame_id, frame, [TrackedHead(head, 0) for head in heads[:1]])
+        if isinstance(last, PaintedKeyframe):
+            heads = sorted(heads, key=lambda head: float(np.linalg.norm(head.points - last.keyframe.head.points)))[:1]
+        Renderer(painting.for_clip.layers).render(frame_id, frame, list(map(TrackedHead, heads, count())))
     return encode_frame(session.clip, frame_id, frame.pixels)
 
 
-def bake_keyframe(session: Session, picture: Path, earlier: Baked | None) -> Baked:
+def bake_keyframe(session: Session, picture: Path, earlier: Painting | None) -> Painting:
     """Bake an edited frame. If its name says which frame it is, only the frames around that one are read."""
-    footage = _footage(session, frame_id_in(picture))
-    return bake_pictures(footage, [picture], PaintSettings(footage.settings), earlier)
+    return _bake(_footage(session, frame_id_in(picture)), picture, earlier)
+
+
+def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Painting | None:
+    """Return a painting without the keyframe of one frame; None if that is its only one."""
+    pictures = {other: picture for other, picture in painting.pictures.items() if other != frame_id}
+    if not pictures:
+        return None
+    keyframes = [baked for baked in painting.baked.keyframes if baked.frame_id != frame_id]
+    last = list(pictures)[-1]  # baking one of the others again merges all of them
+    earlier = Painting(replace(painting.baked, keyframes=keyframes), pictures)
+    return _bake(_footage(session, last), pictures[last], earlier, (last,))
+
+
+def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tuple[int, ...] = ()) -> Painting:
+    settings = PaintSettings(footage.settings, frames=frames)
+    baked = bake_pictures(footage, [picture], settings, earlier.baked if earlier else None)
+    return Painting(baked, (earlier.pictures if earlier else {}) | {baked.frame_ids[0]: picture})
 
 
 def timeline_marks(painting: Baked) -> dict[str, Any]:
@@ -44,7 +64,7 @@ def timeline_marks(painting: Baked) -> dict[str, Any]:
         worst = min(range(first, last + 1), key=lambda frame_id: by_frame.get(frame_id, 1))
         poor.append({"first": first, "last": last, "worst": worst})
     keyframes = sorted({baked.frame_id for baked in painting.keyframes})
-    return {"keyframes": keyframes, "poor": poor, "beyond_face": any(baked.sprites for baked in painting.keyframes)}
+    return {"keyframes": keyframes, "poor": poor}
 
 
 def _footage(session: Session, around: int | None) -> Footage:

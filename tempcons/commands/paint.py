@@ -19,6 +19,8 @@ or the style of the whole frame.
 
 tempcons paint talk.mp4 painted.png
 tempcons paint talk.mp4 left.png right.png
+tempcons paint talk.mp4 folder_of_keyframes
+tempcons paint talk.mp4 new_background.png restyled=true
 tempcons paint talk.mp4 transparent_layer.png frame=120
 
 tempcons frame writes a frame to paint on. The video and its filter go to outputs/painted.

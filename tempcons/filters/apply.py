@@ -4,12 +4,12 @@ import logging
 import os
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import numpy as np
 
 from tempcons.compositing.layers.accessory import Glasses
-from tempcons.compositing.renderer import Renderer
 from tempcons.errors import NoFaceError, id_ranges
 from tempcons.faces.head import TrackedHead
 from tempcons.faces.masks.choice import choose_parser
@@ -18,7 +18,7 @@ from tempcons.filters.filter import Filter
 from tempcons.filters.people import PeopleRenderer
 from tempcons.filters.settings import ApplySettings
 from tempcons.runtime.streams import in_parallel, opencv_in_one_thread, prefetch
-from tempcons.video.buffer import Frame
+from tempcons.video.buffer import Frame, full_window
 from tempcons.video.clip import open_clip
 from tempcons.video.output import Targets, write_edited
 
@@ -53,7 +53,7 @@ def apply_filter(
     amounts = [1.0] if is_photo else settings.span.weights(clip.timestamps_s).tolist()
     layers, needs_face = filter_.layers, filter_.needs_face
     adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
-    has_face, has_glasses, is_covered = np.zeros((3, len(amounts)), bool)
+    has_face, has_glasses, is_covered, shows_edit = np.zeros((4, len(amounts)), bool)
 
     trackers: list[Tracker] = []  # one for each pass
 
@@ -65,33 +65,35 @@ def apply_filter(
             is_covered[index] = any(head.is_mouth_covered for head, _ in heads)
             yield index, frame, heads
 
+    def render(tracked: tuple[int, Frame, list[TrackedHead]], renderer: PeopleRenderer) -> Frame:
+        index, frame, heads = tracked
+        # Before the last frame, so that no file is left.
+        if needs_face and index == len(has_face) - 1 and not has_face.any():
+            if settings.person.is_named:
+                finding = f"{clip.source} shows no face for {settings.person}"
+                raise NoFaceError("apply", finding, "choose another, or align.face=all")
+            remedy = "it must be a fortieth of the frame's longer side or more"
+            raise NoFaceError("apply", f"no face in {clip.source}", remedy)
+        # Reading whole frames is slow, so it ends with the first one that changes.
+        is_watched = (heads or not needs_face) and amounts[index] and not shows_edit.any()
+        before = frame.read(full_window(frame)).copy() if is_watched else None
+        renderer.render(int(clip.frame_ids[index]), frame, heads, trackers[-1].people, amounts[index])
+        shows_edit[index] = before is not None and not np.array_equal(before, frame.read(full_window(frame)))
+        return frame
+
     def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
-        renderer = PeopleRenderer(filter_, by_person or {}, settings.strength)
-        for index, frame, heads in prefetch(track(frames), TRACKED_AHEAD):
-            # Before the last frame, so that no file is left.
-            if needs_face and index == len(has_face) - 1 and not has_face.any():
-                if settings.person.is_named:
-                    finding = f"{clip.source} shows no face for {settings.person}"
-                    raise NoFaceError("apply", finding, "choose another, or align.face=all")
-                remedy = "it must be a fortieth of the frame's longer side or more"
-                raise NoFaceError("apply", f"no face in {clip.source}", remedy)
-            renderer.render(int(clip.frame_ids[index]), frame, heads, trackers[-1].people, amounts[index])
-            yield frame
-
-    def restyle(frames: Iterator[Frame]) -> Iterator[Frame]:
-        def render(tracked: tuple[int, Frame, list[TrackedHead]]) -> Frame:
-            index, frame, heads = tracked
-            Renderer(filter_.scaled(settings.strength).layers).render(
-                int(clip.frame_ids[index]), frame, heads, amounts[index]
-            )
-            return frame
-
-        return in_parallel(render, track(frames), min(MAX_THREADS, os.cpu_count() or 1))
+        new_renderer = partial(PeopleRenderer, filter_, by_person or {}, settings.strength)
+        if any(layer.needs_face for layer in layers):
+            renderer = new_renderer()
+            return (render(tracked, renderer) for tracked in prefetch(track(frames), TRACKED_AHEAD))
+        threads = min(MAX_THREADS, os.cpu_count() or 1)  # nothing is fitted to a track, so the frames are independent
+        return in_parallel(lambda tracked: render(tracked, new_renderer()), track(frames), threads)
 
     with opencv_in_one_thread():
-        is_stateless = not any(layer.needs_face for layer in layers)  # nothing is fitted to a track
-        files = write_edited(
-            targets, clip, restyle if is_stateless else edit, settings.render, f"filter {filter_.name}"
+        files = write_edited(targets, clip, edit, settings.render, f"filter {filter_.name}")
+    if not shows_edit.any():
+        log.warning(
+            "apply: %s changes no pixel of %s; check its strength and what it covers", filter_.name, source.name
         )
     if needs_face and (missing := id_ranges(clip.frame_ids[~has_face].tolist())):
         log.warning("apply: frames %s of %s don't show the face, and stay as they are", missing, source.name)

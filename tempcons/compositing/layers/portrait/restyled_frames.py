@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from typing import Self
+from typing import ClassVar, Self
 
 import cv2
 import numpy as np
@@ -34,7 +34,7 @@ class RestyledFrames(Layer):
     keyframes: tuple[Restyled, ...] = ()
     strength: float = 1.0
     coverage: Coverage = field(default_factory=Coverage, compare=False)  # copies of the layer share it
-    needs_face = False
+    needs_face: ClassVar[bool] = False
 
     @classmethod
     def of(cls, keyframes: Sequence[Restyled]) -> Self:
