@@ -54,6 +54,10 @@ def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Pai
 def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tuple[int, ...] = ()) -> Painting:
     settings = PaintSettings(footage.settings, frames=frames)
     baked = bake_pictures(footage, [picture], settings, earlier.baked if earlier else None)
+    if len(baked.by_person) > 1:  # a tile belongs to one face
+        baked = replace(
+            baked, left_out=(*baked.left_out, "the paint on other people; give each a picture of their own")
+        )
     return Painting(baked, (earlier.pictures if earlier else {}) | {baked.frame_ids[0]: picture})
 
 

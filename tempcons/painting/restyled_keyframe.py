@@ -6,6 +6,7 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_holes, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import spread
 from tempcons.compositing.layers.portrait.analogy import Analogy, View
+from tempcons.compositing.layers.portrait.drawn_face import DrawnFace
 from tempcons.compositing.layers.portrait.plate import Plate
 from tempcons.compositing.layers.portrait.restyled import Cel, Figure, Restyled
 from tempcons.compositing.layers.portrait.sprite import Sprite
@@ -51,7 +52,8 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
         share, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
         sprite = Sprite(matte.opacity * share, np.zeros(2), head.points, uncovered, head.light, 255, 0, on_body=True)
         own = cel(*images, (old > 0.5) & share, matte.added)
-        people.append(Figure(own, sprite, _drawn_mesh(picture, frame, head), *_mouth_map(picture, frame, error, head)))
+        face = DrawnFace(head.points, _drawn_mesh(picture, frame, head), *_colour_map(picture, frame, error, head))
+        people.append(Figure(own, sprite, face))
     filled = (fill_holes(image, matte.is_free.astype(np.float32)) for image in images)
     background = cel(*filled, matte.is_free, 0 * matte.added)
     return Restyled(Plate.of(view.pixels, matte.is_free), background, tuple(people), analogy)
@@ -80,8 +82,8 @@ def _detail_gain(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -
     return slope * ramp(correlation, KEPT_RAMP)
 
 
-def _mouth_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head: Head) -> tuple[np.ndarray, float]:
-    """Fit the affine map (3, 4) of the colours inside the mouth; return it, and its weight against the analogy.
+def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head: Head) -> tuple[np.ndarray, float]:
+    """Fit the affine map (3, 4) of the face's colours; return it, and its weight against the analogy.
 
     A keyframe shows few teeth or none, so the analogy takes them for lips. The map is fitted to skin, the eyes' whites
     and what the mouth shows. It gives way if the analogy's ``error`` (H, W) on the face is far lower, as with lines.

@@ -16,13 +16,11 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, channel_max, gray, grown, ramp, sample
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.layers.portrait.analogy import Analogy, View, describe
+from tempcons.compositing.layers.portrait.drawn_face import DrawnFace
 from tempcons.compositing.layers.portrait.plate import Plate
 from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.compositing.viewport import Viewport
-from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.faces.masks.occlusion import in_front
-from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import RgbBuffer
 
 # Lengths are in samples of the grid.
@@ -33,8 +31,6 @@ LIGHT_CHANGE = 10.0  # intensity; a smooth difference up to this is no mismatch
 OTHER_COLOUR = 30.0  # intensity by which a background differs that the keyframe doesn't cover
 EDGE_CONTRAST = 50.0  # intensity across an edge at which the tolerance doubles, as the flow may be slightly off
 BEYOND_RAMP = 0.5, 6.0  # distance beyond the keyframe's border over which a person fades out
-OPENING_RAMP = 0.003, 0.02  # change of the gap between the lips, in face heights
-CLOSING_RAMP = 0.15, 0.6  # fraction by which the lids close
 
 
 @dataclass(frozen=True)
@@ -57,9 +53,7 @@ class Figure:
 
     cel: Cel
     sprite: Sprite  # with the source's mesh; its film is only the opacity (H, W)
-    drawn: np.ndarray  # (468, 3) the mesh of the face in the picture
-    mouth: np.ndarray  # (3, 4) affine map from a frame's colours to those inside the mouth
-    mouth_weight: float  # of that map in [0, 1], against the analogy
+    face: DrawnFace
 
 
 @dataclass(frozen=True)
@@ -80,7 +74,9 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     field, _ = _refined(key.background, view, camera, is_free, BACKGROUND_PASSES)
     mirrored = limits - np.abs(limits - np.abs(field))  # which continues a texture without streaks
     colour = sample(key.background.colour, _enlarged(mirrored, grid), cv2.INTER_CUBIC)
-    new = _mismatch(key.background, view, mirrored)
+    # Where the keyframe hides the background, a white shirt would pass for the white wall that is assumed there.
+    is_hidden = 1 - _on_grid(key.background.maps, mirrored, grid)[..., 0]
+    new = np.maximum(_mismatch(key.background, view, mirrored), is_hidden * ramp(view.person, (0.7, 0.95)))
     # Most of a plain wall fails the forward-backward check, so its colour has to tell whether it is the same.
     is_same = channel_max(np.abs(view.small - _on_grid(key.background.source, mirrored, grid))) < OTHER_COLOUR
     coverage = float(((is_same * is_free).sum() + 0.1 * is_free.size) / (is_free.sum() + 0.1 * is_free.size))
@@ -90,7 +86,8 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
         opacity = sample(figure.sprite.film, positions) * grid.upsample(1 - ramp(beyond, BEYOND_RAMP))
         colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, opacity, 1 - opacity)
         opacity = grid.downsample(opacity)
-        new += opacity * (_mismatch(figure.cel, view, own) - new)
+        mismatch = _mismatch(figure.cel, view, own)
+        new += opacity * ((mismatch if head is None else np.maximum(mismatch, figure.face.lids(head, grid))) - new)
         field, coverage = field + opacity[..., None] * (own - field), min(coverage, shown)
     detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
     image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
@@ -101,25 +98,8 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
         flat[index] = warped + weight.ravel()[index, None] * (colours - warped)
     for figure, head in people:
         if head is not None:
-            _render_mouth(image, figure, head, view.pixels)
+            figure.face.render(image, head, view.pixels)
     return image, 1 - new, coverage
-
-
-def _render_mouth(image: np.ndarray, figure: Figure, head: Head, pixels: np.ndarray) -> None:
-    """Recolour the frame's own teeth and tongue into an image, as far as the mouth has moved since the keyframe."""
-    box = Viewport.around(head.points[mesh.INNER_LIPS], pixels.shape, 0.1 * head.pose.scale)
-    if min(box.size) and (weight := figure.mouth_weight * float(_grips(figure.sprite, head)[0])):
-        inside = blur(fill_polygon(box.local(head.points[mesh.INNER_LIPS]), box.size), 0.012 * head.pose.scale)
-        inside *= 1 - box.from_crop(in_front(head.masks, hair=False), head.quad)
-        own = cv2.transform(pixels[box.slices].astype(np.float32), figure.mouth)
-        image[box.slices] += weight * inside[..., None] * (own - image[box.slices])
-
-
-def _grips(sprite: Sprite, head: Head) -> np.ndarray:
-    """Return how far (3,) in [0, 1] the lips have moved since the keyframe, and the lids have closed."""
-    before, after = (np.array([mesh.opening(face.points, part) for part in mesh.OPENINGS]) for face in (sprite, head))
-    closing = ramp(1 - after[1:] / (before[1:] + 1e-3), CLOSING_RAMP)
-    return np.append(ramp(np.abs(after[:1] - before[:1]), OPENING_RAMP), closing)
 
 
 def _paired(people: Sequence[Figure], heads: Sequence[Head]) -> list[tuple[Figure, Head | None]]:
@@ -146,9 +126,9 @@ def _person_fields(
     if head is None:
         return field, field, coverage
     # The picture may have larger eyes, or other lips. Its own contours are the ones that must meet, or part.
-    grips = _grips(sprite, head)
+    grips = figure.face.grips(head)
     own, drawn = (
-        face.with_features(field, head, grid, grips) for face in (sprite, replace(sprite, points=figure.drawn))
+        face.with_features(field, head, grid, grips) for face in (sprite, replace(sprite, points=figure.face.drawn))
     )
     return own, drawn, coverage
 
