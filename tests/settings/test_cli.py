@@ -2,7 +2,6 @@
 
 import errno
 import io
-import json
 import os
 import re
 import shlex
@@ -16,6 +15,7 @@ from types import SimpleNamespace
 import pytest
 import torch
 from command_line import Ended, own_logging, train
+from pytorch_lightning import LightningModule
 from tiny import ROOT
 from tiny_assets import random_weights
 from tiny_family import face_clip
@@ -190,12 +190,12 @@ def test_a_dry_run_names_the_first_step_to_make(run, tmp_path):
     assert sorted(tmp_path.rglob("*")) == before
 
 
-def test_no_steps_leave_the_direct_edit_as_it_is(run, tmp_path):
+def test_a_phase_takes_zero_steps_or_more(run, monkeypatch):
     assert run("phase=latent", "phase1.steps=-1").errors == ["error: config: phase1.steps = -1; 0 or more"]
-    assert run("phase=latent", "recipe=paper", "+phase1.steps=0").code == 0
-    [path] = {path.resolve() for path in tmp_path.rglob("metrics.json") if "cache" not in path.parts}
-    metrics = json.loads(path.read_text(encoding="utf-8"))
-    assert metrics["phase1"]["e_warp"] == pytest.approx(metrics["direct"]["e_warp"], rel=1e-3)
+    trained = []
+    monkeypatch.setattr(LightningModule, "on_train_batch_start", lambda self, *_: trained.append(self.phase_name))
+    assert run("phase=both", "phase1.steps=0", "phase2.steps=1").code == 0
+    assert set(trained) == {"phase2"}
 
 
 NAMES = ["Vidéo.mp4", "视频.mp4", "Recording at 3.14.15\u202fPM.mov", "Tom's clip.mp4", "a (1).mp4", "a=b.mp4"]
