@@ -85,15 +85,15 @@ def _detail_gain(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -
 def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head: Head) -> tuple[np.ndarray, float]:
     """Fit the affine map (3, 4) of the face's colours; return it, and its weight against the analogy.
 
-    A keyframe shows few teeth or none, so the analogy takes them for lips. The map is fitted to skin, the eyes' whites
-    and what the mouth shows. It gives way if the analogy's ``error`` (H, W) on the face is far lower, as with lines.
+    A keyframe shows few teeth or none, so the analogy takes them for lips. The map is fitted to skin, eyes and what
+    the mouth shows. It gives way if the analogy's ``error`` (H, W) on the face is far lower, as with lines.
     """
     face, lips = silhouette(head.points, error.shape), fill_polygon(head.points[mesh.OUTER_LIPS], error.shape)
     mouth, *eyes = (fill_polygon(head.points[contour], error.shape) for contour in mesh.OPENINGS)
     brightness = gray(frame) / (np.average(gray(frame), weights=face + 1e-9) + 1)
-    openings = mouth + sum(eyes) * ramp(brightness, (0.6, 0.9))  # an iris would lend its colour to the throat
-    face *= 1 - sum(eyes) + openings - mouth
-    weights = (face * (1 - lips) + OPENING_WEIGHT * openings)[face > 0] + 1e-6
+    iris = sum(eyes) * (1 - ramp(brightness, (0.6, 0.9)))  # its hue must not reach the lashes or the throat
+    picture = picture + iris[..., None] * (gray(picture)[..., None] - picture)
+    weights = (face * (1 - lips) + OPENING_WEIGHT * (mouth + sum(eyes)))[face > 0] + 1e-6
     colours = np.column_stack([frame[face > 0] - 128, np.full(len(weights), 128)]).astype(np.float64)
     weighted, change = colours.T * (weights / (weights.sum() + 1e-6)), (picture - frame)[face > 0]
     matrix = np.linalg.solve(weighted @ colours + RIDGE * np.eye(4), weighted @ change)

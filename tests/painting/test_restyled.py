@@ -81,6 +81,19 @@ def test_the_video_follows_with_teeth_that_the_keyframe_lacks(tmp_path, frames, 
         assert distance(result[-1], truth, where) < 0.45 * distance(still, truth, where)
 
 
+def test_redrawn_eyes_close_with_the_sources(tmp_path, frames, heads):
+    picture = sepia(frames[0])
+    for eye in mesh.LEFT_EYE, mesh.RIGHT_EYE:  # larger than the real one
+        centre = heads[0].points[eye, :2].mean(0).round().astype(int).tolist()
+        cv2.circle(picture, centre, round(0.1 * heads[0].pose.scale), (20, 230, 20), cv2.FILLED)
+    Image.fromarray(frames[0]).save(tmp_path / "open.png")
+    [closed] = tempcons.apply("closed_eyes", tmp_path / "open.png", f"output.root={tmp_path}")
+    clip = [frames[0]] * 3 + [np.asarray(Image.open(closed.result))] * 4
+    _, result = paint(tmp_path, clip, [picture], "frame=0")
+    green = (result[..., 1] > result[..., 0].astype(int) + 40).sum((1, 2))
+    assert green[0] > 100 and green[-1] < 0.1 * green[0]
+
+
 def test_a_picture_is_registered_by_its_edges_and_completed(tmp_path, frames):
     cropped = cv2.resize(negative(frames[1])[30:-30], (512, 427), interpolation=cv2.INTER_CUBIC)
     painted, result = paint(tmp_path, frames, [cropped])
