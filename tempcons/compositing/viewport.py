@@ -85,6 +85,12 @@ class Viewport:
             return image
         return cv2.resize(image, None, fx=self.step, fy=self.step)[: self.size[0], : self.size[1]]
 
+    def upsample_field(self, field: np.ndarray) -> np.ndarray:
+        """Upsample positions (h, w, 2) to (H, W, 2); at the border they go on, where :meth:`upsample` holds them."""
+        padded = np.pad(field, [(1, 1), (1, 1), (0, 0)], "reflect", reflect_type="odd")
+        enlarged = cv2.resize(padded, None, fx=self.step, fy=self.step)[self.step :, self.step :]
+        return enlarged[: self.size[0], : self.size[1]]
+
     def upsample_maps(self, images: np.ndarray) -> list[np.ndarray]:
         """Upsample each channel of (h, w, C) on the grid to a separate image (H, W)."""
         return [self.upsample(channel) for channel in cv2.split(images)]

@@ -17,7 +17,7 @@ from tempcons.painting.restyled_matte import matte_people, segment_both
 from tempcons.painting.separation import EDGE
 
 DETAIL_PX, WINDOW_PX = 3.0, 3.0  # blur above which detail counts, and the window in which it is compared
-KEPT_RAMP = 0.5, 0.9  # correlation of that detail, over which the picture comes to keep the frame's
+KEPT_RAMP = 0.5, 0.8  # correlation of that detail, over which the picture comes to keep the frame's
 GAIN_STIFFNESS = 100.0  # see ``spread``; a gain that varies within a strand of hair makes its edge ragged
 # Intensities of the tolerance: by which frames differ anyway; that the frame's own detail makes up for; and over which
 # a part counts as redrawn.
@@ -34,7 +34,8 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
         is_shown: (H, W) bool; the analogy fills in the rest, which the picture has cut off.
     """
     frame, scale = view.pixels.astype(np.float32), max((head.pose.scale for head in view.heads), default=1.0)
-    (old, new), gain = segment_both(frame, picture, view.heads), _detail_gain(picture, frame, is_shown)
+    old, new = segment_both(frame, picture, view.heads)
+    gain, kept = _kept_detail(picture, frame, is_shown)
     analogy = Analogy.fit(view, picture, is_shown & ((old > 0.5) == (new > 0.5)), float(gain.mean()))
     rendered = analogy.render(view)
     picture = np.where(is_shown[..., None], picture, rendered)
@@ -51,7 +52,9 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
     for head, distance in zip(view.heads, distances, strict=True):
         share, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
         sprite = Sprite(matte.opacity * share, np.zeros(2), head.points, uncovered, head.light, 255, 0, on_body=True)
-        own = cel(*images, (old > 0.5) & share, matte.added)
+        own = cel(
+            *images, (old > 0.5) & share, matte.added * (1 - kept)
+        )  # stray hair that the frame has too is no addition
         face = DrawnFace(head.points, _drawn_mesh(picture, frame, head), *_colour_map(picture, frame, error, head))
         people.append(Figure(own, sprite, face))
     filled = (fill_holes(image, matte.is_free.astype(np.float32)) for image in images)
@@ -71,15 +74,19 @@ def _tolerance(picture: np.ndarray, frame: np.ndarray, rendered: np.ndarray) -> 
     return NOISE + error * np.minimum((old + 2) / (new + 2), 1)
 
 
-def _detail_gain(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -> np.ndarray:
-    """Regress the detail of the picture's brightness on the frame's: a smooth slope (H, W); 0 where it is redrawn."""
+def _kept_detail(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Regress the detail of the picture's brightness on the frame's.
+
+    Returns:
+        (H, W) each: a smooth slope, which is 0 where the picture is redrawn; the weight of single edges that are kept.
+    """
     new, old = (blur(gray(image), 0.7) - blur(gray(image), DETAIL_PX) for image in (picture, frame))
     covariance, new_variance, variance = (blur(product, WINDOW_PX) + 1e-3 for product in (new * old, new**2, old**2))
     values = np.dstack([(covariance / variance).clip(-3, 3), np.abs(covariance) / np.sqrt(variance * new_variance)])
     evidence = (is_shown * variance + 1e-3) / (variance + 4)
     overall = np.tensordot(evidence, values, 2) / evidence.sum()
     slope, correlation = cv2.split(spread(values - overall, evidence, GAIN_STIFFNESS) + overall)
-    return slope * ramp(correlation, KEPT_RAMP)
+    return slope * ramp(correlation, KEPT_RAMP), evidence * ramp(values[..., 1], KEPT_RAMP)
 
 
 def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head: Head) -> tuple[np.ndarray, float]:

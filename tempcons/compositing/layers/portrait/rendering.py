@@ -102,15 +102,12 @@ def _warp(sprite: Sprite, placement: Placement, seen: Observation) -> np.ndarray
     """Return a sprite's film (H, W, 4) in the frame's light, at the viewport's full resolution."""
     view, shrink = seen.view, sprite.pose.scale / seen.head.pose.scale
     film = blur(sprite.film, 0.4 * np.sqrt(shrink**2 - 1)) if shrink > 1.2 else sprite.film  # anti-aliasing
-    padded = np.pad(
-        placement.field - sprite.corner.astype(np.float32), [(1, 1), (1, 1), (0, 0)], "reflect", reflect_type="odd"
-    )
-    positions = cv2.resize(padded, None, fx=view.step, fy=view.step)[view.step :, view.step :]
-    film = sample(film, positions[: view.size[0], : view.size[1]], cv2.INTER_CUBIC)
+    field = placement.field - sprite.corner.astype(np.float32)
+    film = sample(film, view.upsample_field(field), cv2.INTER_CUBIC)
     light: np.ndarray = cv2.cvtColor(placement.light, cv2.COLOR_RGB2RGBA)
     if slip := sprite.slip(seen.head.pose):  # the eyes are then no longer where the film has them
         band, size = np.abs(load_template().shape[:, 1] - 0.15) < 0.45, (len(sprite.film), sprite.film.shape[1])
-        theirs = sample(silhouette(sprite.points[band, :2] - sprite.corner, size), padded[1:-1, 1:-1])
+        theirs = sample(silhouette(sprite.points[band, :2] - sprite.corner, size), field)
         eyes = np.maximum(
             cv2.dilate(theirs, np.ones((1, 9))), silhouette(view.local(seen.head.points[band]), view.grid)
         )

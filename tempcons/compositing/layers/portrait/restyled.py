@@ -73,7 +73,7 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     is_free = blur(1 - grown(view.person > 0.3, 2).astype(np.float32), 1)
     field, _ = _refined(key.background, view, camera, is_free, BACKGROUND_PASSES)
     mirrored = limits - np.abs(limits - np.abs(field))  # which continues a texture without streaks
-    colour = sample(key.background.colour, _enlarged(mirrored, grid), cv2.INTER_CUBIC)
+    colour = sample(key.background.colour, grid.upsample_field(mirrored), cv2.INTER_CUBIC)
     # Where the keyframe hides the background, a white shirt would pass for the white wall that is assumed there.
     is_hidden = 1 - _on_grid(key.background.maps, mirrored, grid)[..., 0]
     new = np.maximum(_mismatch(key.background, view, mirrored), is_hidden * ramp(view.person, (0.7, 0.95)))
@@ -82,12 +82,15 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     coverage = float(((is_same * is_free).sum() + 0.1 * is_free.size) / (is_free.sum() + 0.1 * is_free.size))
     for figure, head in (people := _paired(key.people, view.heads)):
         own, drawn, shown = _person_fields(figure, head, view, camera)
-        positions, beyond = _enlarged(drawn, grid), channel_max(np.maximum(-own, own - limits)) / grid.step
+        positions, beyond = grid.upsample_field(drawn), channel_max(np.maximum(-own, own - limits)) / grid.step
         opacity = sample(figure.sprite.film, positions) * grid.upsample(1 - ramp(beyond, BEYOND_RAMP))
-        colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, opacity, 1 - opacity)
-        opacity = grid.downsample(opacity)
         mismatch = _mismatch(figure.cel, view, own)
-        new += opacity * ((mismatch if head is None else np.maximum(mismatch, figure.face.lids(head, grid))) - new)
+        mismatch = mismatch if head is None else np.maximum(mismatch, figure.face.lids(head, grid))
+        # Along the outline, only the side that matches the frame may show.
+        weights = opacity * grid.upsample(1.01 - mismatch), (1 - opacity) * grid.upsample(1.01 - new)
+        colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, *weights)
+        opacity = grid.downsample(opacity)
+        new += opacity * (mismatch - new)
         field, coverage = field + opacity[..., None] * (own - field), min(coverage, shown)
     detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
     image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
@@ -162,11 +165,3 @@ def _mismatch(cel: Cel, view: View, field: np.ndarray) -> np.ndarray:
 
 def _on_grid(image: np.ndarray, field: np.ndarray, grid: Viewport) -> np.ndarray:
     return sample(image, (field + 0.5) / grid.step - 0.5)
-
-
-def _enlarged(field: np.ndarray, grid: Viewport) -> np.ndarray:
-    """Interpolate a field (h, w, 2) at all pixels (H, W, 2)."""
-    padded = np.pad(field, [(1, 1), (1, 1), (0, 0)], "reflect", reflect_type="odd")
-    return cv2.resize(padded, None, fx=grid.step, fy=grid.step)[grid.step :, grid.step :][
-        : grid.size[0], : grid.size[1]
-    ]
