@@ -92,25 +92,25 @@ def bake_pictures(
     is_restyled = settings.restyled
     if is_restyled is None:
         is_restyled = any(isinstance(baked, RestyledKeyframe) for baked in before) or any(
-            not one.picture.is_layer and one.change.is_restyled for one in pictures
+            not matched.picture.is_layer and matched.change.is_restyled for matched in pictures
         )
     if not is_restyled:
-        for one, position in zip(pictures, known, strict=True):
-            if not one.match.is_found:
-                raise not_a_frame(footage, one.picture, position)
+        for matched, position in zip(pictures, known, strict=True):
+            if not matched.match.is_found:
+                raise not_a_frame(footage, matched.picture, position)
         return _bake_paint(
             footage, pictures, tracker, [baked for baked in before if isinstance(baked, PaintedKeyframe)]
         )
     for index, ((picture, match), position) in enumerate(zip(matches, known, strict=True)):
         if match.is_found and match.mismatch > MAX_PARTIAL_MISMATCH:  # a style's edges tell more than its detail
             matches[index] = picture, find_restyled_frame(footage, picture.pixels, position, match) or match
-    if any(one.match is not match for one, (_, match) in zip(pictures, matches, strict=True)):
+    if any(matched.match is not match for matched, (_, match) in zip(pictures, matches, strict=True)):
         pictures, tracker = with_heads(footage, matches)
-    frame_ids = tuple(one.frame_id for one in pictures)
+    frame_ids = tuple(matched.frame_id for matched in pictures)
     kept = [baked for baked in before if isinstance(baked, RestyledKeyframe) and baked.frame_id not in frame_ids]
     if any(isinstance(baked, PaintedKeyframe) and baked.frame_id not in frame_ids for baked in before):
         raise InputError("paint", f"{paths[0]} is restyled as a whole, unlike the other keyframes", "remove those")
-    keyframes = kept + [RestyledKeyframe(one.frame_id, one.as_restyled()) for one in pictures]
+    keyframes = kept + [RestyledKeyframe(matched.frame_id, matched.as_restyled()) for matched in pictures]
     layer = RestyledFrames.of([baked.restyled for baked in keyframes])
     portable = decode_layer(*encode_layer(layer))
     return Baked(_filter(portable), frame_ids, tracker.choice, _filter(layer), layer.coverage, keyframes)
@@ -119,15 +119,15 @@ def bake_pictures(
 def _bake_paint(
     footage: Footage, pictures: list[MatchedPicture], tracker: Tracker, earlier: list[PaintedKeyframe]
 ) -> Baked:
-    frames, frame_ids = footage.clip.frames, tuple(one.frame_id for one in pictures)
+    frames, frame_ids = footage.clip.frames, tuple(matched.frame_id for matched in pictures)
     people, left_out, clip_only = dict[int, list[PaintedKeyframe]](), [], []
-    for one in pictures:
-        keyframes, locations = one.as_paint()
-        left_out += [f"{one.picture.path.name}: {location}" for location in locations]
+    for matched in pictures:
+        keyframes, locations = matched.as_paint()
+        left_out += [f"{matched.picture.path.name}: {location}" for location in locations]
         for person, keyframe in keyframes.items():
             own, portable, lacking = bake_sprites(keyframe, map(frames.take, evenly_spaced(len(frames), PLATE_FRAMES)))
-            people.setdefault(person, []).append(PaintedKeyframe(one.frame_id, keyframe, own, portable))
-            clip_only += [f"{one.picture.path.name}: {location}" for location in lacking]
+            people.setdefault(person, []).append(PaintedKeyframe(matched.frame_id, keyframe, own, portable))
+            clip_only += [f"{matched.picture.path.name}: {location}" for location in lacking]
             keyframe.release()
     if clip_only:
         log.info("paint: the filter lacks what belongs to this clip alone: %s", first_few(clip_only))
@@ -153,7 +153,7 @@ def _is_one_person(painted: list[int], pictures: list[MatchedPicture], tracker: 
     def is_alike(pair: tuple[int, int]) -> bool:
         return similarity_in_any_light(looks[pair[0]], looks[pair[1]]) > SAME_PERSON
 
-    together = (pair for one in pictures for pair in combinations(one.heads, 2) if set(pair) & set(painted))
+    together = (pair for matched in pictures for pair in combinations(matched.heads, 2) if set(pair) & set(painted))
     return all(map(is_alike, combinations(painted, 2))) and not any(map(is_alike, together))
 
 

@@ -55,16 +55,23 @@ def measure_likeness(picture: np.ndarray, frame: np.ndarray, points: np.ndarray,
     return Likeness(*np.maximum(correlations, unchanged).tolist())
 
 
-def kept_detail(picture: np.ndarray, frame: np.ndarray, masks: Sequence[np.ndarray], scale: float) -> list[float]:
-    """Return the mean local correlation of two images' detail within each mask (H, W), where the frame has any."""
+def kept_detail(
+    picture: np.ndarray, frame: np.ndarray, masks: Sequence[np.ndarray], scale: float, size: float = 1.0
+) -> list[float]:
+    """Return the mean local correlation of two images' detail within each mask (H, W), where the frame has any.
+
+    Args:
+        scale: px per eye distance.
+        size: of the detail, relative to that of lashes and nostrils.
+    """
     factor = min(1.0, EYES_PX / scale)
 
     def small(image: np.ndarray) -> np.ndarray:
         return cv2.resize(image.astype(np.float32), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA)
 
     greys = (small(gray(image)) for image in (picture, frame))
-    new, old = (blur(image, DETAIL_PX[0]) - blur(image, DETAIL_PX[1]) for image in greys)
-    covariance, new_variance, old_variance = (blur(image, PATCH_PX) for image in (new * old, new**2, old**2))
+    new, old = (blur(image, size * DETAIL_PX[0]) - blur(image, size * DETAIL_PX[1]) for image in greys)
+    covariance, new_variance, old_variance = (blur(image, size * PATCH_PX) for image in (new * old, new**2, old**2))
     # Translucent make-up lowers the contrast of the detail, but not its correlation.
     correlation = (covariance + NOISE) / np.sqrt((new_variance + NOISE) * (old_variance + NOISE))
     weights = (np.sqrt(old_variance) * small(mask) for mask in masks)

@@ -48,13 +48,11 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
         return Cel(colour, view.grid.downsample(source), view.grid.downsample(np.dstack([*masks, maps[..., 1]])))
 
     distances = [distance_to(silhouette(head.points, old.shape) > 0.5) / head.pose.scale for head in view.heads]
-    people = []
+    people, added = [], matte.added * (1 - kept)  # stray hair that the frame has too is no addition
     for head, distance in zip(view.heads, distances, strict=True):
         share, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
         sprite = Sprite(matte.opacity * share, np.zeros(2), head.points, uncovered, head.light, 255, 0, on_body=True)
-        own = cel(
-            *images, (old > 0.5) & share, matte.added * (1 - kept)
-        )  # stray hair that the frame has too is no addition
+        own = cel(*images, (old > 0.5) & share, added)
         face = DrawnFace(head.points, _drawn_mesh(picture, frame, head), *_colour_map(picture, frame, error, head))
         people.append(Figure(own, sprite, face))
     filled = (fill_holes(image, matte.is_free.astype(np.float32)) for image in images)

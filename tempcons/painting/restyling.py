@@ -16,8 +16,11 @@ from tempcons.painting.likeness import kept_detail, measure_likeness
 RECOLOURED = 17.0  # intensity; image models tint a picture by less
 CHANGED_FRACTION = 0.2  # of what surrounds the face
 FACE_MARGIN = 0.3  # eye distances around the mesh, which make-up may reach
-# Correlation of the detail from which a part is still the photograph, and by how much its face may fall short of that.
-KEPT, MAX_FACE_LOSS = 0.8, 0.2
+# Sizes of detail, and the correlation from which a part is still the photograph. Noise spares the coarse detail.
+FINE, COARSE = 1.0, 3.0
+KEPT = {FINE: 0.8, COARSE: 0.88}
+MAX_FACE_LOSS = 0.25  # by which the face's correlation may fall short of that part's
+SAME_SHADING = 0.8  # correlation of the coarse detail of a face that a style has only smoothed or roughened
 PERSON_BOX = (-3, -3), (3, 8)  # corners in eye distances, from between the eyes
 MIN_PART = 0.02  # of the frame, for a part to count
 
@@ -42,16 +45,18 @@ class Change:
         is_coloured = is_monochrome(self.frame) and not is_monochrome(self.picture * self._around[..., None])
         if is_changed[self._face(head)].mean() > 0.5 and (is_coloured or around.sum() > CHANGED_FRACTION * around.size):
             return True
-        return not self._is_own_face(head) and self._kept_around(head) < KEPT
+        if self._is_own_face(head):
+            return False
+        return self._kept_around(head, FINE) < KEPT[FINE] and self._kept_face(head, COARSE) > SAME_SHADING
 
     @property
     def has_other_face(self) -> bool:
         """Whether a face is unlike the frame's, though the rest is still the photograph. A style redraws both alike."""
         return any(
-            not self._is_own_face(head)
-            and (around := self._kept_around(head)) >= KEPT
-            and around - kept_detail(self.picture, self.frame, [self._face(head)], head.pose.scale)[0] > MAX_FACE_LOSS
+            (around := self._kept_around(head, size)) >= least and around - self._kept_face(head, size) > MAX_FACE_LOSS
             for head in self.heads
+            if not self._is_own_face(head)
+            for size, least in KEPT.items()
         )
 
     def touches(self, head: Head) -> bool:
@@ -74,11 +79,14 @@ class Change:
     def _is_own_face(self, head: Head) -> bool:
         return measure_likeness(self.picture, self.frame, head.points, head.pose.scale).is_own_face
 
-    def _kept_around(self, head: Head) -> float:
+    def _kept_face(self, head: Head, size: float) -> float:
+        return kept_detail(self.picture, self.frame, [self._face(head)], head.pose.scale, size)[0]
+
+    def _kept_around(self, head: Head, size: float) -> float:
         """Return how much of their detail hair and clothes keep or, if that is more, the background."""
         is_person = (
             segment_person(self.frame.astype(np.uint8), head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale) > 0.5
         )
         parts = [self._around & side for side in (is_person, ~grown(is_person, 0.1 * head.pose.scale))]
         parts = [part for part in parts if part.mean() > MIN_PART]
-        return max(kept_detail(self.picture, self.frame, parts, head.pose.scale), default=1.0)
+        return max(kept_detail(self.picture, self.frame, parts, head.pose.scale, size), default=1.0)

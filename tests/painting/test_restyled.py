@@ -141,7 +141,11 @@ def test_the_filter_restyles_other_takes_and_the_setting_overrides(tmp_path, fra
         paint(tmp_path, frames[:2], [picture], "restyled=very")
 
 
-@pytest.mark.parametrize("tint", [sepia, lambda image: cv2.GaussianBlur(image // 2, (0, 0), 1.2)])
+def grainy(image):
+    return cv2.add(sepia(image), np.random.default_rng(0).normal(0, 14, image.shape), dtype=cv2.CV_8U)
+
+
+@pytest.mark.parametrize("tint", [sepia, grainy, lambda image: cv2.GaussianBlur(image // 2, (0, 0), 1.2)])
 def test_another_face_is_refused_under_a_tint(tmp_path, frames, heads, tint):
     other = brushes.shared_clip("clips/woman_512p.mp4")
     face = next(read_pyav(probe(other), [0])), heads_of(other, "clip.num_frames=2")[0]

@@ -104,19 +104,21 @@ def view_of(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) ->
     small = grid.downsample(pixels)
     eyes = [(grid.local(head.points)[mesh.NOSE_BRIDGE, :2], head.pose.scale / grid.step) for head in heads]
     places = eyes or [(np.divide(grid.grid[::-1], 2), FACELESS_EYES * len(small))]
-    return View(pixels, grid, small.astype(np.float32), np.max([segment_person(small, *at) for at in places], 0), heads)
+    return View(
+        pixels, grid, small.astype(np.float32), np.max([segment_person(small, *place) for place in places], 0), heads
+    )
 
 
 def _cost(keyframe: Restyled, view: View) -> float:
     """Return how unlike a frame a keyframe is, by its source and by the poses of its people."""
     source = view.grid.downsample(keyframe.plate.pixels).astype(np.float32)
     error = float(np.mean(gray(np.abs(view.small - source)) / (gray(view.small + source) + 30)))
-    turns = [np.linalg.norm(one.sprite.pose.view - head.pose.view) for one in keyframe.people for head in view.heads]
+    turns = [np.linalg.norm(who.sprite.pose.view - head.pose.view) for who in keyframe.people for head in view.heads]
     return 6 * error + float(min(turns, default=0)) + 0.01
 
 
 def _at_size_of(frame: np.ndarray, image: np.ndarray, source: np.ndarray, gain: float) -> np.ndarray:
     """Resize an image to a frame, and add the style's share of the detail that the frame has beyond ``source``."""
     method = cv2.INTER_AREA if len(frame) < len(image) else cv2.INTER_CUBIC
-    image, source = (cv2.resize(one, frame.shape[1::-1], interpolation=method) for one in (image, source))
+    image, source = (cv2.resize(small, frame.shape[1::-1], interpolation=method) for small in (image, source))
     return image + gain * gray(cv2.subtract(frame, source, dtype=cv2.CV_32F))[..., None]
