@@ -15,7 +15,7 @@ from tempcons.video.images import list_images
 
 log = logging.getLogger(__name__)
 
-SEQUENCE_NAME = re.compile(r"(\d+)|.*?\D(\d{3,})")  # the stem of a numbered image: 7, 00007 or frame_0008
+SEQUENCE_NAME = re.compile(r"(\d+)|.*?\D(\d{3,})")  # the stem of a numbered image: 7, 00003 or frame_0004
 
 
 def match_pictures(

@@ -19,7 +19,7 @@ from tempcons.faces import mesh
 from tempcons.frames import to_frames
 from tempcons.networks.flow import DISFlow
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
-from tempcons.styles.training import PeopleTraining, pixel_weights, window_around
+from tempcons.styles.training import PeopleTraining, grid_loss, pixel_weights, window_around
 from tempcons.training.losses import laplacian, sharpness_loss
 
 FULL_SIZE = 2 * CROP_PX  # px of the generator's largest images
@@ -83,7 +83,8 @@ class DetailTraining(PeopleTraining):
         error = F.avg_pool2d((fine - target).abs(), 2) + (coarse - head).abs()
         loss = self._distance(coarse, head) + self._distance(fine[..., top:, left:], target[..., top:, left:])
         loss = loss + LAMBDA_L1 * (person.weights[window] * error).mean() + LAMBDA_SHARP * sharpness_loss(coarse, head)
-        loss = loss + LAMBDA_GRID * grid_loss(fine - target) + LAMBDA_GRAIN * grain_loss(fine, target)
+        loss = loss + LAMBDA_GRID * grid_loss(fine - target, GRID_PERIOD, GRID_CELLS)
+        loss = loss + LAMBDA_GRAIN * grain_loss(fine, target)
         loss = loss + LAMBDA_BANDS * interpolation_loss(full)
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
         return loss
@@ -145,15 +146,6 @@ def interpolation_loss(images: Tensor) -> Tensor:
     """Return the L1 distance of the Haar details of images (B, 3, H, W) from those of a bicubic interpolation."""
     error = images - F.interpolate(F.avg_pool2d(images.detach(), 2), scale_factor=2, mode="bicubic")
     return (error - F.interpolate(F.avg_pool2d(error, 2), scale_factor=2)).abs().mean()
-
-
-def grid_loss(error: Tensor) -> Tensor:
-    """Return the local amplitude of the patterns in an error (B, 3, H, W) that repeat every ``GRID_PERIOD`` px.
-
-    Haar upsampling renders such patterns easily, and LPIPS takes them for the texture of skin.
-    """
-    phases = F.avg_pool2d(F.pixel_unshuffle(error, GRID_PERIOD), GRID_CELLS).unflatten(1, (3, -1))
-    return (phases - phases.mean(2, keepdim=True)).abs().mean()
 
 
 def grain_loss(images: Tensor, targets: Tensor) -> Tensor:

@@ -120,7 +120,7 @@ def make_targets(
 
     def make(folder: Path) -> dict[str, Any]:
         photos = [people[number] for number in range(min(len(people), REFERENCE_PEOPLE)) if not blinks(number)]
-        photos = sorted(photos, key=lambda photo: photo.masks.glasses.sum())[: -(-3 * len(photos) // 4)]  # no rims
+        photos = sorted(photos, key=lambda photo: photo.masks.glasses.sum())[: max(3 * len(photos) // 4, 1)]  # no rims
         if isinstance(examples, FrameFilter):
             frame_filter, atlases = examples, None
         else:

@@ -27,6 +27,7 @@ RATE, KERNEL_RATE, MOMENTUM = 4e-3, 8e-3, 0.9
 WINDOW = 0.5, 0.94  # height and width that a step renders, as fractions of the side
 WINDOW_SPREAD = 0.12  # standard deviation of its distance from the nose, in the same unit
 FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.INNER_LIPS
+LAMBDA_GRID, GRID_PERIOD, GRID_CELLS = 6.0, 8, 5  # relative to LPIPS; px; periods across the area of a pattern
 LAMBDA_L1, FEATURE_WEIGHT = 1.5, 4.0  # relative to LPIPS; extra weight of eyes and lips
 
 
@@ -118,6 +119,7 @@ class StyleTraining(PeopleTraining):
         centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
         image, target, weight = self.render_pair(code, portrait, centre, WINDOW, self.generator.network.size)
         loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
+        loss = loss + LAMBDA_GRID * grid_loss(image - target, GRID_PERIOD, GRID_CELLS)
         loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
         return loss
@@ -144,6 +146,17 @@ class StyleTraining(PeopleTraining):
         """Add the result of an earlier training to the weights."""
         for name, weight in zip(self.base, self.weights, strict=True):
             weight.data += differences.get(name, 0)
+
+
+def grid_loss(error: Tensor, period: int, cells: int) -> Tensor:
+    """Return the amplitude of the patterns in an error (B, 3, H, W) that repeat every ``period`` px, ``cells`` times.
+
+    Upsampling renders such patterns easily, and LPIPS takes them for the texture of skin.
+    """
+    whole = error[..., : error.shape[-2] // period * period, : error.shape[-1] // period * period]
+    phases = F.pixel_unshuffle(whole, period)
+    phases = F.avg_pool2d(phases, min(cells, *phases.shape[-2:])).unflatten(1, (3, -1))
+    return (phases - phases.mean(2, keepdim=True)).abs().mean()
 
 
 def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:

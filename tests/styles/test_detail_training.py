@@ -12,10 +12,11 @@ from tempcons.compositing.image_ops import blur, resized
 from tempcons.editing.adaptation import add_difference
 from tempcons.metrics.quality import sharpness
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD
-from tempcons.styles.detail import DetailTraining, grain_loss, grid_loss, with_detail
+from tempcons.styles.detail import DetailTraining, grain_loss, with_detail
 from tempcons.styles.file import Style, decode_style
 from tempcons.styles.generated import NoisyGenerator
 from tempcons.styles.portrait import AlignedPortrait, PortraitFolder
+from tempcons.styles.training import grid_loss
 from tempcons.training.fit import fit
 from tempcons.weights.assets import list_assets, load_asset
 
@@ -81,7 +82,8 @@ def test_the_targets_detail_moves_to_where_the_image_has_its_edges():
 
 def test_a_grid_costs_more_than_noise_or_a_tint():
     grid = torch.tensor([[1.0, -1.0], [-1.0, 1.0]]).repeat(1, 3, 48, 48)
-    assert grid_loss(grid) > 10 * grid_loss(torch.randn_like(grid)) > grid_loss(torch.ones_like(grid)) == 0
+    periodic, noise, flat = (grid_loss(error, 4, 12) for error in (grid, torch.randn_like(grid), torch.ones_like(grid)))
+    assert periodic > 10 * noise > flat == 0
 
 
 def test_grain_costs_on_flat_skin_but_not_where_the_target_has_as_much():
