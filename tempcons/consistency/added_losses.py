@@ -12,6 +12,7 @@ from tempcons.consistency.settings import PHASE_NAMES, LossConfig, Recipe
 from tempcons.errors import ConfigError
 from tempcons.training.losses import sharpness_loss
 
+PATTERN_PX = 4  # the period of what the last two upsamplings of a generator can add everywhere
 GRAIN_WEIGHT = 0.3  # of added detail, relative to lost detail
 
 
@@ -44,7 +45,7 @@ class SharpnessLoss(AddedLoss):
     """The local detail that is lost or added, relative to the direct edit."""
 
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
-        return sharpness_loss(pair.images, stack_pair(batch["direct"]), GRAIN_WEIGHT)
+        return sharpness_loss(pair.images, stack_pair(batch["direct"]), GRAIN_WEIGHT, PATTERN_PX)
 
 
 def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:

@@ -24,17 +24,26 @@ def local_regularisation_loss(distance: Tensor, old: Tensor, new: Tensor) -> Ten
     return 0.1 * (distance.mean() + (old - new).square().mean())
 
 
-def sharpness_loss(images: Tensor, reference: Tensor, excess: float = 0.0) -> Tensor:
+def sharpness_loss(images: Tensor, reference: Tensor, excess: float = 0.0, period: int | None = None) -> Tensor:
     """Return the local detail that images (B, 3, H, W) lack, relative to a reference. Not in the paper.
 
     Detail is the root mean square Laplacian over blocks of 8 x 8 px. It must be where the reference has it, but need
     not match pixel by pixel. The images are first averaged over 2 x 2 px; otherwise a generator would satisfy the loss
-    with a checkerboard. ``excess`` is the weight of more detail than the reference has.
+    with a checkerboard. ``excess`` is the weight of more detail than the reference has. A pattern that repeats every
+    ``period`` px is no detail: where a texture is lost, a generator would hatch it.
     """
-    smoothed = (F.avg_pool2d(x, 2, stride=1) for x in (images, reference))
-    detail, target = (F.avg_pool2d(laplacian(x).square().mean(1, keepdim=True), 8) for x in smoothed)
+    fine = [laplacian(F.avg_pool2d(x, 2, stride=1)) for x in (images, reference)]
+    fine = [_without_pattern(x, period) for x in fine] if period else fine
+    detail, target = (F.avg_pool2d(x.square().mean(1, keepdim=True), 8) for x in fine)
     missing = target.sqrt() - (detail + 1e-8).sqrt()
     return torch.maximum(missing, -excess * missing).mean() / target.sqrt().mean().clamp_min(1e-6)
+
+
+def _without_pattern(detail: Tensor, period: int) -> Tensor:
+    """Subtract from detail (B, C, H, W) what repeats in the 5 x 5 periods around a pixel; crop it to whole periods."""
+    whole = detail[..., : detail.shape[-2] // period * period, : detail.shape[-1] // period * period]
+    phases = F.pad(F.pixel_unshuffle(whole, period), [2] * 4)
+    return whole - F.pixel_shuffle(F.avg_pool2d(phases, 5, stride=1), period)
 
 
 def laplacian(images: Tensor) -> Tensor:

@@ -46,3 +46,9 @@ def test_checkerboard_does_not_count_as_detail():
     stripes = torch.arange(18) % 2 - 0.5
     for grid in (stripes, stripes[:, None], 2 * stripes * stripes[:, None]):
         assert losses.sharpness_loss(flat + grid, sharp).item() == pytest.approx(1, abs=1e-3)
+
+
+def test_a_repeating_pattern_makes_up_for_no_lost_detail():
+    textured, axis = 0.1 * torch.randn(1, 3, 99, 99), torch.arange(99)
+    hatched = 0.07 * torch.sin(torch.pi / 2 * (axis + axis[:, None]) + 0.5).expand(1, 3, -1, -1)
+    assert losses.sharpness_loss(hatched, textured) < 0.5 < 0.75 < losses.sharpness_loss(hatched, textured, period=4)
