@@ -24,7 +24,7 @@ from tempcons.faces.tracking import detection
 from tempcons.family import Family, load_family
 from tempcons.preflight import prepare_run
 from tempcons.settings.frame_filter import PENCIL
-from tempcons.styles.file import read_style, save_style
+from tempcons.styles.file import LICENCE, read_style, save_style
 from tempcons.styles.generated import NoisyGenerator
 from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
 from tempcons.weights.assets import load_asset
@@ -70,8 +70,9 @@ def main() -> None:
     folder = learn_style(source, args.steps, context, args.faces, start, args.detail_steps, clips=clips)
     style = read_style(folder / STYLE_FILE, family.name)
     assert style.frame_filter is not None
+    licence = LICENCE + "; trained on FFHQ, CC BY-NC-SA 4.0" * bool(clips)
     # Not a copy, as the header names the card.
-    save_style(args.out, style.differences, style.frame_filter, family.name, size=style.size)
+    save_style(args.out, style.differences, style.frame_filter, family.name, licence, style.size)
     print(f"style: {args.out}\npreview: {folder / PREVIEW_FILE}")
 
 
