@@ -23,7 +23,7 @@ SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu",
 CALIBRATION = "lambda_photo=10", "lambda_eps=1", "lambda_m=0.5", "last_layer=6", "phase2.lr=1e-3"
 RECIPES = {  # shortened
     "tempcons": ("phase2.steps=20",),
-    "paper": ("phase1.epochs=1", "phase2.epochs=4"),
+    "paper": ("phase1.epochs=1", "phase2.epochs=8"),
     "released_code": ("phase1.epochs=1", "phase2.epochs=8", *CALIBRATION),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px

@@ -7,6 +7,8 @@ from tempcons.errors import ConfigError, check_number
 from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
 
+MAX_PER_SCENE = 10  # keyframes
+
 
 @dataclass(frozen=True)
 class TuningConfig:

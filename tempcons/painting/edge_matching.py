@@ -18,7 +18,8 @@ from tempcons.runtime.progress import track
 from tempcons.video.buffer import full_window
 
 WORKING_PX = 256  # longer side at which edges are compared
-MIN_SIMILARITY = 0.42  # restyled frames have 0.6 or more, and portraits of other people up to 0.25
+# Restyled frames have 0.6 or more, a mirrored one just over 0.5, and portraits of other people up to 0.25.
+MIN_SIMILARITY, MIN_NAMED_SIMILARITY = 0.55, 0.42  # the latter if the user names the frame
 MIN_GAIN = 0.02  # of the similarity, for a picture to count as moved: a style shifts some edges anyway
 MAX_STRETCH = 0.25  # largest change of an entry of the map's linear part
 
@@ -37,7 +38,7 @@ def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | N
     positions = evenly_spaced(len(frames), PLACEMENT_FRAMES) if position is None else [position]
     samples = [edge_field(frames.take(index), size) for index in positions]
     starts = [*_placements(picture.shape[:2], size), down @ np.vstack([guess.to_frame, [0, 0, 1]])]
-    attempts = []
+    attempts, least = [], MIN_SIMILARITY if position is None else MIN_NAMED_SIMILARITY
     for start in starts:
         placed = _placed(picture, start, size)
         attempts.append(_refine(picture, start, max(samples, key=lambda edges: similarity(placed, edges))))
@@ -50,7 +51,7 @@ def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | N
     edges = edge_field(frames.take(position), size)
     attempts = [(start, similarity(_placed(picture, start, size), edges) + MIN_GAIN) for start in starts[:-1]]
     matrix, value = max([*attempts, _refine(picture, matrix, edges)], key=lambda attempt: attempt[1])
-    return Match(position, (np.linalg.inv(down) @ matrix)[:2], 1.0, 1.0) if value >= MIN_SIMILARITY else None
+    return Match(position, (np.linalg.inv(down) @ matrix)[:2], 1.0, 1.0) if value >= least else None
 
 
 def edge_field(image: np.ndarray, size: tuple[int, ...]) -> np.ndarray:

@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml
 
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE
+from tempcons.compositing.settings import MAX_PER_SCENE
 from tempcons.editing.config import TIMES, EditConfig
 from tempcons.editing.editors import TextStyle
 from tempcons.editing.editors.inputs import FileEditor

@@ -40,10 +40,11 @@ def sharpness_loss(images: Tensor, reference: Tensor, excess: float = 0.0, perio
 
 
 def _without_pattern(detail: Tensor, period: int) -> Tensor:
-    """Subtract from detail (B, C, H, W) what repeats in the 5 x 5 periods around a pixel; crop it to whole periods."""
-    whole = detail[..., : detail.shape[-2] // period * period, : detail.shape[-1] // period * period]
-    phases = F.pad(F.pixel_unshuffle(whole, period), [2] * 4)
-    return whole - F.pixel_shuffle(F.avg_pool2d(phases, 5, stride=1), period)
+    """Subtract from detail (B, C, H, W) what repeats in the 5 x 5 periods around a pixel."""
+    height, width = detail.shape[-2:]
+    padded = F.pad(detail, [2 * period, 2 * period + -width % period, 2 * period, 2 * period + -height % period])
+    pattern = F.pixel_shuffle(F.avg_pool2d(F.pixel_unshuffle(padded, period), 5, stride=1), period)
+    return detail - pattern[..., :height, :width]
 
 
 def laplacian(images: Tensor) -> Tensor:

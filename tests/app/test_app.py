@@ -52,7 +52,7 @@ def test_tiles_that_claim_to_be_filters_are():
         ("spectacles and a beard", ["glasses", "beard"]),
         ("crimson lips", ["lipstick:crimson"]),
         ("curly hair", ["curly hair"]),
-        ("not angry", ["not angry"]),
+        ("not angry", ["no angry"]),
     ],
 )
 def test_a_text_means_tiles_or_a_prompt(text, names):

@@ -288,7 +288,8 @@ print(json.dumps([opened, list(sys.modules)]))
     opened, modules = json.loads(done.stdout.splitlines()[-1])
     assert not {"torch", "scipy", "pandas"} & set(modules)
     assert {Path(path).name for path in opened if Path(path).is_relative_to(ROOT / "tempcons" / "assets")} == {
-        "template.safetensors"
+        "template.safetensors",
+        "vocabulary.yaml",  # a part of the code
     }
     loaded = {name: entry.licence for name, entry in registry.entries().items() if str(entry.path) in opened}
     filter_ = load_filter(tmp_path / "outputs" / "painted" / "talk_painted.safetensors")

@@ -101,6 +101,12 @@ def test_a_picture_is_registered_by_its_edges_and_completed(tmp_path, frames):
     assert max(distance(result[1], negative(frames[1]), rows) for rows in (np.s_[30:-30], np.s_[:30])) < 6
 
 
+def test_a_mirrored_frame_is_no_restyled_one(tmp_path):
+    frames = read_all(demo_clip())[:2]
+    with pytest.raises(InputError, match="is not a frame of"):
+        paint(tmp_path, frames, [np.ascontiguousarray(frames[0, :, ::-1][:, 140:500])])
+
+
 def test_a_new_background_rests_behind_the_moving_person(tmp_path, frames, heads):
     person = segment_person(frames[0], heads[0].points[mesh.NOSE_BRIDGE, :2], heads[0].pose.scale, True) > 0.5
     shifted, later = np.roll(frames[0], 20, axis=1), np.roll(person, 20, axis=1)

@@ -121,14 +121,16 @@ def test_stylegan2_learns_its_targets(photos, tmp_path):
 
 @pytest.mark.parametrize("name", ["nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"])
 def test_a_bundled_style_keeps_the_skin_tone_and_closes_its_eyes(base, photos, name):
-    generator, code = NoisyGenerator(add_difference(base[0], load_asset(name), 1.0)), base[1][:1]
-    awake = AlignedPortrait.of(generator.render(code))
-    shut = generator.render(code + 1.2 * load_asset("directions").tensors["closed_eyes"])
-    tones = [skin_tone(face.image, face.points).mean() for face in (awake, photos[0])]
+    generator, contrasts = NoisyGenerator(add_difference(base[0], load_asset(name), 1.0)), []
+    portraits = [AlignedPortrait.of(generator.render(code)) for code in base[1].split(1)]
+    tones = [skin_tone(face.image, face.points).mean() for face in (portraits[0], photos[0])]
     assert tones[0] == pytest.approx(tones[1], rel=0.15)
-    # The mesh's own eyes: the iris network's lids cut off most of the zombie's pale pupils.
-    eyes = eyes_of(find_mesh(RgbBuffer(awake.pixels), ALIGNED_LANDMARKS * GRID).measurement.points)
-    assert shut[eyes][:, 2].std() < 0.7 * awake.pixels[eyes][:, 2].std()  # lids have neither pupils nor whites
+    for code, awake in zip(base[1].split(1), portraits, strict=True):  # on one face, dark lashes can pass for a pupil
+        shut = generator.render(code + 1.2 * load_asset("directions").tensors["closed_eyes"])
+        # The mesh's own eyes: the iris network's lids cut off most of the zombie's pale pupils.
+        eyes = eyes_of(find_mesh(RgbBuffer(awake.pixels), ALIGNED_LANDMARKS * GRID).measurement.points)
+        contrasts.append(shut[eyes][:, 2].std() / awake.pixels[eyes][:, 2].std())
+    assert np.mean(contrasts) < 0.7  # lids have neither pupils nor whites
 
 
 @pytest.mark.slow

@@ -5,13 +5,14 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from tempcons.compositing.settings import MAX_PER_SCENE
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import silhouette
 
-MAX_PER_SCENE, PER_CLIP = 10, 40  # maximum numbers of keyframes; the scenes of a clip share its budget
+PER_CLIP = 40  # maximum number of keyframes, which its scenes share
 MIN_PER_SCENE = 2  # keyframes that each scene gets even when the budget is exceeded
 BLUR_SPEED = 2.0  # eye distances per second at which motion blur halves a frame's quality
 FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first keyframe
