@@ -1,7 +1,8 @@
 """Controls: trivial ways to lower the warping error (``metrics.controls=true``).
 
 Smoothing the codes over time freezes motion. Averaging warped neighbours is hard to beat on neighbouring frames, but
-does little over long ranges. A useful method must beat both when all metrics are considered.
+does little over long ranges. A useful method must beat both when all metrics are considered. The third control is the
+recipe's target, which shows what the phases add to it or lose of it.
 """
 
 from collections.abc import Iterator
@@ -11,6 +12,8 @@ import torch
 from scipy.ndimage import gaussian_filter1d
 from torch import Tensor
 
+from tempcons.consistency.cached import CachedPhases
+from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
 from tempcons.frames import Frames, write_frames
 from tempcons.networks.flow import FlowNetwork
@@ -18,11 +21,12 @@ from tempcons.results import Edited
 from tempcons.video.render import render_frames
 from tempcons.warp import visible_xu, warp
 
-CONTROLS = ("smoothed_codes", "flow_warped_mean")
+TRIVIAL, TARGET = ("smoothed_codes", "flow_warped_mean"), "target_alone"
+CONTROLS = *TRIVIAL, TARGET
 
 
 def controls(edited: Edited, context: Context) -> dict[str, Frames]:
-    """Return the frames of both controls by the names in ``CONTROLS``. Each scene is processed separately."""
+    """Return the frames of both controls by the names in ``TRIVIAL``. Each scene is processed separately."""
     family = context.family
 
     def make(folder: Path) -> None:
@@ -35,7 +39,13 @@ def controls(edited: Edited, context: Context) -> dict[str, Frames]:
 
     scenes = [slice(scene.start, scene.stop) for scene in edited.scenes]
     folder = context.cache.get("controls", {"edited": edited.key, **family.cache_key("measuring_flow")}, make)
-    return {name: Frames.open(folder / f"{name}.npy") for name in CONTROLS}
+    return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL}
+
+
+def target_control(edited: Edited, recipe: Recipe, context: Context) -> dict[str, Frames]:
+    """Return the recipe's target video by the name ``TARGET``; nothing if the recipe has none."""
+    target = CachedPhases.of(edited, recipe, context).target
+    return {} if target is None else {TARGET: target}
 
 
 def smooth_codes(codes: Tensor, sigma: float = 1.0) -> Tensor:

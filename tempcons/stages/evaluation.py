@@ -6,7 +6,7 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.baselines.controls import controls
+from tempcons.baselines.controls import controls, target_control
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.faces.geometry import Geometry
@@ -47,7 +47,9 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     geometry, gaps = geometry.select(indices), (np.flatnonzero(np.diff(indices) > 1) + 1).tolist()
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
-    measured = {**videos, **baselines, **(controls(edited, context) if config.metrics.controls else {})}
+    measured = {**videos, **baselines}
+    if config.metrics.controls:
+        measured |= controls(edited, context) | (target_control(edited, config.recipe, context) if phases else {})
     metrics = measure(edited, measured, context, gaps)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on keyframes
         pairs = neighbours_of(edited, gaps)
