@@ -1,1 +1,1 @@
-"""Measures the figures of the README and the docs at one commit."""
+"""The manual's figures: measures its tables, keeps their raw results, and renders its pictures."""

@@ -1,51 +1,47 @@
-"""Measure every figure of the README and docs/results.md at the checked-out commit, and write them there.
+"""Measure the tables of docs/results.md at the checked-out commit, and write them there and into the README.
 
-    python -m experiments.figures CLIPS
-    python -m experiments.figures CLIPS --scale full
-    python -m experiments.figures CLIPS --whole
+    python -m experiments.figures CLIPS                      all tables; takes most of a day on two cores
+    python -m experiments.figures CLIPS table3 styles        only these
+    python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
+    python -m experiments.figures                            measure nothing; write the pages from the raw files
 
-docs/results.md lists the files that CLIPS must hold. The same command resumes after an interruption; a commit that
-changes the package or its settings starts afresh. Speed is measured last, and needs an idle machine.
+docs/results.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as it ends,
+so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.
 """
 
 import argparse
-import shutil
 from pathlib import Path
 
-from experiments.figures.measure import measure, measure_runs, once, run_python
-from experiments.figures.pages import describe_machine, fill_pages, measured_commit
-from experiments.figures.plan import SCALES, whole_runs
-from experiments.figures.tables import make_tables, whole_table
-from experiments.quality import ROOT
+from experiments.benchmarks.quality import ROOT
+from experiments.figures.manual import PAGES, TABLES, format_blocks
+from experiments.figures.measure import Measurement
+from experiments.figures.pages import fill_pages
+from experiments.figures.raw import RAW, describe_machine, measured_commit
+from experiments.figures.table import Options
+from tempcons.errors import ConfigError, near_names
 from tempcons.settings.cli import report_errors
 
-PAGES = ROOT / "README.md", ROOT / "docs" / "results.md"
+REPEATS = {"small": 1, "full": 3}
 
 
 def main() -> None:
     """Measure what is missing, and update the pages."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("clips", type=Path, metavar="CLIPS")
-    parser.add_argument("--scale", choices=SCALES, default="small", help="default small")
+    parser.add_argument("clips", type=Path, nargs="?", metavar="CLIPS")
+    parser.add_argument("tables", nargs="*", metavar="TABLE", help=", ".join(TABLES))
+    parser.add_argument("--missing", action="store_true", help="keep the rows of earlier commits")
+    parser.add_argument("--scale", choices=REPEATS, default="small", help="full: three seeds, and three timed runs")
     parser.add_argument("--out", type=Path, default=Path("outputs/figures"), help="default outputs/figures")
-    parser.add_argument("--against", metavar="COMMIT", help="also time this commit's runs; see the logs in speed/")
-    parser.add_argument("--whole", action="store_true", help="measure only the table of whole clips")
-    options = parser.parse_args()
-    commit, scale = measured_commit(ROOT), SCALES[options.scale]
-    out = options.out.absolute() / f"{commit}-{options.scale}"
-    if options.whole:
-        measure_runs(whole_runs(options.clips), out)
-    else:
-        measure(options.clips, scale, out, options.against)
-    whole = {"whole": f"{whole_table(out)}\n\nMeasured at commit {commit}, on {describe_machine()}."}
-    if options.whole:
-        fill_pages(PAGES, whole, keep_others=True)
-        return
-    sweep = out / "sweep" / "sweeps" / "lambda_r_alpha"
-    once(run_python, ["-m", "tempcons", "sweep", "plot", str(sweep)], out / "plot")
-    origin = f"Measured at commit {commit} with `SCALE={options.scale}`, on {describe_machine()}."
-    fill_pages(PAGES, make_tables(out, scale) | whole | {"origin": origin})
-    shutil.copy(sweep / "lambda_r_alpha.png", ROOT / "docs" / "lambda_r_alpha.png")
+    parser.add_argument("--against", metavar="COMMIT", help="also time this commit's runs; see the logs in runs/")
+    arguments = parser.parse_intermixed_args()
+    for name in set(arguments.tables) - set(TABLES):
+        raise ConfigError("figures", f"no table {name!r}", near_names(name, TABLES))
+    if arguments.clips:
+        commit, out = measured_commit(ROOT), arguments.out.absolute()
+        options = Options(arguments.clips, out / "cache", REPEATS[arguments.scale], arguments.against)
+        measurement = Measurement(options, RAW, out / commit, commit, describe_machine(), arguments.missing)
+        measurement.measure(TABLES[name] for name in arguments.tables or TABLES)
+    fill_pages(PAGES, format_blocks(RAW))
     print("The tables are written. Check that the text next to them still holds.")
 
 

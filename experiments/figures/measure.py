@@ -1,91 +1,73 @@
-"""Runs the measurements, each in its own folder. Finished ones are not repeated."""
+"""Runs the jobs that the raw files lack, and saves each one's rows as soon as it ends."""
 
-import logging
 import os
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
-from concurrent.futures import ProcessPoolExecutor
-from contextlib import redirect_stderr, redirect_stdout
-from itertools import chain
-from multiprocessing import get_context
+from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
-from experiments.figures import plan
-from experiments.quality import ROOT
-from tempcons.api import compose, setting
-from tempcons.errors import InputError
-from tempcons.pipeline import run
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.runtime.cpu_quota import available_cpus
-from tempcons.runtime.threads import limit_threads
+from filelock import FileLock
 
-DONE, LOG = "done.txt", "log.txt"
+from experiments.benchmarks.quality import ROOT
+from experiments.figures.raw import read_rows, save_job
+from experiments.figures.table import Job, Options, Table
+from tempcons.errors import InputError
+from tempcons.runtime.cpu_quota import available_cpus
+
+LOG = "log.txt"
 MAX_WORKERS = 4  # each needs up to 3 GB
 
-Job = Callable[[Sequence[str], Path], None]
 
+@dataclass(frozen=True)
+class Measurement:
+    """Measures tables at one commit."""
 
-def run_pipeline(settings: Sequence[str], folder: Path) -> None:
-    """Do a run in this process, which saves the seconds that its imports take."""
-    run(compose(*settings, setting("output.root", folder.parent)), folder)
+    options: Options
+    raw: Path  # folder of the raw files
+    out: Path  # for the jobs' folders
+    commit: str
+    machine: str
+    keeps_earlier: bool = False  # rows of other commits count as measured
 
+    def measure(self, tables: Iterable[Table]) -> None:
+        """Run the missing jobs: several at a time, and then the timed ones alone.
 
-def run_python(arguments: Sequence[str], folder: Path) -> None:
-    """Run Python in the checkout; raise InputError if it fails."""
-    if subprocess.run(
-        [sys.executable, *arguments], cwd=ROOT, stdout=sys.stdout, stderr=sys.stdout, check=False
-    ).returncode:
-        raise InputError("figures", f"measuring {folder.name} failed", f"see {folder / LOG}")
+        Raises:
+            InputError: a clip is missing, which is checked first; or a job failed, which doesn't stop the others.
+        """
+        jobs = [(table.name, job) for table in tables for job in self.missing(table)]
+        for table, job in jobs:
+            job.commands(self.out / table / job.name)  # finds its clips
+        failed: list[Path] = []
+        for is_timed, workers in (False, min(MAX_WORKERS, available_cpus())), (True, 1):
+            pool = ThreadPoolExecutor(workers)
+            try:
+                logs = pool.map(lambda pair: self.run(*pair), (pair for pair in jobs if pair[1].is_timed == is_timed))
+                failed += filter(None, logs)
+            finally:
+                pool.shutdown(cancel_futures=True)  # an interruption must not start the waiting jobs
+        if failed:
+            raise InputError("figures", f"{len(failed)} of {len(jobs)} jobs failed", f"see {failed[0]}")
 
+    def missing(self, table: Table) -> list[Job]:
+        """Return the jobs of a table that are still to be run."""
+        rows = read_rows(self.raw / f"{table.name}.csv")
+        done = set(rows.job if self.keeps_earlier else rows.job[rows.commit == self.commit])
+        return [job for job in table.jobs(self.options) if job.name not in done]
 
-def once(job: Job, arguments: Sequence[str], folder: Path) -> None:
-    """Do a job with its output in the folder's log, unless it has finished there."""
-    if (folder / DONE).exists():
-        return
-    folder.mkdir(parents=True, exist_ok=True)
-    with (folder / LOG).open("w", encoding="utf-8") as log, redirect_stdout(log), redirect_stderr(log):
-        job(arguments, folder)
-    (folder / DONE).write_text("\n".join(arguments), encoding="utf-8")
-    print(f"measured {folder}", flush=True)
-
-
-def start_worker() -> None:
-    """Use one thread, here and in child processes, because results depend on the number of threads."""
-    os.environ["OMP_NUM_THREADS"] = "1"
-    limit_threads(1)
-    keep_freed_memory()
-    logging.disable(logging.INFO)
-
-
-def shared_settings(out: Path) -> list[str]:
-    """Return the settings that all runs have."""
-    return [setting("output.cache", out / "cache"), "logger.wandb=disabled", "metrics.every_epochs=0"]
-
-
-def in_parallel(job: Job, jobs: plan.Jobs, out: Path) -> None:
-    """Do jobs with one core for each."""
-    with ProcessPoolExecutor(min(MAX_WORKERS, available_cpus()), get_context("spawn"), start_worker) as pool:
-        list(pool.map(once, [job] * len(jobs), jobs.values(), (out / name for name in jobs)))
-
-
-def measure_runs(groups: Sequence[plan.Jobs], out: Path) -> None:
-    """Do runs, given in groups that share an inversion."""
-    runs = {name: [*settings, *shared_settings(out)] for group in groups for name, settings in group.items()}
-    # The first run of a group makes the inversion that the others would wait for.
-    firsts = (next(iter(group)) for group in sorted(groups, key=len, reverse=True))
-    in_parallel(run_pipeline, {name: runs[name] for name in chain(firsts, runs)}, out)
-
-
-def measure(clips: Path, scale: plan.Scale, out: Path, against: str | None) -> None:
-    """Measure quality with one core for each job, then speed with all cores.
-
-    Raises:
-        TempconsError: a clip is missing, which is checked first, or a job fails.
-    """
-    groups, commands = plan.runs(clips, scale), plan.commands(clips, scale, out, shared_settings(out))
-    timings = plan.timings(clips, scale, out, against)
-    measure_runs(groups, out)
-    in_parallel(run_python, commands, out)
-    for name, arguments in timings.items():
-        once(run_python, arguments, out / name)
+    def run(self, table: str, job: Job) -> Path | None:
+        """Run a job and save its rows. Returns its log if it failed."""
+        folder = self.out / table / job.name
+        folder.mkdir(parents=True, exist_ok=True)
+        threads = {} if job.is_timed else {"OMP_NUM_THREADS": "1"}  # results depend on their number
+        with (folder / LOG).open("w", encoding="utf-8") as log:
+            for arguments in job.commands(folder):
+                command, variables = [sys.executable, *arguments], os.environ | threads
+                if subprocess.run(command, cwd=ROOT, env=variables, stdout=log, stderr=log, check=False).returncode:
+                    return folder / LOG
+        with FileLock(self.out / f"{table}.lock"):
+            save_job(self.raw / f"{table}.csv", job.name, job.read(folder), self.commit, self.machine)
+        print(f"measured {table}: {job.name}", flush=True)
+        return None

@@ -12,7 +12,7 @@ from app_page import AppPage
 from tiny import ROOT
 from videos import demo_clip
 
-from experiments.bench_page import fake_camera
+from experiments.benchmarks.bench_page import fake_camera
 
 QUICK = ["inversion=encoder", "phase1.steps=2", "phase2.steps=2", "metrics.every_epochs=0"]
 

@@ -4,7 +4,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from experiments.bench import long_clip, medians
+from experiments.benchmarks.bench import long_clip, medians
 from tempcons.video.encode import VideoSettings
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import write_video

@@ -4,12 +4,12 @@ import json
 import subprocess
 
 import pytest
+from experiments.figures.tables import crop_means, markdown
 
+from experiments.benchmarks.quality import PAIRS, read_pairs
 from experiments.figures import plan
 from experiments.figures.measure import once, run_python
 from experiments.figures.pages import fill_pages, measured_commit
-from experiments.figures.tables import crop_means, markdown
-from experiments.quality import PAIRS, read_pairs
 from tempcons.errors import InputError
 
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"

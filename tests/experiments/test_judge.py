@@ -2,7 +2,7 @@
 
 import torch
 
-from experiments.judge import Judge, in_batches
+from experiments.weights.classifier import Judge, in_batches
 
 
 def test_a_judge_learns_a_label_of_photographs_and_leads_images_to_it():

@@ -1,9 +1,9 @@
-"""``experiments/memory.py``: what it counts, at a small size."""
+"""``experiments/paper/memory.py``: what it counts, at a small size."""
 
 import torch
 from composed import parsed
 
-from experiments.memory import calculate, without_numbers
+from experiments.paper.memory import calculate, without_numbers
 from tempcons.weights.settings import SIZES
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from experiments.quality import PAIRS, read_pairs
+from experiments.benchmarks.quality import PAIRS, read_pairs
 from tempcons.errors import InputError
 
 

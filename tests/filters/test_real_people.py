@@ -9,7 +9,7 @@ import pytest
 import yaml
 from brushes import shared_clip
 
-from experiments import filter_sheet
+from experiments.benchmarks import filter_sheet
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces import mesh
 from tempcons.faces.masks.choice import choose_parser

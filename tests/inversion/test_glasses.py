@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 import torch
 
-from experiments.judge import read_faces
+from experiments.weights.classifier import read_faces
 from tempcons.api import compose
 from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import detect_attributes, has_attribute

@@ -10,7 +10,7 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from experiments.keyframes import read_frames, score_restyled
+from experiments.benchmarks.keyframes import read_frames, score_restyled
 from tempcons.compositing.image_ops import blur, grown
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces import mesh

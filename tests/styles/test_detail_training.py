@@ -7,7 +7,7 @@ import torch.nn.functional as F
 from tiny import CPU, tiny_lpips
 from torch.utils.data import DataLoader, TensorDataset
 
-from experiments.generated_faces import load_base
+from experiments.weights.generated_faces import load_base
 from tempcons.compositing.image_ops import blur, resized
 from tempcons.editing.adaptation import add_difference
 from tempcons.metrics.quality import sharpness

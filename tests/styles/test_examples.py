@@ -11,7 +11,7 @@ import torch
 from PIL import Image
 
 import tempcons
-from experiments.generated_faces import load_base
+from experiments.weights.generated_faces import load_base
 from tempcons.cache import Cache
 from tempcons.compositing.image_ops import blur, grown, resized
 from tempcons.compositing.styles.frame_filter import apply_filter, luma

@@ -7,7 +7,7 @@ import pytest
 import torch
 from tiny import tiny_lpips
 
-from experiments.generated_faces import load_base
+from experiments.weights.generated_faces import load_base
 from tempcons.results import Latents
 from tempcons.styles.generated import NOISE_SIZES, NoisyGenerator
 from tempcons.styles.inverted import CLOSED_FRAMES, OPEN_FRAMES, InvertedClip, InvertedPeople, choose_frames

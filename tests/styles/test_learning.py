@@ -12,7 +12,7 @@ from tiny import CPU, tiny_codes, tiny_generator, tiny_lpips
 from torch.utils.data import DataLoader, TensorDataset
 
 import tempcons
-from experiments.generated_faces import load_base
+from experiments.weights.generated_faces import load_base
 from tempcons.cache import Cache
 from tempcons.compositing.styles.frame_filter import apply_filter
 from tempcons.editing.adaptation import add_difference

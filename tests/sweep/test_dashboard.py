@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from experiments import dashboard
+from experiments.paper import dashboard
 
 
 def test_the_workspace_shows_a_group_with_all_metrics():

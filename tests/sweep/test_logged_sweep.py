@@ -12,7 +12,7 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 from wandb_files import read_run
 
-from experiments import dashboard
+from experiments.paper import dashboard
 from tempcons.sweep.plot import CURVES, plot_training
 from tempcons.sweep.results import describe_job, read_curves, read_jobs, read_metrics
 

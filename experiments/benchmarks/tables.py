@@ -1,0 +1,182 @@
+"""The manual's benchmarks: published videos, real people, edited keyframes, deflickering and speed."""
+
+import json
+from collections.abc import Iterator, Sequence
+from functools import partial
+from pathlib import Path
+
+import pandas as pd
+
+from experiments.benchmarks import bench
+from experiments.benchmarks.delivered import FLICKER, delivered_cells, delivered_scores
+from experiments.benchmarks.quality import PAIRS, VIDEO, read_pairs
+from experiments.figures.raw import ORIGIN
+from experiments.figures.table import Command, Job, Options, Row, Table, markdown
+from tempcons.api import setting
+from tempcons.video.read import probe
+
+# Our edit of each published clip, and the methods whose results are published with it.
+PUBLISHED = {
+    "elf": ("nada_elf", "paper", "dvp"),
+    "older": ("older", "paper", "stit"),
+    "eyeglasses": ("eyeglasses", "paper", "stit"),
+}
+PUBLISHED_COLUMNS = *FLICKER, "change", "weakest", "lip_sync", "sharpness"
+HELD_OUT = "fringe", "glasses_beard", "hat_beard", "street_selfie"
+FOREIGN_EDITS, FOREIGN_FRAMES = ("colorised", "white_balance"), 30
+FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
+PAINTED = "hat", "clothes", "restyled"
+TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
+STAGES = {"inversion": ["rough_codes", "codes", "invert"], "phases": ["target", "phase1", "phase2"]}
+TOTALS = bench.UNTIL_VIDEO, bench.WHOLE, bench.PROCESSOR, bench.MEMORY, bench.DISK
+CSV = "scores.csv"
+
+
+def script(name: str, *arguments: object) -> Command:
+    """Return the command of a benchmark."""
+    return ["-m", f"{__package__}.{name}", *map(str, arguments)]
+
+
+def count_frames(path: Path) -> int:
+    """Return the length of a clip."""
+    return len(probe(path).timestamps_s)
+
+
+def as_measured(title: str, rows: pd.DataFrame, decimals: int = 2) -> str:
+    """Format raw rows as they are; ``title`` is the column that names them."""
+    cells = rows.drop(columns=ORIGIN).set_index(title).astype(object)
+    shown = cells.map(lambda value: f"{value:.{decimals}f}" if isinstance(value, float) else value, na_action="ignore")
+    return markdown(title, shown.to_dict("index"))
+
+
+def published_jobs(options: Options) -> Iterator[Job]:
+    """Our default run of each published clip, scored together with the published results."""
+
+    def commands(name: str, folder: Path) -> list[Command]:
+        edit, *methods = PUBLISHED[name]
+        source, *theirs = (str(options.clip(f"{name}_{method}")) for method in ("source", *methods))
+        compared = source, str(folder / "run" / "latest" / VIDEO), *theirs, *options.folders(folder / "compared")
+        run = options.run(f"{name}_source", folder / "run", f"edit={edit}")
+        return [run, ["-m", "tempcons", "compare", *compared, "--names", "tempcons", *methods]]
+
+    def read(name: str, folder: Path) -> Iterator[Row]:
+        videos = json.loads(max(folder.glob("compared/*/*/metrics.json")).read_text(encoding="utf-8"))["videos"]
+        source, frames = videos.pop("source"), count_frames(options.clip(f"{name}_paper"))
+        for method, video in videos.items():
+            scores = {column: video[column] for column in PUBLISHED_COLUMNS}
+            change = video["e_warp"] / source["e_warp"] - 1
+            yield {"clip": f"{name}_source", "frames": frames, "video": method, **scores, "e_warp_change": change}
+
+    return (Job(name, partial(commands, name), partial(read, name)) for name in PUBLISHED)
+
+
+def published_table(rows: pd.DataFrame) -> str:
+    """Format a row for each video."""
+    cells = rows[list(PUBLISHED_COLUMNS)].assign(E_warp=rows.e_warp_change.map("{:+.0%}".format))
+    return markdown("clip, video", cells.set_index(rows.job + ", " + rows.video).to_dict("index"))
+
+
+def people_jobs(options: Options) -> Iterator[Job]:
+    """The pairs of ``quality.yaml``."""
+
+    def commands(pair: Sequence[str], folder: Path) -> list[Command]:
+        return [options.run(pair[0], folder, *pair[1:])]
+
+    def read(clip: str, folder: Path) -> Iterator[Row]:
+        for video, scores in delivered_scores(folder / "latest").items():
+            yield {"clip": clip, "frames": count_frames(options.clip(clip)), "video": video, **scores}
+
+    return (Job(name, partial(commands, pair), partial(read, pair[0])) for name, pair in read_pairs(PAIRS).items())
+
+
+def people_table(rows: pd.DataFrame) -> str:
+    """Format the medians of the clips that were used in development and of those held out, and the worst pairs."""
+    results, is_held_out = rows[rows.video == "result"].set_index("job"), rows["clip"].isin(HELD_OUT)
+    groups = {
+        f"median of {group.job.nunique()}, {name}": group
+        for name, group in (("used in development", rows[~is_held_out]), ("held out", rows[is_held_out]))
+    }
+    worst = {"most flicker": results.flicker_1.idxmax(), "least lip sync": results.lip_sync.idxmin()}
+    groups |= {f"{name}: `{job}`": rows[rows.job == job] for name, job in worst.items()}
+    cells = {
+        name: delivered_cells(group[group.video == "direct"], group[group.video == "result"])
+        for name, group in groups.items()
+    }
+    return markdown("pairs of clip and edit", cells)
+
+
+def keyframe_jobs(example: str, cases: Sequence[str], options: Options) -> Iterator[Job]:
+    """The edited keyframes in the folder that has ``example``."""
+    yield Job(
+        "all",
+        lambda folder: [script("keyframes", options.clip(f"{example}_keyframe").parent, folder, *cases)],
+        lambda folder: [dict(row) for _, row in pd.read_csv(folder / CSV).iterrows()],
+    )
+
+
+def steady_jobs(options: Options) -> Iterator[Job]:
+    """Other tools' edits, deflickered by ``tempcons steady`` and by FFmpeg."""
+
+    def commands(name: str, folder: Path) -> list[Command]:
+        pair = (options.clip(f"{name}_{kind}") for kind in ("source", "edit"))
+        return [script("compare_deflicker", *pair, "--frames", FOREIGN_FRAMES, "--csv", folder / CSV)]
+
+    def read(name: str, folder: Path) -> Iterator[Row]:
+        table = pd.read_csv(folder / CSV, index_col=0)
+        table[["e_warp", "e_long"]] *= 1e4
+        return ({"clip, video": f"{name}, {video}", **dict(row)} for video, row in table.iterrows())
+
+    return (Job(name, partial(commands, name), partial(read, name)) for name in FOREIGN_EDITS)
+
+
+def timed_run_jobs(options: Options) -> Iterator[Job]:
+    """Runs on the demo clip."""
+
+    def commands(settings: Sequence[str], folder: Path) -> list[Command]:
+        other = ["--against", options.against] if options.against else []
+        return [script("bench", "--csv", folder / CSV, "--runs", options.repeats, *other, *settings)]
+
+    def read(settings: Sequence[str], folder: Path) -> Iterator[Row]:
+        seconds = pd.read_csv(folder / CSV, index_col=0)["seconds"]
+        row = {part: seconds[stages].sum() for part, stages in STAGES.items()}
+        yield {
+            "seconds": f"`{' '.join(['train.py', *settings])}`",
+            **row,
+            **{name: seconds.get(name) for name in TOTALS},
+        }
+
+    for name, settings in TIMED_RUNS.items():
+        yield Job(name, partial(commands, settings), partial(read, settings), is_timed=True)
+
+
+def timed_filter_jobs(options: Options) -> Iterator[Job]:
+    """Filters and edited keyframes, each next to a transcode."""
+
+    def commands(name: str, folder: Path) -> list[Command]:
+        timed = partial(script, "bench", "--csv", folder / CSV, "--apply")
+        if name in FILTERS:
+            return [timed(name, setting("clip.path", options.clip("older_source")))]
+        clip, picture = options.clip("glasses_720p"), folder / f"{name.removeprefix('paint ')}.png"
+        return [script("drawn_keyframes", clip, folder), timed(picture, setting("clip.path", clip))]
+
+    def read(name: str, folder: Path) -> Iterator[Row]:
+        table = pd.read_csv(folder / CSV, index_col=0)
+        times = {"seconds": table["apply"][bench.WHOLE], "transcodes": table["ratio"][bench.WHOLE]}
+        yield {"edit": name, **times, bench.MEMORY: round(table["apply"][bench.MEMORY])}
+
+    for name in (*FILTERS, *(f"paint {name}" for name in PAINTED)):
+        yield Job(name, partial(commands, name), partial(read, name), is_timed=True)
+
+
+KEYFRAMES = f"python -m {__package__}.keyframes FOLDER OUT"
+TABLES = (
+    Table("published", published_jobs, published_table, "tempcons compare SOURCE VIDEO..."),
+    Table("people", people_jobs, people_table, "python train.py clip.path=CLIP edit=EDIT"),
+    Table("keyframes", partial(keyframe_jobs, "hat", ["all", "hat:44:64"]), partial(as_measured, "clip"), KEYFRAMES),
+    Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(as_measured, "clip"), KEYFRAMES),
+    Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),
+    Table("runs", timed_run_jobs, partial(as_measured, "seconds", decimals=0), f"python -m {bench.__name__}"),
+    Table(
+        "filters", timed_filter_jobs, partial(as_measured, "edit", decimals=1), f"python -m {bench.__name__} --apply"
+    ),
+)

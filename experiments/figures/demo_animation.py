@@ -1,0 +1,50 @@
+"""Render the README's animation: the demo clip next to two styles, each frame by frame and after the phases.
+
+python -m experiments.figures.demo_animation docs/demo.webp
+"""
+
+import argparse
+import json
+from pathlib import Path
+
+import numpy as np
+from PIL import Image, ImageDraw
+
+import tempcons
+from tempcons.commands.apply import split_settings
+from tempcons.video.read import probe, read_pyav
+from tempcons.weights import registry
+
+EDITS = "nada_zombie", "nada_sketch"
+PHASES = {"frame by frame": "direct", "after the phases": "result"}  # captions of the videos in a run's report
+FRAMES = range(10, 34)  # he begins to smile
+COLUMNS = slice(140, 500)  # a square around the head
+TILE_PX, GAP_PX, CAPTION_PX, FRAME_MS = 240, 4, 24, 50
+
+
+def read_tiles(video: Path, frames: range, caption: str) -> np.ndarray:
+    """Return the head in some frames of a video, as (T, TILE_PX + CAPTION_PX, TILE_PX + GAP_PX, 3) uint8."""
+    squares = (Image.fromarray(frame[:, COLUMNS]) for frame in read_pyav(probe(video), frames))
+    tiles = np.stack([np.asarray(square.resize((TILE_PX, TILE_PX), Image.Resampling.LANCZOS)) for square in squares])
+    label = Image.new("RGB", (TILE_PX, CAPTION_PX), "white")
+    ImageDraw.Draw(label).text((TILE_PX / 2, CAPTION_PX / 2), caption, "black", anchor="mm", font_size=16)
+    tiles = np.concatenate([tiles, np.stack([np.asarray(label)] * len(tiles))], axis=1)
+    return np.pad(tiles, [(0, 0), (0, 0), (0, GAP_PX), (0, 0)], constant_values=255)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("arguments", nargs="+", help="the file to write, and settings as for train.py")
+    [out], settings = split_settings(parser.parse_args().arguments)
+    settings += [f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
+    columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source")]
+    for edit in EDITS:
+        manifest = json.loads(tempcons.edit("demo", edit, *settings).video.with_name("manifest.json").read_bytes())
+        [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
+        columns += [read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption) for caption, name in PHASES.items()]
+    first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])
+    first.save(out, save_all=True, append_images=rest + rest[-2::-1], duration=FRAME_MS, loop=0, quality=70)
+
+
+if __name__ == "__main__":
+    main()

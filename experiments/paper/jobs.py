@@ -1,0 +1,109 @@
+"""The runs behind the tables of the method. All are on whole clips, and those of the paper's tables are sweeps."""
+
+import json
+import shutil
+from collections.abc import Iterator, Sequence
+from functools import partial
+from pathlib import Path
+
+from experiments.benchmarks.delivered import delivered_scores
+from experiments.benchmarks.quality import ROOT
+from experiments.figures.table import Job, Options, Row
+from tempcons.sweep.results import read_metrics
+
+CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS; nothing was tuned on the last one
+EDITS = {
+    "table1": ("nada_sketch", "nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"),
+    "table2": ("angry", "beard", "depp", "eyeglasses", "surprised"),
+}
+LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a published edit of this clip
+OURS_ALONE = "~compare", "baselines=[]"
+# The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
+ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
+SWEEP_EDIT, SWEEP_PLOT = "nada_sketch", ROOT / "docs" / "lambda_r_alpha.png"
+STYLE_CLIPS = {
+    "nada_zombie": "speaker",
+    "nada_pixar": "slow_blink",
+    "nada_sketch": "ravdess_sad",
+    "nada_elf": "elf_source",
+    "nada_disney_princess": "ravdess_surprised",
+}
+STYLE_METRICS = "e_warp", "lpips", "sharpness", "followed", "blinks"
+SWEEP = Path("sweeps", "job")
+COLUMNS = "edit domain phase seed settings method e_warp e_warp_2 e_long lpips drift sharpness motion followed blinks"
+
+
+def sweep_rows(clip: str, folder: Path, **labels: str) -> Iterator[Row]:
+    """Yield the metrics of every method in every run of a job's sweep."""
+    for row in read_metrics(folder / SWEEP).to_dict("records"):
+        document = json.loads((folder / SWEEP / row["job"] / "metrics.json").read_text(encoding="utf-8"))
+        origin = {"clip": clip, "frames": document["conditions"]["frames"], **labels}
+        yield origin | {column: row[column] for column in COLUMNS.split()}
+
+
+def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], **labels: str) -> Job:
+    """Return the job that runs a sweep on a clip; ``labels`` are further columns of its rows."""
+    return Job(
+        name,
+        lambda folder: [options.run(clip, folder, "-m", *settings, f"sweep.name={SWEEP.name}")],
+        partial(sweep_rows, clip, **labels),
+    )
+
+
+def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
+    """Table 1 or 2: every edit on every clip, with our recipe and the controls."""
+    for seed in range(options.repeats):
+        for edit in EDITS[experiment]:
+            settings = f"experiment={experiment}", f"edit={edit}", f"seed={seed}", *OURS_ALONE
+            for clip in CLIPS:
+                if clip != LEARNED_FROM.get(edit):
+                    yield sweep_job(options, f"{edit}-{clip}-{seed}", clip, settings)
+
+
+def comparison_jobs(options: Options) -> Iterator[Job]:
+    """An edit of Tables 1 and 2 with the paper's recipe and Deep Video Prior, and with codes from the encoder alone."""
+    for inversion, others in ("joint", ()), ("encoder", OURS_ALONE):
+        for edit, experiment in ONE_EDIT.items():
+            settings = f"experiment={experiment}", f"edit={edit}", f"inversion={inversion}", *others
+            yield sweep_job(options, f"{edit}-{inversion}", ONE_CLIP, settings, inversion=inversion)
+
+
+def ablation_jobs(options: Options) -> Iterator[Job]:
+    """Table 3: each phase alone and both, under either recipe."""
+    for recipe in "tempcons", "paper":
+        for edit in ONE_EDIT:
+            settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", "metrics.controls=false"
+            yield sweep_job(options, f"{edit}-{recipe}", ONE_CLIP, settings, recipe=recipe)
+
+
+def trade_off_jobs(options: Options) -> Iterator[Job]:
+    """The sweep over lambda_r and alpha. Reading its rows also copies its plot into the docs."""
+    sweep = sweep_job(options, SWEEP_EDIT, ONE_CLIP, ["experiment=sweep_lambda_r_alpha", f"edit={SWEEP_EDIT}"])
+
+    def read(folder: Path) -> Iterator[Row]:
+        shutil.copy(folder / SWEEP / f"{SWEEP.name}.png", SWEEP_PLOT)
+        yield from sweep.read(folder)
+
+    yield Job(
+        sweep.name,
+        lambda folder: [*sweep.commands(folder), ["-m", "tempcons", "sweep", "plot", str(folder / SWEEP)]],
+        read,
+    )
+
+
+def style_jobs(options: Options) -> Iterator[Job]:
+    """Each style's default run, up to the delivered video. All frames of the crops are measured."""
+
+    def commands(style: str, folder: Path) -> list[list[str]]:
+        return [options.run(STYLE_CLIPS[style], folder, f"edit={style}", "metrics=all")]
+
+    def read(style: str, folder: Path) -> Iterator[Row]:
+        document = json.loads((folder / "latest" / "metrics.json").read_text(encoding="utf-8"))
+        delivered = delivered_scores(folder / "latest")
+        for method, video in ("direct", "direct"), ("phase1", ""), ("phase2", "result"):
+            row = {"clip": STYLE_CLIPS[style], "frames": document["conditions"]["frames"], "edit": style}
+            row |= {"method": method} | {name: document[method][name] for name in STYLE_METRICS}
+            yield row | {f"delivered_{name}": value for name, value in delivered.get(video, {}).items()}
+
+    for style in STYLE_CLIPS:
+        yield Job(style, partial(commands, style), partial(read, style))

@@ -1,0 +1,170 @@
+"""Formats the tables of the method, next to the paper's published figures."""
+
+from functools import partial
+from typing import Any
+
+import pandas as pd
+
+from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
+from experiments.figures.table import Table, cell, markdown
+from experiments.paper import jobs
+from tempcons.sweep.tables import PAPER
+
+PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
+METHODS = {
+    "direct": "direct edit",
+    "smoothed_codes": "control: smoothed codes",
+    "flow_warped_mean": "control: mean along the flow",
+    "target_alone": "the target alone",
+    "dvp": "Deep Video Prior",
+    "recipe_paper": "`recipe=paper`",
+    "phase2": "**tempcons**",
+}
+FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
+DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
+RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
+
+
+def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
+    """Add the relative change of each warping error from the direct edit of the same job, as ``COLUMN_change``."""
+    direct = rows[rows.method == "direct"].drop_duplicates("job").set_index("job")
+    errors = [name for name in (*FLOWS, "e_long") if name in rows]
+    return rows.assign(**{f"{name}_change": rows[name] / rows.job.map(direct[name]) - 1 for name in errors})
+
+
+def spread(values: pd.Series, decimals: int, factor: float = 1.0, sign: str = "") -> str:
+    """Format a mean, and for several runs their standard deviation."""
+    values = factor * values.dropna()
+    mean = f"{values.mean():{sign}.{decimals}f}" if len(values) else "-"
+    return f"{mean} ± {values.std():.{decimals}f}" if len(values) > 1 else mean
+
+
+def error_cell(runs: pd.DataFrame, name: str) -> str:
+    """Format a warping error: the direct edit's in units of 1e-4, and any other as its change in percent."""
+    if (runs.method == "direct").all():
+        return spread(runs[name], 2, 1e4)
+    return f"{spread(runs[f'{name}_change'], 0, 100, '+')} %"
+
+
+def method_cells(runs: pd.DataFrame) -> dict[str, Any]:
+    """Format the runs of one method."""
+    errors = {title: error_cell(runs, name) for name, title in (FLOWS | {"e_long": "E_long"}).items()}
+    distance = "0" if (runs.method == "direct").all() else spread(runs.lpips, 3)
+    return errors | {"LPIPS": distance} | {name: spread(runs[name], 2) for name in ("followed", "sharpness")}
+
+
+def methods_of(rows: pd.DataFrame) -> dict[str, dict[str, Any]]:
+    """Format a row for each of the measured ``METHODS``."""
+    return {
+        title: method_cells(rows[rows.method == name]) for name, title in METHODS.items() if name in set(rows.method)
+    }
+
+
+def published_change(table: str, row: str, method: str) -> tuple[str, str]:
+    """Format the paper's change of E_warp from its direct edit, and its LPIPS."""
+    figures = PUBLISHED.loc[table].loc[row]
+    return f"{100 * (figures.e_warp[method] / figures.e_warp['direct'] - 1):+.0f} %", f"{figures.lpips[method]:.3f}"
+
+
+def edits_table(number: str, rows: pd.DataFrame) -> str:
+    """Format Table 1 or 2: each method over all runs, and then our recipe on each edit."""
+    rows = with_changes(rows)
+    cells = methods_of(rows)
+    for method, title in ("ours", "published: the paper"), ("dvp", "published: Deep Video Prior"):
+        cells[title] = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change(number, "average", method), strict=True))
+    edits = {f"`{edit}`": method_cells(runs) for edit, runs in rows[rows.method == "phase2"].groupby("edit")}
+    return f"{markdown(f'{rows.job.nunique()} runs', cells)}\n\n{markdown('tempcons, by edit', edits)}"
+
+
+def comparison_table(rows: pd.DataFrame) -> str:
+    """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours are shown."""
+    rows, cells = with_changes(rows), {}
+    shown = rows[(rows.inversion != "encoder") | rows.method.isin(["direct", "phase2"])]
+    for edit, runs in shown.groupby("edit"):
+        for inversion, note in ("joint", ""), ("encoder", ", `inversion=encoder`"):
+            methods = methods_of(runs[runs.inversion == inversion])
+            cells |= {f"`{edit}`{note}: {title}": row for title, row in methods.items()}
+    return markdown("edit: method", cells)
+
+
+def ablation_table(rows: pd.DataFrame) -> str:
+    """Format Table 3."""
+    rows, cells = with_changes(rows), {}
+    for (edit, domain, recipe), runs in rows.groupby(["edit", "domain", "recipe"]):
+        for phase, method in RESULTS.items():
+            published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
+            row = method_cells(runs[(runs.phase == phase) & (runs.method == method)])
+            cells[f"`{edit}`, `{recipe}`, `{phase}`"] = row | {"published E_warp / LPIPS": published}
+    return markdown("edit, recipe, phase", cells)
+
+
+def trade_off_table(rows: pd.DataFrame) -> str:
+    """Format a row for each job of the sweep."""
+    results = with_changes(rows).query("method == 'phase2'")
+    cells = {
+        f"`{settings}`": {"E_warp": error_cell(run, "e_warp"), "LPIPS": spread(run.lpips, 3)}
+        | {"drift": spread(run.drift, 3), "sharpness": spread(run.sharpness, 2)}
+        for settings, run in results.groupby("settings", sort=False)
+    }
+    return markdown("job", cells)
+
+
+def styles_table(rows: pd.DataFrame) -> str:
+    """Format each style's crops, from the direct edit through phase 1 to phase 2, and then its delivered video."""
+    rows, crops, videos = with_changes(rows), {}, {}
+    groups = {f"`{edit}`, `{clip}`": runs for (edit, clip), runs in rows.groupby(["edit", "clip"])}
+    for name, runs in (groups | {"median": rows}).items():
+        stages = runs.groupby("method").median(numeric_only=True)
+        crops[name] = {
+            "E_warp, phase 1": f"{100 * stages.e_warp_change['phase1']:+.0f} %",
+            "both": f"{100 * stages.e_warp_change['phase2']:+.0f} %",
+            "LPIPS": f"{stages.lpips['phase2']:.3f}",
+            "sharpness": stages.sharpness["phase2"],
+            **{key: " → ".join(map(cell, stages[key].dropna())) or "-" for key in ("followed", "blinks")},
+        }
+        scores = pd.DataFrame({name: runs[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
+        videos[name] = delivered_cells(scores[runs.method == "direct"], scores[runs.method == "phase2"])
+    return f"{markdown('crops', crops)}\n\n{markdown('delivered video', videos)}"
+
+
+def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
+    """Format the README's summary of Tables 1 and 2."""
+    cells = {}
+    for (number, title), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
+        ours = with_changes(rows).query("method == 'phase2'")
+        change, distance = published_change(number, "average", "ours")
+        cells[title] = {
+            "E_warp": f"{100 * ours.e_warp_change.mean():+.0f} %",
+            "the paper's": change,
+            "LPIPS": f"{ours.lpips.mean():.3f}",
+            "the paper's ": distance,
+        }
+    return markdown("from the direct edit", cells)
+
+
+def command(*settings: str) -> str:
+    """Return a sweep's command, as a user would type it."""
+    return f"python train.py -m {' '.join(settings)} clip.path=CLIP"
+
+
+OURS_ALONE = " ".join(f"'{setting}'" for setting in jobs.OURS_ALONE)
+TABLES = (
+    *(
+        Table(
+            name,
+            partial(jobs.edit_jobs, name),
+            partial(edits_table, name[-1]),
+            command(f"experiment={name}", OURS_ALONE),
+        )
+        for name in jobs.EDITS
+    ),
+    Table("comparison", jobs.comparison_jobs, comparison_table, command("experiment=table1|table2 edit=EDIT")),
+    Table("table3", jobs.ablation_jobs, ablation_table, command("experiment=table3 recipe=tempcons,paper")),
+    Table(
+        "sweep",
+        jobs.trade_off_jobs,
+        trade_off_table,
+        command(f"experiment=sweep_lambda_r_alpha edit={jobs.SWEEP_EDIT}"),
+    ),
+    Table("styles", jobs.style_jobs, styles_table, "python train.py edit=STYLE metrics=all clip.path=CLIP"),
+)

@@ -1,0 +1,66 @@
+# The pictures that experiments/weights/parser/frames.py labels. A name is a clip's file without its suffix, or a portrait's number.
+# Hands are found by their landmarks. Boxes (left, top, right, bottom, in percent of the picture) prompt what those miss.
+# A model chose the boxes, and left out the pictures whose labels it saw to be wrong.
+training:
+  - {name: turn_long_hair, frames: [14, 25, 36, 50, 80]}
+  - {name: phone_at_cheek, frames: [0], objects: [[66, 45, 73, 88]]}
+  - {name: phone_at_cheek, frames: [30, 55]}
+  - {name: small_hand, frames: [13, 24]}
+  - {name: headscarf_rose, frames: [0], objects: [[54, 66, 68, 84]], headwear: [[33, 15, 80, 90]], hair: false}
+  - {name: beard_source, frames: [0, 50], objects: [[0, 64, 30, 95]]}
+  - {name: beard_reference, frames: [25], objects: [[0, 64, 30, 95]]}
+  - {name: clown_source, frames: [20]}
+  - {name: hair_moustache_source, frames: [20]}
+  - {name: hat_off_reference, frames: [20]}
+  - {name: hat_off_source, frames: [21], headwear: [[20, 8, 75, 42]]}
+  - {name: hat_source, frames: [66]}
+  - {name: jewellery_source, frames: [20]}
+  - {name: lipstick_source, frames: [20], hair: false}
+  - {name: shirt_source, frames: [0, 40, 66]}
+  - {name: glasses_720p, frames: [30]}
+  - {name: man_480p, frames: [122]}
+  - {name: outdoors_480p, frames: [50, 150]}
+  - {name: woman_512p, frames: [100, 300]}
+  - {name: elf_source, frames: [30]}
+  - {name: princess_source, frames: [30]}
+  - {name: eyeglasses_source, frames: [0, 48]}
+  - {name: older_source, frames: [0, 36, 54]}
+  - {name: WolfgangLanger_Pexels, frames: [330, 420]}
+  - {name: WolfgangLanger_Pexels, frames: [60], hands: [[44, 61, 76, 100]]}
+  - {name: WolfgangLanger_Pexels, frames: [90], hands: [[48, 71, 74, 100]]}
+  - {name: WolfgangLanger_Pexels, frames: [120], hands: [[50, 48, 74, 100]]}
+  - {name: WolfgangLanger_Pexels, frames: [180], hands: [[48, 52, 70, 100]]}
+  - {name: 203, objects: [[30, 66, 68, 100]]}
+  - {name: 326, objects: [[47, 74, 70, 100]], hands: [[48, 80, 80, 100]]}
+  - {name: 430, objects: [[0, 56, 28, 82]], headwear: [[10, 0, 100, 52]]}
+  - {name: 845, objects: [[74, 76, 100, 98]], hair: false}
+  - {name: 1287, objects: [[35, 77, 56, 100]]}
+  - {name: 1724, objects: [[55, 60, 100, 100]], hair: false}
+  - {name: 1838, objects: [[39, 78, 56, 100]]}
+  - {name: 173, hands: [[54, 62, 88, 100]]}
+  - {name: 3021, hands: [[36, 63, 72, 100]]}
+  - {name: 5}
+  - {name: 21}
+  - {name: 320}
+  - {name: 847}
+  - {name: 854}
+  - {name: 883}
+  - {name: 969}
+  - {name: 1123}
+  - {name: 1295}
+  - {name: 1351}
+  - {name: 1662}
+  - {name: 1760}
+  - {name: 1957}
+  - {name: 1975}
+  - {name: 2041}
+  - {name: 2249}
+  - {name: 2460}
+  - {name: 2670}
+test:
+  - {name: thumbs_up, frames: [0, 9, 36, 45]}
+  - {name: blonde_source, frames: [21, 43], objects: [[8, 68, 48, 100]]}
+  - {name: locs_grimace, frames: [16, 50]}
+  - {name: dim_studio, frames: [16, 50]}
+  - {name: profile, frames: [16, 50]}
+  - {name: 07_mask, frames: [0], objects: [[29, 42, 67, 75]]}
