@@ -1,12 +1,7 @@
 """Worker processes: their progress, their errors, and the page's messages for these."""
 
-import asyncio
-import os
 import signal
 import subprocess
-import sys
-import time
-from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -68,29 +63,33 @@ def test_an_error_reaches_the_server_with_its_type(tmp_path):
     assert type(job.error) is errors.ConfigError and "no_such_setting" in job.error.what
 
 
-@pytest.mark.skipif(not hasattr(os, "sched_setaffinity"), reason="needs Linux's scheduler")
-@pytest.mark.parametrize(("code", "starves"), [("while True: pass", True), ("time.sleep(600)", False)])
-def test_a_job_starves_only_if_it_wants_a_core_that_is_busy(tmp_path, monkeypatch, code, starves):
-    monkeypatch.setattr(jobs, "PATIENCE_S", 0.5)
-    core, command = {min(os.sched_getaffinity(0))}, [sys.executable, "-c"]
-    busy = subprocess.Popen([*command, "while True: pass"])
-    worker = subprocess.Popen([*command, f"import time; print(flush=True)\n{code}"], stdout=subprocess.PIPE)
-    with busy, worker:
-        try:
-            assert worker.stdout and worker.stdout.readline()
-            if starves:
-                os.sched_setscheduler(worker.pid, os.SCHED_IDLE, os.sched_param(0))
-            for process in busy, worker:
-                os.sched_setaffinity(process.pid, core)
-            monkeypatch.setattr(subprocess, "Popen", lambda *args, **kwargs: worker)
-            while not starves and psutil.Process(worker.pid).status() != psutil.STATUS_SLEEPING:
-                time.sleep(0.01)
-            watched = asyncio.wait_for(start(tmp_path, "invert").starves(), 60 if starves else 4 * jobs.PATIENCE_S)
-            with nullcontext() if starves else pytest.raises(TimeoutError):  # a sleeping one is watched on
-                assert asyncio.run(watched)
-        finally:
-            busy.kill()
-            worker.kill()
+@pytest.mark.parametrize(
+    ("status", "cores", "starves"),
+    [(psutil.STATUS_RUNNING, 0.05, True), (psutil.STATUS_RUNNING, 0.3, False), (psutil.STATUS_SLEEPING, 0.0, False)],
+)
+def test_a_job_starves_only_if_it_wants_a_core_and_gets_too_little(
+    tmp_path, popen, monkeypatch, status, cores, starves
+):
+    """The process runs for a minute on a simulated clock. Real ones that starve each other can stall other tests."""
+    clock = Mock(now_s=0.0)
+
+    async def sleep(seconds):
+        clock.now_s += seconds
+
+    clock.monotonic = clock.time = lambda: clock.now_s
+    popen.return_value.poll = lambda: None if clock.now_s < 60 else 0
+    process = Mock(status=lambda: status, cpu_times=lambda: (cores * clock.now_s, 0.0))
+    monkeypatch.setattr(jobs, "time", clock)
+    monkeypatch.setattr(jobs, "asyncio", Mock(sleep=sleep))
+    monkeypatch.setattr(
+        jobs,
+        "psutil",
+        Mock(Process=lambda pid: process, STATUS_RUNNING=psutil.STATUS_RUNNING, NoSuchProcess=psutil.NoSuchProcess),
+    )
+    with pytest.raises(StopIteration) as ended:  # needs no event loop, which a browser of this process may be running
+        start(tmp_path, "invert").starves().send(None)
+    assert ended.value.value is starves
+    assert (jobs.PATIENCE_S < clock.now_s < 2 * jobs.PATIENCE_S) is starves
 
 
 def test_messages_depend_on_the_type_and_not_on_the_wording():

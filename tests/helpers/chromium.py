@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 import shutil
-import time
 from collections.abc import Sequence
 from importlib.util import find_spec
+from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from playwright.sync_api import Page
 
 EXECUTABLE = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-TIMEOUT_S = 300
+TIMEOUT_S, POLL_S = 300, 0.1
 
 
 class Chromium:
@@ -76,10 +76,10 @@ class Chromium:
 
         Not by ``wait_for_function``: the reports' Content-Security-Policy forbids its polling.
         """
-        end = time.monotonic() + TIMEOUT_S
+        polls = count()  # not the clock, which runs on while the whole machine stalls
         while not self.page.evaluate(condition):
-            assert time.monotonic() < end, f"waited in vain for {condition}; {_busiest_processes()}"
-            self.page.wait_for_timeout(100)
+            assert next(polls) * POLL_S < TIMEOUT_S, f"waited in vain for {condition}; {_busiest_processes()}"
+            self.page.wait_for_timeout(1000 * POLL_S)
 
     def upload(self, selector: str, path: Path) -> None:
         """Choose a file in an input."""
