@@ -31,9 +31,9 @@ defaults:
 # direct: the edit frame by frame; latent: phase 1; generator: phase 2 alone; both; full: both, then compositing into the source video
 phase: full
 seed: 0
-# render the edit on every frame; false: on keyframes only (docs/layers.md). A recipe may set it.
+# render the edit on every frame; false: on reference frames only (docs/layers.md). A recipe may set it.
 every_frame: false
-# layers on the mesh are fitted on keyframes alone, at most this many for each scene (2 to 10); null: invert all frames
+# layers on the mesh are fitted on reference frames alone, at most this many for each scene (2 to 10); null: invert all frames
 excerpt_frames: 10
 # a quick preview of the whole video without the phases; a full run reuses its codes
 draft: false

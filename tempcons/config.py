@@ -80,8 +80,10 @@ class Config:
 
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
     seed: int
-    every_frame: bool  # False: a composited video is made from keyframes only
-    excerpt_frames: int | None  # keyframes of a scene for a layer on the mesh, 10 at most; None: invert all frames
+    every_frame: bool  # False: a composited video is made from reference frames only
+    excerpt_frames: (
+        int | None
+    )  # reference frames of a scene for a layer on the mesh, 10 at most; None: invert all frames
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
@@ -93,7 +95,7 @@ class Config:
     edit: EditConfig
     domain: Domain  # that the phases treat the edit as; by default its editor's
     recipe: Recipe  # loss weights, resolved for this edit
-    mesh_recipe: Recipe  # the same for keyframes of a layer on the mesh; the planner chooses
+    mesh_recipe: Recipe  # the same for reference frames of a layer on the mesh; the planner chooses
     compare: Recipe | None = None  # a second recipe to evaluate
     baselines: dict[str, Baseline]  # other methods to evaluate
     stitch: StitchConfig
@@ -136,7 +138,7 @@ class Config:
 
     @property
     def renders_every_frame(self) -> bool:
-        """Whether all frames are rendered, not just keyframes: on request, for comparisons, and for styles."""
+        """Whether all frames are rendered, not just reference frames: on request, for comparisons, and for styles."""
         has_layers = self.phase == "full" or self.draft
         compared = not has_layers or self.compare or self.baselines
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"

@@ -1,7 +1,7 @@
 """Editing one person: the path from an inverted face to composited frames.
 
-Runs, drafts and the app share this code. They differ only in how they render keyframes: with the phases and through
-the cache, or directly in memory.
+Runs, drafts and the app share this code. They differ only in how they render reference frames: with the phases and
+through the cache, or directly in memory.
 """
 
 import logging
@@ -13,7 +13,7 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.compositing.baking.build import LayerSource, make_layer
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.baking.retouch import make_retouch_layer
 from tempcons.compositing.clip_layers import ClipLayer, SceneLayers
 from tempcons.compositing.composite import Composite
@@ -39,7 +39,7 @@ class Person:
 
     clip: Clip
     geometry: Geometry  # of all frames that show the face
-    inverted: Aligned  # all of these frames, or their keyframes
+    inverted: Aligned  # all of these frames, or their reference frames
     latents: Latents  # of the inverted frames
     family: Family
 
@@ -66,7 +66,7 @@ class Person:
 
 
 class Rendered(NamedTuple):
-    """The keyframes of one layer."""
+    """The reference frames of one layer."""
 
     edited: Edited  # the direct edit
     phases: dict[str, Rendering]  # by name, in order; empty if no phase ran
@@ -82,7 +82,7 @@ class EditedPerson(NamedTuple):
 
     clip: Clip
     composite: Composite
-    keyframes: Rendered | None  # of the first layer that the user asked for; None if all are retouches
+    references: Rendered | None  # of the first layer that the user asked for; None if all are retouches
     sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
 
     def filter_layers(self) -> tuple[Layer, ...] | None:
@@ -98,8 +98,8 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     """Track, align and invert the face that the settings select.
 
     Args:
-        for_any_edit: false inverts only what ``config.edit`` uses: keyframes for layers on the mesh, and nothing for
-            retouches, where all codes are the mean code.
+        for_any_edit: false inverts only what ``config.edit`` uses: reference frames for layers on the mesh, and nothing
+            for retouches, where all codes are the mean code.
 
     Raises:
         TempconsError: there is no face, or the choice among several is ambiguous.
@@ -107,29 +107,31 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     family, needs_codes = context.family, for_any_edit or config.generated_parts
     is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
     geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
-    keyframes = None if for_any_edit else _sufficient_keyframes(config, EditProbe(geometry, family))
-    inverted = store_crops(geometry.aligned if keyframes is None else geometry.aligned.select(keyframes), context.cache)
+    references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
+    inverted = store_crops(
+        geometry.aligned if references is None else geometry.aligned.select(references), context.cache
+    )
     if needs_codes:
-        inversion = config.inversion if keyframes is None else config.inversion.for_keyframes()
+        inversion = config.inversion if references is None else config.inversion.for_references()
         latents = inversion.invert(inverted, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)
         latents = Latents(codes, inverted.frame_ids, family.generator, f"mean-{inverted.key}")
     return Person(
-        clip, replace(geometry, aligned=inverted) if keyframes is None else geometry, inverted, latents, family
+        clip, replace(geometry, aligned=inverted) if references is None else geometry, inverted, latents, family
     )
 
 
-def _sufficient_keyframes(config: Config, probe: EditProbe) -> np.ndarray | None:
-    """Return the indices of the keyframes if all layers lie on the mesh; None if all frames must be inverted."""
+def _sufficient_references(config: Config, probe: EditProbe) -> np.ndarray | None:
+    """Return the indices of the reference frames if all layers lie on the mesh; None if all frames must be inverted."""
     if config.excerpt_frames is None or config.renders_every_frame:
         return None
     if any(layer.spec.kind == "replacement" for layer in plan_layers(config.edit, config.stitch, probe)):
         log.info("edit: all %d frames are inverted, because the edit replaces pixels", len(probe.geometry))
         return None
-    keyframes = select_keyframes(probe.geometry, min(MAX_PER_SCENE, config.excerpt_frames))
-    keyframes = np.union1d(keyframes, np.flatnonzero(probe.geometry.aligned.frame_ids == config.anchor))
-    return keyframes if len(keyframes) < len(probe.geometry) else None
+    references = select_references(probe.geometry, min(MAX_PER_SCENE, config.excerpt_frames))
+    references = np.union1d(references, np.flatnonzero(probe.geometry.aligned.frame_ids == config.anchor))
+    return references if len(references) < len(probe.geometry) else None
 
 
 def edit_person(
@@ -144,7 +146,7 @@ def edit_person(
     """Bake a person's layers and composite them onto ``background``. Frames are composited lazily.
 
     Args:
-        render: renders the keyframes of a layer.
+        render: renders the reference frames of a layer.
         background: the person's clip or a part of it, which may already show the edits of other people.
         quick: see :func:`~tempcons.compositing.baking.build.make_layer`.
 
@@ -152,7 +154,7 @@ def edit_person(
         TempconsError: the edit can't be applied to this face.
     """
     plan = plan_layers(edit, stitch, person.probe)
-    layers, keyframes = list[ClipLayer](), []
+    layers, references = list[ClipLayer](), []
     sources: list[LayerSource | None] = []
     for planned in plan:
         if planned.spec.retouch is not None:
@@ -163,8 +165,8 @@ def edit_person(
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
         layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
-        keyframes += [] if planned.spec.precedes_new_glasses else [rendered]
-    main = keyframes[0] if keyframes else None
+        references += [] if planned.spec.precedes_new_glasses else [rendered]
+    main = references[0] if references else None
     composite = Composite(person.clip, person.geometry, layers, edit.span)
     return EditedPerson(composite.onto(background), composite, main, sources)
 

@@ -19,9 +19,9 @@ from tempcons.stages.dry_run import without_downloads
 from tempcons.stages.editors import adapt_editors, prepare_editors
 from tempcons.stages.evaluation import evaluate
 from tempcons.stages.job import open_job
-from tempcons.stages.keyframes import direct_edit, keyframe_indices
 from tempcons.stages.people import PersonEdit, apply_edit, configs_per_person
 from tempcons.stages.phases import run_recipe
+from tempcons.stages.reference_frames import direct_edit, reference_indices
 
 log = logging.getLogger(__name__)
 
@@ -58,12 +58,12 @@ def run(config: Config, folder: Path) -> dict[str, float]:
 
 
 def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> Rendered:
-    """Apply the paper's method to the keyframes of a layer, or for None to all crops: direct edit, phases 1 and 2."""
+    """Apply the paper's method to a layer's reference frames, or for None to all crops: direct edit, phases 1 and 2."""
     edit, indices, recipe = config.edit, np.arange(len(person.latents.codes)), config.recipe
     if layer is not None:
-        edit, indices = layer.edit, keyframe_indices(person, layer.spec, config)
+        edit, indices = layer.edit, reference_indices(person, layer.spec, config)
         recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
-        log.info("edit: %s, as %s layer from %d keyframes", edit.name, layer.spec.kind, len(indices))
+        log.info("edit: %s, as %s layer from %d reference frames", edit.name, layer.spec.kind, len(indices))
     replaces_face = layer is not None and layer.spec.kind == "replacement"
     edited = direct_edit(person, edit, indices, config, context, layer is not None, replaces_face)
     return run_recipe(config.phase, edited, person.geometry.select(indices), recipe, config, context)  # phases 1, 2

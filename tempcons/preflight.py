@@ -23,7 +23,7 @@ from tempcons.networks.flow import FlowNetwork
 from tempcons.results import Clip
 from tempcons.runtime.allocator import keep_freed_memory
 from tempcons.runtime.threads import limit_threads
-from tempcons.runtime.time_left import equivalent_frames, log_time_left, on_keyframes, run_stages
+from tempcons.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
 from tempcons.settings.components import Component
 from tempcons.training.fit import build_trainer
 from tempcons.training.gpu import gpu_problem, gpu_remedy
@@ -91,7 +91,7 @@ def time_left(config: Config, clip: Clip) -> AbstractContextManager:
         and not config.renders_every_frame
         and all(p.layer != "replacement" for p in config.edit.parts)
     ):
-        stages = on_keyframes(stages)
+        stages = on_references(stages)
     is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.generator == MOBILE
     frames = equivalent_frames(len(clip.frames), clip.frames.size)
     return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)

@@ -100,14 +100,14 @@ def test_trainers_for_smaller_gpus_use_checkpointing():
     assert parsed("trainer=8gb", "trainer.precision=32-true").trainer.precision == "32-true"
 
 
-def test_only_keyframes_of_layers_on_the_mesh_get_the_shorter_phases():
+def test_only_reference_frames_of_layers_on_the_mesh_get_the_shorter_phases():
     config = parsed()
     steps = {
-        (kind, on_keyframes): choose_recipe(
-            LayerSpec(kind), on_keyframes, config.recipe, config.mesh_recipe
+        (kind, on_references): choose_recipe(
+            LayerSpec(kind), on_references, config.recipe, config.mesh_recipe
         ).phase2.steps
         for kind in ("surface", "accessory", "replacement")
-        for on_keyframes in (True, False)
+        for on_references in (True, False)
     }
     assert {case for case in steps if steps[case] == 14} == {("surface", True), ("accessory", True)}
     assert set(steps.values()) == {14, 24}
@@ -162,7 +162,7 @@ def test_all_frames_are_measured_if_asked_for():
     assert parsed("metrics=all", "metrics.slice_row=0.5").renders_every_frame and not parsed().renders_every_frame
 
 
-def test_a_setting_selects_keyframes_and_the_name_of_the_recipe_does_not():
+def test_a_setting_selects_reference_frames_and_the_name_of_the_recipe_does_not():
     assert parsed("recipe=paper").renders_every_frame and parsed("recipe=released_code").renders_every_frame
     assert not parsed("recipe=paper", "every_frame=false").renders_every_frame
     default = parsed()

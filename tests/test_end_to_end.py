@@ -23,7 +23,7 @@ from tempcons import pipeline
 from tempcons.cache import find_damage
 from tempcons.config import PHASES
 from tempcons.errors import NotCachedError
-from tempcons.stages import keyframes
+from tempcons.stages import reference_frames
 from tempcons.weights import registry
 
 FRAMES = 6
@@ -92,7 +92,7 @@ def test_every_phase_in_both_domains(base, phase, edit):
     metrics = read(folder, "metrics.json")
     assert [name for name in metrics if name.startswith("phase")] == VIDEOS[phase]
     rendered = metrics["conditions"]["frames"]
-    assert rendered == FRAMES  # the clip is so short that all its frames are keyframes
+    assert rendered == FRAMES  # the clip is so short that all its frames are reference frames
     for name in ["direct", *VIDEOS[phase]]:
         assert all(math.isfinite(metrics[name][key]) for key in ("e_warp", "distance", "sharpness"))
         assert (metrics[name]["distance"] > 0) == (name != "direct")
@@ -218,7 +218,7 @@ def test_only_a_composited_run_renders_the_unedited_frames(base):
 
 
 def test_the_evaluation_reuses_the_direct_edit(base):
-    with patch.object(keyframes, "edit", wraps=keyframes.edit) as edit:
+    with patch.object(reference_frames, "edit", wraps=reference_frames.edit) as edit:
         base.run("edited_once", "edit=older")
     assert edit.call_count == 1
 

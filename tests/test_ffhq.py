@@ -155,7 +155,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
 
     with (
         nullcontext() if "trainer=cpu" in overrides else pretended_gpu(),
-        patch("tempcons.stages.keyframes.edit", record_edit),
+        patch("tempcons.stages.reference_frames.edit", record_edit),
     ):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]

@@ -10,6 +10,6 @@ in:
 out:
   phase1: {steps: 12, patch: 0.5}
   phase2: {steps: 80, patch: 0.5}
-mesh:  # the keyframes of a layer on the mesh, which averages them
+mesh:  # the reference frames of a layer on the mesh, which averages them
   phase1: {steps: 12}
   phase2: {steps: 14, patch: 0.625}

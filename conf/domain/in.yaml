@@ -18,7 +18,7 @@ tempcons:
   lambda_photo: 40.0
   phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}
   phase2: {steps: "${budget.in.phase2.steps}", patch: "${budget.in.phase2.patch}", kernel_lr: 0.02, noise_lr: null}
-# What differs for the keyframes of a layer on the mesh, which averages them (docs/layers.md).
+# What differs for the reference frames of a layer on the mesh, which averages them (docs/layers.md).
 mesh:
   tempcons:
     mapper_init: zero  # these frames are too unlike each other to be mixed

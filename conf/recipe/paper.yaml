@@ -2,7 +2,7 @@
 # Xu, AlBahar, Huang, ECCV 2022: Eq. 3, 5 and 8 with the paper's weights. conf/domain has those that differ by
 # domain. ${oc.select:family.calibration.NAME,VALUE} is the paper's VALUE unless the family has its own.
 recipe: paper
-every_frame: true         # no keyframes
+every_frame: true         # no reference frames
 alpha: ${oc.select:edit.recipes.paper.alpha,0.04}  # Sections 4.2, 4.3
 lambda_photo: ${oc.select:family.calibration.lambda_photo,1.0}
 lambda_eps: ${oc.select:family.calibration.lambda_eps,10.0}  # Section 3.3

@@ -1,7 +1,7 @@
 """Run ``tempcons paint`` on clips with a published result for the same edited frame, and compare the two.
 
 python -m experiments.benchmarks.keyframes FOLDER OUT
-python -m experiments.benchmarks.keyframes FOLDER OUT all hat:44:64    # and hat again, with two more keyframes from its reference
+python -m experiments.benchmarks.keyframes FOLDER OUT all hat:44:64    # and hat with two more keyframes
 
 FOLDER has NAME_source.mp4, NAME_keyframe.png and NAME_reference.mp4. OUT gets the videos, scores.csv, and worst.jpg
 with the two worst frames of each: the source, ours, the reference. The columns are:

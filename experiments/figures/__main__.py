@@ -5,8 +5,8 @@
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
     python -m experiments.figures                            measure nothing; write the pages from the raw files
 
-docs/results.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as it ends,
-so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.
+docs/results.md lists the files that CLIPS must hold. Each job's rows go into experiments/figures/raw as soon as it
+ends, so the same command resumes, also on another machine. Speed is measured last, and needs an idle machine.
 """
 
 import argparse

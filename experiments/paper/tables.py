@@ -77,7 +77,7 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
 
 
 def comparison_table(rows: pd.DataFrame) -> str:
-    """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours are shown."""
+    """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours."""
     rows, cells = with_changes(rows), {}
     shown = rows[(rows.inversion != "encoder") | rows.method.isin(["direct", "phase2"])]
     for edit, runs in shown.groupby("edit"):

@@ -1,6 +1,7 @@
 """Confine edit directions to their own region of the face, by optimising them towards composited proxy images.
 
-python -m experiments.weights.confine_directions --found runs/found.safetensors --out tempcons/assets/directions.safetensors
+python -m experiments.weights.confine_directions --found runs/found.safetensors \\
+    --out tempcons/assets/directions.safetensors
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""The generator's edits for the preview: the stages of a run, for one keyframe."""
+"""The generator's edits for the preview: the stages of a run, for one reference frame."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
@@ -12,7 +12,7 @@ import torch
 from torch import Tensor
 
 from tempcons.cache import Cache, make_key
-from tempcons.compositing.baking.keyframes import select_keyframes
+from tempcons.compositing.baking.reference_frames import select_references
 from tempcons.compositing.settings import StitchConfig
 from tempcons.config import Config
 from tempcons.context import Context
@@ -51,7 +51,7 @@ class FrameEditor:
 
     @torch.no_grad()
     def bake(self, edit: EditConfig) -> Filter | None:
-        """Bake an edit from the best keyframe of the longest scene; None if it needs the generator for each frame."""
+        """Bake an edit from the longest scene's best frame; None if it needs the generator for each frame."""
         person, best = max(self.scenes, key=lambda scene: len(scene[0].aligned.frame_ids))
         if any(layer.spec.kind == "replacement" for layer in plan_layers(edit, self.stitch, person.probe)):
             return None
@@ -72,9 +72,9 @@ class FrameEditor:
 
     @cached_property
     def scenes(self) -> list[tuple[Person, int]]:
-        """The person in each scene, and the index of its best keyframe."""
+        """The person in each scene, and the index of its best reference frame."""
         people = [self.person.select(scene) for scene in self.person.aligned.scenes]
-        return [(person, int(select_keyframes(person.geometry, 1)[0])) for person in people]
+        return [(person, int(select_references(person.geometry, 1)[0])) for person in people]
 
     def _edit(self, frame_id: int, edit: EditConfig, background: np.ndarray | None) -> EditedPerson:
         person, best = next(scene for scene in self.scenes if frame_id in scene[0].aligned.frame_ids)

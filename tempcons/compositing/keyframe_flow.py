@@ -1,4 +1,4 @@
-"""Propagate keyframes along the source's optical flow: the one method for edited frames and for generated ones.
+"""Propagate keyframes along the source's optical flow. The generator's reference frames are propagated likewise.
 
 A *field* (H, W, 2) holds the position in a keyframe of each pixel of a frame. A *film* (H, W, 4) is an edit as a
 premultiplied colour and an opacity: ``edited = (1 - opacity) * frame + colour``. Both are float32.

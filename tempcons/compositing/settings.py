@@ -7,7 +7,7 @@ from tempcons.errors import ConfigError, check_number
 from tempcons.settings.retouch import Retouch
 from tempcons.settings.surface import SurfaceConfig
 
-MAX_PER_SCENE = 10  # keyframes
+MAX_PER_SCENE = 10  # reference frames
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 """Solve for temporally consistent colours at low resolution, along the optical flow of the original.
 
-Each keyframe gets the robust mean colours of its neighbours. The keyframes are then made consistent with each other
-over long ranges, and their colours are propagated to the frames between them.
+Each reference frame gets the robust mean colours of its neighbours. These frames are then made consistent with each
+other over long ranges, and their colours are propagated to the frames between them.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,19 +18,19 @@ from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow, FlowNetwork
 from tempcons.warp import Mode
 
-KEYFRAME_INTERVAL = 8  # frames
-KEYFRAME_GAPS = (1, 2, 4)  # distances, in keyframes, of the pairs that are compared
-WINDOW, OVERLAP = 32, 8  # keyframes solved at once; how many of them the previous window has already solved
-KEYFRAME_DATA_WEIGHT, KEYFRAME_STEPS = 0.05, 60
+REFERENCE_INTERVAL = 8  # frames
+REFERENCE_GAPS = (1, 2, 4)  # distances, in reference frames, of the pairs that are compared
+WINDOW, OVERLAP = 32, 8  # reference frames solved at once; how many of them the previous window has already solved
+REFERENCE_DATA_WEIGHT, REFERENCE_STEPS = 0.05, 60
 ROBUST_ITERATIONS, OUTLIER_SCALE = 3, 0.25  # of the robust mean; the scale is a difference of images in [-1, 1]
 COLOUR_SIGMA_PX = 2.0  # detail finer than this is left as it is in the frame
 CHUNK_FRAMES = 32
 STEPS, DATA_WEIGHT = 5, 0.5
 MIN_WEIGHT = 1e-3
-PRIOR_WEIGHT = 0.02  # where the keyframes' weight is lower, a frame mostly keeps its own colours
-FILL_PX = 16  # a pixel that no keyframe covers takes its correction from this far around
+PRIOR_WEIGHT = 0.02  # where the reference frames' weight is lower, a frame mostly keeps its own colours
+FILL_PX = 16  # a pixel that no reference frame covers takes its correction from this far around
 
-KEYFRAME_FLOW, FLOW = DISFlow(upscale=1), DISFlow()
+REFERENCE_FLOW, FLOW = DISFlow(upscale=1), DISFlow()
 
 
 @dataclass(frozen=True)
@@ -45,25 +45,27 @@ class Guide:
         return torch.cat([self.frames.images(positions), self.overlays.images(positions)], 1)
 
 
-def keyframe_colours(edited: Frames, guide: Guide, scenes: Sequence[range]) -> Iterator[Tensor]:
-    """Yield the (1, 3, h, w) colours of each keyframe. They are solved in overlapping windows."""
-    keyframes = [(position, scene) for scene in scenes for position in scene[::KEYFRAME_INTERVAL]]
+def reference_colours(edited: Frames, guide: Guide, scenes: Sequence[range]) -> Iterator[Tensor]:
+    """Yield the (1, 3, h, w) colours of each reference frame. They are solved in overlapping windows."""
+    references = [(position, scene) for scene in scenes for position in scene[::REFERENCE_INTERVAL]]
     means: list[Tensor] = []
     known: Tensor | None = None
-    for start in range(0, len(keyframes), WINDOW - OVERLAP):
-        window = keyframes[start : start + WINDOW]
+    for start in range(0, len(references), WINDOW - OVERLAP):
+        window = references[start : start + WINDOW]
         means = means[WINDOW - OVERLAP :]
-        means += [robust_mean_colours(edited, guide, *keyframe) for keyframe in window[len(means) :]]
-        pairs = [(i, i + gap) for i in range(len(window)) for gap in KEYFRAME_GAPS if i + gap < len(window)]
+        means += [robust_mean_colours(edited, guide, *reference) for reference in window[len(means) :]]
+        pairs = [(i, i + gap) for i in range(len(window)) for gap in REFERENCE_GAPS if i + gap < len(window)]
         same_scene = [(i, j) for i, j in pairs if window[i][1] == window[j][1]]
         colours = torch.cat(means)
         if same_scene:
             images = guide.images([position for position, _ in window])
-            keyframe_pairs = flow_pairs(images, same_scene, KEYFRAME_FLOW, "bilinear")
-            colours = solve_consistent_video(colours, keyframe_pairs, KEYFRAME_STEPS, KEYFRAME_DATA_WEIGHT, known=known)
+            reference_pairs = flow_pairs(images, same_scene, REFERENCE_FLOW, "bilinear")
+            colours = solve_consistent_video(
+                colours, reference_pairs, REFERENCE_STEPS, REFERENCE_DATA_WEIGHT, known=known
+            )
         yield from colours[0 if known is None else len(known) :].split(1)
         known = colours[WINDOW - OVERLAP :]
-        if start + WINDOW >= len(keyframes):
+        if start + WINDOW >= len(references):
             return
 
 
@@ -79,14 +81,16 @@ def flow_pairs(
     return PairsAlongFlow(images[:, :3], 2**0.5 * images, pairs, flow, mode, pair_weights)
 
 
-def robust_mean_colours(edited: Frames, guide: Guide, keyframe: int, scene: range) -> Tensor:
-    """Return the robust mean (1, 3, h, w) of a keyframe and its neighbours, warped onto it."""
-    nearby = range(max(scene.start, keyframe - KEYFRAME_INTERVAL + 1), min(scene.stop, keyframe + KEYFRAME_INTERVAL))
-    others = [position for position in nearby if position != keyframe]
-    image = edited.images([keyframe])
+def robust_mean_colours(edited: Frames, guide: Guide, reference: int, scene: range) -> Tensor:
+    """Return the robust mean (1, 3, h, w) of a reference frame and its neighbours, warped onto it."""
+    nearby = range(
+        max(scene.start, reference - REFERENCE_INTERVAL + 1), min(scene.stop, reference + REFERENCE_INTERVAL)
+    )
+    others = [position for position in nearby if position != reference]
+    image = edited.images([reference])
     if not others:
         return image
-    pairs = flow_pairs(guide.images([keyframe, *others]), [(0, i) for i in range(1, len(others) + 1)], KEYFRAME_FLOW)
+    pairs = flow_pairs(guide.images([reference, *others]), [(0, i) for i in range(1, len(others) + 1)], REFERENCE_FLOW)
     warped = torch.cat([image, pairs.to_first(edited.images(others))])
     visibility = torch.cat([torch.ones_like(image[:, :1]), pairs.weight_first.square()])
     estimate = weighted_median(warped, visibility)
@@ -122,9 +126,9 @@ def wide_blur(images: Tensor) -> Tensor:
 
 
 def colour_corrections(
-    edited: Frames, guide: Guide, scenes: Sequence[range], keyframes: np.ndarray
+    edited: Frames, guide: Guide, scenes: Sequence[range], references: np.ndarray
 ) -> Iterator[np.ndarray]:
-    """Yield (B, h, w, 4) float16 chunks: the correction towards ``keyframes`` (K, 3, h, w), and a confidence."""
+    """Yield (B, h, w, 4) float16 chunks: the correction towards ``reference frames`` (K, 3, h, w), and a confidence."""
     first = 0
     for scene in scenes:
         for start in range(scene.start, scene.stop, CHUNK_FRAMES):
@@ -132,16 +136,16 @@ def colour_corrections(
             # Each solver step reaches one frame further, so more distant frames have no influence.
             chunk = range(max(scene.start, start - STEPS), min(scene.stop, stop + STEPS))
             corrections = _chunk_corrections(
-                edited, guide, chunk, scene, keyframes[first : first + len(scene[::KEYFRAME_INTERVAL])]
+                edited, guide, chunk, scene, references[first : first + len(scene[::REFERENCE_INTERVAL])]
             )
             yield corrections[start - chunk.start : stop - chunk.start].permute(0, 2, 3, 1).half().numpy()
-        first += len(scene[::KEYFRAME_INTERVAL])
+        first += len(scene[::REFERENCE_INTERVAL])
 
 
-def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range, keyframes: np.ndarray) -> Tensor:
+def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range, references: np.ndarray) -> Tensor:
     """Return the correction and confidence (T, 4, h, w) for a chunk of a scene."""
     direct, images = edited.images(slice(chunk.start, chunk.stop)), guide.images(slice(chunk.start, chunk.stop))
-    expected, weight = _propagate_keyframes(images, guide, chunk, scene, keyframes)
+    expected, weight = _propagate_references(images, guide, chunk, scene, references)
     change = expected - weight * direct
     fill = wide_blur(change) / (wide_blur(weight) + PRIOR_WEIGHT)
     smooth = (blur(change, COLOUR_SIGMA_PX) + PRIOR_WEIGHT * fill) / (blur(weight, COLOUR_SIGMA_PX) + PRIOR_WEIGHT)
@@ -155,22 +159,22 @@ def _chunk_corrections(edited: Frames, guide: Guide, chunk: range, scene: range,
     return torch.cat([video - direct, confidence], 1)
 
 
-def _propagate_keyframes(
-    images: Tensor, guide: Guide, chunk: range, scene: range, keyframes: np.ndarray
+def _propagate_references(
+    images: Tensor, guide: Guide, chunk: range, scene: range, references: np.ndarray
 ) -> tuple[Tensor, Tensor]:
-    """Warp the previous and next keyframe onto each frame; return their weighted sum and the total weight."""
-    positions = scene[::KEYFRAME_INTERVAL]
-    first = (chunk.start - scene.start) // KEYFRAME_INTERVAL
-    last = min((chunk[-1] - scene.start) // KEYFRAME_INTERVAL + 1, len(positions) - 1)
+    """Warp the previous and next reference frame onto each frame; return their weighted sum and the total weight."""
+    positions = scene[::REFERENCE_INTERVAL]
+    first = (chunk.start - scene.start) // REFERENCE_INTERVAL
+    last = min((chunk[-1] - scene.start) // REFERENCE_INTERVAL + 1, len(positions) - 1)
     used = range(first, last + 1)
     pairs, pair_weights = [], []
     for i, position in enumerate(chunk):
-        for j, keyframe in enumerate(used):
-            if (distance := abs(positions[keyframe] - position)) < KEYFRAME_INTERVAL:
+        for j, reference in enumerate(used):
+            if (distance := abs(positions[reference] - position)) < REFERENCE_INTERVAL:
                 pairs.append((i, len(chunk) + j))
-                pair_weights.append(1 - distance / KEYFRAME_INTERVAL)
-    all_images = torch.cat([images, guide.images([positions[keyframe] for keyframe in used])])
-    links = flow_pairs(all_images, pairs, KEYFRAME_FLOW, pair_weights=pair_weights)
-    colours = torch.from_numpy(np.array(keyframes[first : last + 1], np.float32))
+                pair_weights.append(1 - distance / REFERENCE_INTERVAL)
+    all_images = torch.cat([images, guide.images([positions[reference] for reference in used])])
+    links = flow_pairs(all_images, pairs, REFERENCE_FLOW, pair_weights=pair_weights)
+    colours = torch.from_numpy(np.array(references[first : last + 1], np.float32))
     video = torch.cat([torch.zeros_like(images[:, :3]), colours])
     return links.others(video)[: len(chunk)], links.weights(len(all_images))[: len(chunk)]

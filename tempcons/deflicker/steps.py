@@ -9,7 +9,7 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.cache import Cache
-from tempcons.deflicker.colours import KEYFRAME_INTERVAL, Guide, colour_corrections, keyframe_colours
+from tempcons.deflicker.colours import REFERENCE_INTERVAL, Guide, colour_corrections, reference_colours
 from tempcons.deflicker.detail import Detail
 from tempcons.deflicker.lighting import LUMA, Lighting
 from tempcons.deflicker.match import Alignment, match, times_at
@@ -125,14 +125,14 @@ def _solve_colours(pair: Pair, area: Area, scenes: Sequence[range], folder: Path
     edited, *guiding = (Frames.open(folder / f"{name}.npy") for name in downscalers)
     guide, lighting = Guide(*guiding), Lighting(pair, area, scenes)
     segments = lighting.segments
-    num_keyframes = sum(len(segment[::KEYFRAME_INTERVAL]) for segment in segments)
-    keyframes = _create_memmap(folder / "keys.npy", (num_keyframes, 3, *size))
-    colours = track(keyframe_colours(edited, guide, segments), "solving the keyframes", num_keyframes)
-    for i, keyframe in enumerate(colours):
-        keyframes[i] = keyframe[0]
+    num_references = sum(len(segment[::REFERENCE_INTERVAL]) for segment in segments)
+    references = _create_memmap(folder / "keys.npy", (num_references, 3, *size))
+    colours = track(reference_colours(edited, guide, segments), "solving the reference frames", num_references)
+    for i, reference in enumerate(colours):
+        references[i] = reference[0]
     solved, luma = _create_memmap(folder / "changes.npy", (count, *size, 4)), list[float]()
     num_chunks = sum(len(segment[::CHUNK_FRAMES]) for segment in segments)
-    for chunk in track(colour_corrections(edited, guide, segments, keyframes), "propagating the colours", num_chunks):
+    for chunk in track(colour_corrections(edited, guide, segments, references), "propagating the colours", num_chunks):
         solved[len(luma) : len(luma) + len(chunk)] = chunk
         luma += [127.5 * crop_small(change[..., :3].astype(np.float32), area).mean((0, 1)) @ LUMA for change in chunk]
     solved.flush()

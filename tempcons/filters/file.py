@@ -16,10 +16,10 @@ from tempcons.errors import InputError
 from tempcons.filters.filter import Filter
 from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
 from tempcons.video.write import atomic_file
+from tempcons.weights.style_header import holds_style
 
 SUFFIX = ".safetensors"
 FORMAT, VERSION = "tempcons-filter", 1
-STYLE_KIND = "generator_difference"  # in the header of a style file
 MAX_BYTES = 16_000_000  # per file
 MAX_LAYERS = 8
 MAX_TEXT = 400  # characters of the name and of each licence
@@ -84,15 +84,6 @@ def load_filter(path: Path) -> Filter:
     except (SafetensorError, OSError, ValueError, TypeError, KeyError, RecursionError) as error:
         reason = _printable(f"no {error}" if isinstance(error, KeyError) else str(error))[:120]
         raise InputError("filter", f"{path} is damaged, or not a filter ({reason})", "copy or make it again") from error
-
-
-def holds_style(path: Path) -> bool:
-    """Return whether a file's header is that of a style, which only a run can use. This needs no PyTorch."""
-    try:
-        with safe_open(path, "np") as file:
-            return (file.metadata() or {}).get("kind") == STYLE_KIND
-    except (SafetensorError, OSError):
-        return False
 
 
 def _read_description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:

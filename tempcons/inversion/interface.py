@@ -39,6 +39,6 @@ class Inversion(ABC):
 
         return cached_codes(aligned, lambda frames: self.encode(frames, context), component_key(self), context)
 
-    def for_keyframes(self) -> Inversion:
+    def for_references(self) -> Inversion:
         """Return the method for layers on the mesh. These are ratios of two renders, in which detail cancels."""
         return self

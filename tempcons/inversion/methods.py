@@ -78,7 +78,7 @@ class Joint(PivotedInversion):
             latents = joint_codes(aligned, encode, component_key(self.pivot), self.codes, context, draft)
         return latents if draft or not self.noise else with_learned_noise(latents, aligned.frames, self.noise, context)
 
-    def for_keyframes(self) -> Joint:
+    def for_references(self) -> Joint:
         codes = self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2))
         noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
         return replace(self, codes=codes, noise=noise)

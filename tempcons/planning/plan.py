@@ -99,9 +99,9 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     return merged or [PlannedLayer(edit, LayerSpec("surface"))]  # at strength 0: an empty layer that changes nothing
 
 
-def choose_recipe(spec: LayerSpec, on_keyframes: bool, recipe: Recipe, mesh_recipe: Recipe) -> Recipe:
-    """Return the recipe of a layer's phases. A layer on the mesh averages its keyframes, so it needs fewer steps."""
-    return mesh_recipe if on_keyframes and spec.kind in ("surface", "accessory") else recipe
+def choose_recipe(spec: LayerSpec, on_references: bool, recipe: Recipe, mesh_recipe: Recipe) -> Recipe:
+    """Return the recipe of a layer's phases. A layer on the mesh averages its frames, so it needs fewer steps."""
+    return mesh_recipe if on_references and spec.kind in ("surface", "accessory") else recipe
 
 
 def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:

@@ -39,7 +39,7 @@ def warn_of_unused_settings(edit: EditConfig, composed: dict[str, Any], composit
         if all(reasons):
             log.warning("edit.%s has no effect: %s", name, reasons[0])
     if (limit := composed["excerpt_frames"]) and limit > MAX_PER_SCENE:  # saved runs have 72, so it is no error
-        log.warning("excerpt_frames=%d counts as %d, the most keyframes that a scene gets", limit, MAX_PER_SCENE)
+        log.warning("excerpt_frames=%d counts as %d, the most reference frames that a scene gets", limit, MAX_PER_SCENE)
 
 
 def warn_of_edit_with_people(composed: dict[str, Any]) -> None:

@@ -24,7 +24,7 @@ log = logging.getLogger(__name__)
 
 DEMO_FRAMES, DEMO_PIXELS = 72, 640 * 360
 PIXEL_EXPONENT = 0.25  # the time per frame grows with this power of its pixel count
-KEYFRAME_COST = 0.35  # of a stage on the keyframes of layers on the mesh, relative to its usual cost
+REFERENCE_COST = 0.35  # of a stage on the reference frames of layers on the mesh, relative to its usual cost
 LOG_EVERY_S = 30.0
 PRIOR_S = 20.0  # seconds of work after which the measured speed weighs as much as the expected one
 OVERRUN = 0.3  # a late stage is expected to need this fraction of the time since its last event
@@ -73,10 +73,10 @@ def run_stages(layers: Sequence[int], is_photo: bool = False) -> tuple[Stage, ..
     return stages if is_photo else stages + WRITING + REPORTING
 
 
-def on_keyframes(stages: Sequence[Stage]) -> tuple[Stage, ...]:
+def on_references(stages: Sequence[Stage]) -> tuple[Stage, ...]:
     """Return the stages of a run that only reads and writes all frames."""
     return tuple(
-        stage if stage in READING + WRITING else replace(stage, cost_s=KEYFRAME_COST * stage.cost_s, per_frame=False)
+        stage if stage in READING + WRITING else replace(stage, cost_s=REFERENCE_COST * stage.cost_s, per_frame=False)
         for stage in stages
     )
 

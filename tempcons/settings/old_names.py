@@ -106,10 +106,12 @@ MOVED = {
     "allocator": "runtime.allocator",
     "cli": "settings.cli",
     "compositing.arms": "compositing.layers.glasses_model",
+    "compositing.baking.keyframes": "compositing.baking.reference_frames",
     "compositing.between": "compositing.replacement.propagation",
     "compositing.expressions": "compositing.baking.effect_surface",
     "compositing.full_frames": "compositing.baking.build",
     "compositing.in_front": "faces.masks.parsing",
+    "compositing.keyframes": "compositing.baking.reference_frames",
     "compositing.lips": "compositing.layers.displacement",
     "compositing.one_pair": "compositing.layers.accessory",
     "compositing.placement": "compositing.baking.glasses_fit",
@@ -127,6 +129,7 @@ MOVED = {
     "quoting": "settings.quoting",
     "settings.edit_names": "settings.text.parser",
     "settings_files": "settings.files",
+    "stages.keyframes": "stages.reference_frames",
     "stages.long_clip": "person",
     "step_code": "cache.code_hash",
     "threads": "runtime.threads",
@@ -136,7 +139,7 @@ MOVED = {
 }
 # Modules that moved from a package into this folder of it.
 SUBFOLDERS = {
-    "compositing.baking": "bake close_up effect_surface glasses_fit keyframes retouch",
+    "compositing.baking": "bake close_up effect_surface glasses_fit retouch",
     "compositing.layers": """accessory displacement eye_colour eyelids glasses_model hair_colour lipstick paint
         scalp smooth_skin strands surface tan wrinkles""",
     "compositing.replacement": """blinks detail glasses_removal mask morph paste propagation regions smoothing
@@ -148,6 +151,7 @@ MOVED |= {f"{new.split('.')[0]}.{name}": f"{new}.{name}" for new, names in SUBFO
 # Renamed functions and classes of the modules that released docs name, by current module. A name with dots is in
 # another module.
 RENAMED = {
+    "compositing.baking.reference_frames": {"Keyframes": "ReferenceFrames", "select_keyframes": "select_references"},
     "compositing.replacement.detail": {
         "share_kept": "detail_weight",
         "stubble_that_goes": "removed_stubble_mask",
@@ -155,7 +159,8 @@ RENAMED = {
     },
     "compositing.replacement.propagation": {
         "changes_over_time": "frame_differences",
-        "frames_to_draw": "dense_keyframes",
+        "dense_keyframes": "dense_references",
+        "frames_to_draw": "dense_references",
     },
     "config": {"convert_value": "settings.typed.convert_value"},
     "consistency.flow_masks": {"colour_map": "colour_difference"},
@@ -165,6 +170,7 @@ RENAMED = {
         "small_video": "downscale_video",
         "with_change": "add_change",
     },
+    "deflicker.colours": {"KEYFRAME_INTERVAL": "REFERENCE_INTERVAL", "keyframe_colours": "reference_colours"},
     "deflicker.detail": {"fine": "high_pass", "look_up": "sample_at"},
     "editing.kept_noise": {
         "for_edit": "generator_for_edit",

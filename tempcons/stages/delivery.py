@@ -58,7 +58,7 @@ def save_report(
         manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
-    phase_folders = {name: phase.folder for name, phase in edits[0].keyframes.phases.items()}
+    phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
     job.run_log.log_epochs(phase_folders, job.context.cache.reused)
     all_files = write_report(job.folder, report, files)
     job.run_log.log_results(report.logged, all_files)

@@ -1,4 +1,4 @@
-"""Evaluating a run: the aligned keyframes against baselines, and the composited video against its ablation."""
+"""Evaluating a run: the aligned reference frames against baselines, and the composited video against its ablation."""
 
 import logging
 from collections.abc import Sequence
@@ -32,15 +32,15 @@ def evaluate(edits: Sequence[PersonEdit], job: Job) -> Run | None:
     """Measure the first person's edit, and return the contents of the report. Photos and drafts are not measured."""
     if job.is_direct:
         return None
-    results = evaluate_keyframes(edits[0], job)
+    results = evaluate_references(edits[0], job)
     composited = evaluate_composited(results, edits, job) if job.composites else {}
     return collect_report(job.config, results, composited, job.context)
 
 
-def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
+def evaluate_references(edit: PersonEdit, job: Job) -> StepResults:
     """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
     config, context = edit.config, job.context
-    whole, person = edit.keyframes, edit.person
+    whole, person = edit.references, edit.person
     geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
     indices = measured_indices(whole.edited, geometry, config)
     edited, phases = measured_part(whole, indices)
@@ -51,7 +51,7 @@ def evaluate_keyframes(edit: PersonEdit, job: Job) -> StepResults:
     if config.metrics.controls:
         measured |= controls(edited, context) | (target_control(edited, config.recipe, context) if phases else {})
     metrics = measure(edited, measured, context, gaps)
-    if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on keyframes
+    if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         pairs = neighbours_of(edited, gaps)
         metrics = with_kept_motion(metrics, measured, geometry, pairs, edited.aligned, context.cache)
     if "phase2" in phases:

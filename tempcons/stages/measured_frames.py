@@ -9,7 +9,7 @@ from tempcons.frames import centred_range, evenly_spaced
 from tempcons.person import Rendered
 from tempcons.results import Edited
 
-MAX_KEYFRAMES = 32  # that are measured, unless every frame is rendered
+MAX_REFERENCES = 32  # that are measured, unless every frame is rendered
 MAX_WHOLE = 128  # frames up to which a composited clip is measured whole
 RUNS, RUN_LENGTH, BLINK_FRAMES = 24, 3, 8  # the sample of a longer one
 
@@ -17,12 +17,12 @@ RUNS, RUN_LENGTH, BLINK_FRAMES = 24, 3, 8  # the sample of a longer one
 def measured_indices(edited: Edited, geometry: Geometry, config: Config) -> np.ndarray:
     """Return the ascending indices of the measured frames, which include the anchor; ``geometry`` is of all of them.
 
-    Of keyframes, these are the ones around the anchor. Of a long clip, they are short runs from all over it, and frames
-    of its blinks. A run that ends with the crops, compares methods or sets ``every_frame`` measures all frames.
+    Of reference frames, these are the ones around the anchor. Of a long clip, they are short runs from all over it, and
+    frames of its blinks. A run that ends with the crops, compares methods or sets ``every_frame`` measures all frames.
     """
     count = len(edited.frame_ids)
     if not config.renders_every_frame:
-        return np.array(centred_range(edited.anchor, count, MAX_KEYFRAMES))
+        return np.array(centred_range(edited.anchor, count, MAX_REFERENCES))
     if (
         count <= MAX_WHOLE
         or config.phase != "full"
@@ -37,7 +37,7 @@ def measured_indices(edited: Edited, geometry: Geometry, config: Config) -> np.n
 
 
 def measured_part(rendered: Rendered, indices: np.ndarray) -> Rendered:
-    """Restrict keyframes to their :func:`measured_indices`. The frames of phase 1 are restricted already."""
+    """Restrict reference frames to their :func:`measured_indices`. The frames of phase 1 are restricted already."""
     if len(indices) == len(rendered.edited.frame_ids):
         return rendered
     phases = {name: phase.select(indices) if name == "phase2" else phase for name, phase in rendered.phases.items()}

@@ -13,13 +13,13 @@ from tempcons.person import EditedPerson, Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer, warn_if_nothing_to_remove
 from tempcons.results import Clip
 from tempcons.stages.job import Job
-from tempcons.stages.keyframes import direct_edit, keyframe_indices
 from tempcons.stages.prompt_check import check_prompts
-from tempcons.stages.retouch_only import retouched_keyframes
+from tempcons.stages.reference_frames import direct_edit, reference_indices
+from tempcons.stages.retouch_only import retouched_references
 
 log = logging.getLogger(__name__)
 
-# Renders the keyframes of a layer, or for None all crops: see :func:`tempcons.pipeline.edit_consistently`.
+# Renders the reference frames of a layer, or for None all crops: see :func:`tempcons.pipeline.edit_consistently`.
 Method = Callable[[Config, Person, PlannedLayer | None, Context], Rendered]
 
 
@@ -28,7 +28,7 @@ class PersonEdit(NamedTuple):
 
     config: Config
     person: Person
-    keyframes: Rendered  # the ones that are evaluated
+    references: Rendered  # the ones that are evaluated
     composited: EditedPerson | None  # None if the run ends with the aligned crops
 
 
@@ -59,14 +59,14 @@ def apply_edit(config: Config, person: Person, earlier: Sequence[PersonEdit], jo
     context = job.context.without_logging() if earlier else job.context
     config = check_prompts(config, person, context.without_logging())
     result = composite_person(config, person, composited_clip(earlier, job), context, method)
-    keyframes = result.keyframes
-    if keyframes is None and config.is_compared:  # the other methods work on the generator's version
-        indices = keyframe_indices(person, LayerSpec("retouch"), config)
-        keyframes = Rendered(direct_edit(person, config.edit, indices, replace(config, phase="direct"), context), {})
-    elif keyframes is None:
+    references = result.references
+    if references is None and config.is_compared:  # the other methods work on the generator's version
+        indices = reference_indices(person, LayerSpec("retouch"), config)
+        references = Rendered(direct_edit(person, config.edit, indices, replace(config, phase="direct"), context), {})
+    elif references is None:
         log.info("edit: %s needs no generator; tempcons apply is faster still", config.edit.name)
-        keyframes = retouched_keyframes(person, result.clip, context)
-    return PersonEdit(config, person, keyframes, result)
+        references = retouched_references(person, result.clip, context)
+    return PersonEdit(config, person, references, result)
 
 
 def composited_clip(edits: Sequence[PersonEdit], job: Job) -> Clip:
@@ -77,7 +77,7 @@ def composited_clip(edits: Sequence[PersonEdit], job: Job) -> Clip:
 def composite_person(
     config: Config, person: Person, background: Clip, context: Context, method: Method
 ) -> EditedPerson:
-    """Render the keyframes of each layer, bake the layers, and composite them onto ``background``."""
+    """Render the reference frames of each layer, bake the layers, and composite them onto ``background``."""
     has_logged = False
 
     def render(layer: PlannedLayer) -> Rendered:

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import FRONTAL_SINE, frame_quality
+from tempcons.compositing.baking.reference_frames import FRONTAL_SINE, frame_quality
 from tempcons.config import Config
 from tempcons.consistency.cached import run_phases
 from tempcons.consistency.settings import Recipe
@@ -13,8 +13,8 @@ from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.person import Rendered
 from tempcons.results import Edited, anchor_windows
-from tempcons.stages.keyframes import source_motion
 from tempcons.stages.measured_frames import measured_indices
+from tempcons.stages.reference_frames import source_motion
 
 
 def run_recipe(

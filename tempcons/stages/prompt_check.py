@@ -10,7 +10,7 @@ import cv2
 import numpy as np
 import torch.nn.functional as F
 
-from tempcons.compositing.baking.keyframes import rank_frames
+from tempcons.compositing.baking.reference_frames import rank_frames
 from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
@@ -24,7 +24,7 @@ from tempcons.person import Person, Rendered, edit_person
 from tempcons.planning.plan import PlannedLayer
 from tempcons.results import Span
 from tempcons.settings.text.scope import scope_of
-from tempcons.stages.keyframes import direct_edit
+from tempcons.stages.reference_frames import direct_edit
 from tempcons.video.buffer import RgbBuffer
 from tempcons.weights import registry
 from tempcons.weights.fetch import fetch_packaged

@@ -3,18 +3,18 @@
 from dataclasses import replace
 from pathlib import Path
 
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.context import Context
 from tempcons.faces.align import crops_of, store_crops
 from tempcons.person import Person, Rendered
 from tempcons.results import Clip, Edited, Rendering
 
 
-def retouched_keyframes(person: Person, retouched: Clip, context: Context) -> Rendered:
-    """Return aligned crops of the retouched clip's keyframes, which take the direct edit's place in the report."""
-    person = person.select(select_keyframes(person.geometry, MAX_PER_SCENE))
-    aligned, latents, keyframes = person.inverted, person.latents, retouched.at(person.inverted.frame_ids)
-    crops = replace(aligned, frames=crops_of(keyframes, aligned.quads, context.family.size), key=keyframes.key)
+def retouched_references(person: Person, retouched: Clip, context: Context) -> Rendered:
+    """Return crops of the retouched clip's reference frames, which take the direct edit's place in the report."""
+    person = person.select(select_references(person.geometry, MAX_PER_SCENE))
+    aligned, latents, references = person.inverted, person.latents, retouched.at(person.inverted.frame_ids)
+    crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=references.key)
     unedited = Rendering(
         codes=latents.codes, generator=latents.generator, frames=aligned.frames, folder=Path(crops.key)
     )

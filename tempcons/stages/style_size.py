@@ -8,8 +8,9 @@ import torch
 
 from tempcons.config import Config
 from tempcons.family import CPU_SIZE, GPU_SIZE
-from tempcons.styles.file import is_style_file, read_style
+from tempcons.styles.file import read_style
 from tempcons.weights.settings import MOBILE, FamilyConfig
+from tempcons.weights.style_header import holds_style
 
 log = logging.getLogger(__name__)
 
@@ -27,7 +28,7 @@ def family_for_styles(config: Config, device: torch.device) -> FamilyConfig:
         return family
     files = (getattr(part.editor, "file", None) for person in (config, *config.others) for part in person.edit.parts)
     size = family.size or (CPU_SIZE if device.type == "cpu" else GPU_SIZE)
-    for path in filter(is_style_file, map(Path, filter(None, files))):
+    for path in filter(holds_style, map(Path, filter(None, files))):
         if (trained := read_style(path, family.name).size) >= size:
             continue
         finding = f"style: {path} was trained for {trained} px"

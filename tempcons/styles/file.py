@@ -5,14 +5,14 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 import torch
-from safetensors import SafetensorError, safe_open
 from torch import Tensor
 
 from tempcons.errors import WeightsError
 from tempcons.settings.frame_filter import FrameFilter
 from tempcons.weights.assets import Asset, read_asset, save_asset
+from tempcons.weights.style_header import KIND, holds_style
 
-KIND, FORMAT = "generator_difference", 2  # format 1 lacks the size and the frame filter's sharpening
+FORMAT = 2  # format 1 lacks the size and the frame filter's sharpening
 SCALE = ":scale"  # suffix of the factors of a tensor that is stored in 8 bits
 MIN_QUANTISED = 8192  # values; smaller tensors keep 16 bits
 DEFAULT_SIZE = 256  # px that a style was trained for, if its file doesn't say
@@ -50,22 +50,13 @@ def save_style(
     save_asset(path, tensors, KIND, config, licence)
 
 
-def is_style_file(path: Path) -> bool:
-    """Return whether a file's header is that of a style."""
-    try:
-        with safe_open(path, "pt") as file:
-            return (file.metadata() or {}).get("kind") == KIND
-    except (SafetensorError, OSError):
-        return False
-
-
 def read_style(path: Path, family: str) -> Style:
     """Read a user's style file.
 
     Raises:
         WeightsError: it is no style, is damaged or too new, or was learned for another family.
     """
-    if not is_style_file(path):
+    if not holds_style(path):
         raise WeightsError("edit", f"{path} is no style file, or is damaged", "take the one that edit=examples wrote")
     asset = read_asset(path, KIND)
     return decode_style(replace(asset, record=asset.record | {"card": str(path)}), family)

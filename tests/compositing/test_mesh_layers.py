@@ -8,7 +8,7 @@ from scipy.spatial.transform import Rotation
 from template_face import geometry_of
 
 from tempcons.compositing.baking.glasses_fit import X, Y, fit_lens
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.layers.accessory import NOSE, Glasses
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
@@ -115,6 +115,6 @@ def test_the_shape_of_a_rim_is_recovered():
     assert lens[:4] == pytest.approx(true[:4], abs=0.015) and rim > 0.7 and abs(tint) < 0.1
 
 
-def test_keyframes_are_few_and_cover_the_poses():
-    chosen = select_keyframes(geometry_at_yaws(*np.linspace(-40, 40, 81))).tolist()
+def test_reference_frames_are_few_and_cover_the_poses():
+    chosen = select_references(geometry_at_yaws(*np.linspace(-40, 40, 81))).tolist()
     assert len(chosen) == MAX_PER_SCENE and {0, 40, 80} <= set(chosen)

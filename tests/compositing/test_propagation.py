@@ -1,11 +1,11 @@
-"""A replacement that is propagated from its keyframes."""
+"""A replacement that is propagated from its reference frames."""
 
 import cv2
 import numpy as np
 import pytest
 
 from tempcons.compositing.replacement.paste import Patch
-from tempcons.compositing.replacement.propagation import dense_keyframes, propagate
+from tempcons.compositing.replacement.propagation import dense_references, propagate
 from tempcons.faces.region import MOUTH, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned
@@ -25,17 +25,17 @@ def texture() -> np.ndarray:
     return cv2.resize(coarse, (SIDE + 32, SIDE + 32), interpolation=cv2.INTER_CUBIC)
 
 
-def test_every_third_frame_is_a_keyframe_and_more_where_the_mouth_moves(texture):
+def test_every_third_frame_is_a_reference_frame_and_more_where_the_mouth_moves(texture):
     still = np.repeat(texture[None, :SIDE, :SIDE], TOTAL, 0)
-    assert dense_keyframes(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
-    assert dense_keyframes(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
-    assert dense_keyframes(aligned_of(still, cuts=(45,)), 25).tolist() == [0, 3, 4, 5, 8, 11, 12]
+    assert dense_references(aligned_of(still), 25).tolist() == [0, 3, 6, 9, 12]
+    assert dense_references(aligned_of(still), 25, sparser=3).tolist() == [0, 9, 12]
+    assert dense_references(aligned_of(still, cuts=(45,)), 25).tolist() == [0, 3, 4, 5, 8, 11, 12]
     speaking = still.copy()
     speaking[5:8:2, *rectangle(MOUTH, SIDE)] = 255 - speaking[5:8:2, *rectangle(MOUTH, SIDE)]
-    assert set(dense_keyframes(aligned_of(speaking), 25).tolist()) >= {4, 5, 6, 7, 8}
+    assert set(dense_references(aligned_of(speaking), 25).tolist()) >= {4, 5, 6, 7, 8}
 
 
-def test_a_change_moves_with_the_face_between_two_keyframes(texture):
+def test_a_change_moves_with_the_face_between_two_reference_frames(texture):
     """A face that moves by two px a frame, with a mark on it."""
     moving = np.stack([texture[:SIDE, 2 * t : 2 * t + SIDE] for t in range(4)])
 
@@ -53,7 +53,7 @@ def test_a_change_moves_with_the_face_between_two_keyframes(texture):
         assert np.abs(patches[t].add - expected.add).mean() < 0.1 * expected.add.mean()
 
 
-def test_patches_pass_through_when_every_frame_is_a_keyframe(texture):
+def test_patches_pass_through_when_every_frame_is_a_reference_frame(texture):
     aligned = aligned_of(np.repeat(texture[None, :SIDE, :SIDE], 3, 0))
     patches = [Patch(np.full((SIDE, SIDE), t / 4), np.full((SIDE, SIDE, 3), t)) for t in range(3)]
     assert all(a is b for a, b in zip(propagate(patches, aligned, aligned), patches, strict=True))

@@ -166,11 +166,11 @@ def test_the_last_phase_is_pasted_and_cached(clip, aligned, tmp_path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("config", "keyframes"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["propagated", "rendered"]
+    ("config", "references"), [(DETAIL, [0, 3]), (FEATHER, [0, 1, 2, 3])], ids=["propagated", "rendered"]
 )
-def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, keyframes) -> None:
+def test_frames_are_the_same_wherever_reading_begins(clip, aligned, tmp_path, config, references) -> None:
     aligned = replace(aligned, cuts=())
-    edited = edit_of(aligned.select(keyframes), [50 * index for index in keyframes])
+    edited = edit_of(aligned.select(references), [50 * index for index in references])
     frames = replaced(clip, aligned, edited, config, cache=tmp_path).frames
     in_order = np.stack(list(frames.stream()))
     assert (in_order != clip.frames.array).any(axis=(1, 2, 3)).nonzero()[0].tolist() == WITH_FACE.tolist()

@@ -20,9 +20,9 @@ def picture() -> np.ndarray:
 def solve(edited: np.ndarray, source: np.ndarray, scenes: list[range]) -> tuple[np.ndarray, np.ndarray]:
     """Return the corrected edit (0 to 255) and the confidence of its frames."""
     inputs = Frames(edited), colours.Guide(Frames(source), Frames(np.zeros_like(source)))
-    keyframes = torch.cat(list(colours.keyframe_colours(*inputs, scenes)))
-    assert len(keyframes) == sum(len(scene[:: colours.KEYFRAME_INTERVAL]) for scene in scenes)
-    corrections = np.concatenate(list(colours.colour_corrections(*inputs, scenes, keyframes.numpy()))).astype(
+    references = torch.cat(list(colours.reference_colours(*inputs, scenes)))
+    assert len(references) == sum(len(scene[:: colours.REFERENCE_INTERVAL]) for scene in scenes)
+    corrections = np.concatenate(list(colours.colour_corrections(*inputs, scenes, references.numpy()))).astype(
         np.float32
     )
     return edited + 127.5 * corrections[..., :3], corrections[..., 3]
@@ -30,7 +30,7 @@ def solve(edited: np.ndarray, source: np.ndarray, scenes: list[range]) -> tuple[
 
 @pytest.fixture(autouse=True)
 def zero_flow(monkeypatch):
-    monkeypatch.setattr(colours, "KEYFRAME_FLOW", ZeroFlow())
+    monkeypatch.setattr(colours, "REFERENCE_FLOW", ZeroFlow())
     monkeypatch.setattr(colours, "FLOW", ZeroFlow())
 
 
@@ -53,9 +53,9 @@ def test_corrupted_frame_is_repaired_and_does_not_spread():
     assert confidence[9, 12:20, 12:20].mean() < 0.3 < 0.9 < confidence[7].mean()
 
 
-def test_content_of_a_single_original_keyframe_stays_in_that_frame():
+def test_content_of_a_single_original_reference_frame_stays_in_that_frame():
     source = np.stack([picture()] * 20)
-    source[colours.KEYFRAME_INTERVAL, 8:24, 8:24] = 255  # a lamp that flashes
+    source[colours.REFERENCE_INTERVAL, 8:24, 8:24] = 255  # a lamp that flashes
     video, _ = solve(source, source, [range(20)])
     assert np.abs(video - source).max() < 3
 

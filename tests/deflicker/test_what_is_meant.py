@@ -103,7 +103,7 @@ def test_pan_into_the_shade_is_not_a_fade():
     assert Lighting(Pair(Frames(video), None, np.arange(80), True), FULL_AREA, [range(80)]).segments == [range(80)]
 
 
-@pytest.mark.parametrize(("frames", "gain"), [([8], 1.5), ([3, 4], 1.15)], ids=["on a keyframe", "weak"])
+@pytest.mark.parametrize(("frames", "gain"), [([8], 1.5), ([3, 4], 1.15)], ids=["on a reference frame", "weak"])
 def test_flash_in_both_videos_is_kept(steady, frames, gain):
     original = panning(TOTAL)
     original[frames] = (original[frames] * gain).clip(0, 255)

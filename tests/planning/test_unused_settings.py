@@ -3,7 +3,7 @@
 import pytest
 
 from tempcons.api import compose
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE
+from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE
 from tempcons.planning.unused_settings import warn_of_unused_settings
 
 
@@ -35,8 +35,8 @@ def test_exactly_the_unused_settings_are_named(settings, unused, caplog):
     assert [message.partition(" has no effect: ")[0] for message in caplog.messages] == unused.split()
 
 
-def test_more_keyframes_than_a_scene_gets_are_named(caplog):
+def test_more_reference_frames_than_a_scene_gets_are_named(caplog):
     assert compose().excerpt_frames == MAX_PER_SCENE
     config = compose("excerpt_frames=72")
     warn_of_unused_settings(config.edit, config.composed, True)
-    assert caplog.messages == ["excerpt_frames=72 counts as 10, the most keyframes that a scene gets"]
+    assert caplog.messages == ["excerpt_frames=72 counts as 10, the most reference frames that a scene gets"]

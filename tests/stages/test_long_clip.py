@@ -1,4 +1,4 @@
-"""Runs that fit the edit on keyframes, with the real weights, and the filter that they write."""
+"""Runs that fit the edit on reference frames, with the real weights, and the filter that they write."""
 
 import json
 import logging
@@ -24,7 +24,7 @@ def chin_difference(video, source):
     return np.abs(read_all(video) - read_all(source).astype(float))[CHIN].mean((1, 2, 3))
 
 
-def test_all_frames_get_the_edit_of_the_keyframes_and_the_filter_gives_the_same(tmp_path, frames):
+def test_all_frames_get_the_edit_of_the_reference_frames_and_the_filter_gives_the_same(tmp_path, frames):
     blank = np.full_like(frames[:4], 90)
     clip = encode(tmp_path / "talk.mp4", np.concatenate([frames[:8], blank, frames[8:]]))
     settings = *QUICK, f"output.cache={tmp_path / 'cache'}", "align.on_missing=keep_original", "edit.from=0.06s"

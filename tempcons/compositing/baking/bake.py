@@ -10,7 +10,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import Keyframes, frame_quality
+from tempcons.compositing.baking.reference_frames import ReferenceFrames, frame_quality
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.surface import (
@@ -42,7 +42,7 @@ SHADOW_RAMP = 0.2, 0.6  # ramp of log darkness relative to the skin, over which 
 # Ramp of the distance from the chart's centre line, as a fraction of its side, over which the texture outside the face
 # outline fades out. Farther out it would lie on the background.
 SIDE_FADE = 0.18, 0.28
-OTHER_VIEW_WEIGHT = 0.6  # weight of the other keyframes' detail relative to the best keyframe's
+OTHER_VIEW_WEIGHT = 0.6  # weight of the other reference frames' detail relative to the best reference frame's
 # Regions as ellipses in head coordinates, mirrored about the nose: centre x and y, half width and half height.
 REGION_ELLIPSES = {
     "beard": (0.0, 1.55, 1.7, 0.9),
@@ -54,20 +54,20 @@ REGION_ELLIPSES = {
 
 
 class UnwrappedView(NamedTuple):
-    """One keyframe, unwrapped onto the UV chart."""
+    """One reference frame, unwrapped onto the UV chart."""
 
     change: np.ndarray  # (CHART, CHART, 3) log ratio of the edited to the unedited face
     shading: np.ndarray  # (CHART, CHART, 3) the unedited face divided by its blurred copy
     weight: np.ndarray  # (CHART, CHART, 1) how well each texel is seen
 
 
-def bake_surface(keyframes: Keyframes, config: SurfaceConfig) -> Surface:
-    """Bake the surface layer of one scene from its keyframes."""
-    geometry, quality = keyframes.geometry, frame_quality(keyframes.geometry)
+def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
+    """Bake the surface layer of one scene from its reference frames."""
+    geometry, quality = references.geometry, frame_quality(references.geometry)
     views, meshes = [], []
     for index in range(len(geometry)):
-        images = [render(index, keyframes.size) for render in (keyframes.before, keyframes.after)]
-        meshes.append(_fit_meshes(images, geometry.in_crop(index, keyframes.size)))
+        images = [render(index, references.size) for render in (references.before, references.after)]
+        meshes.append(_fit_meshes(images, geometry.in_crop(index, references.size)))
         views.append(_unwrap_change(images, meshes[-1], geometry, index))
     change, shading = _blend_views(views, quality / quality.max())
     structure = gray(change - blur(change, STRUCTURE_SIGMA))
@@ -104,7 +104,7 @@ def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
     network = mesh.load_face_mesh()
     fits = [measure_mesh(network, image.clip(0, 255).astype(np.uint8), source) for image in images]
     if min(presence for _, presence in fits) < ABSENT:
-        log.warning("stitch: no face mesh was found in a rendered keyframe; its change of shape is ignored")
+        log.warning("stitch: no face mesh was found in a rendered reference frame; its change of shape is ignored")
         return np.stack([source, source])
     return np.stack([fit.points for fit, _ in fits])
 
@@ -116,7 +116,7 @@ def _unwrap(image: np.ndarray, points: np.ndarray) -> np.ndarray:
 
 
 def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geometry, index: int) -> UnwrappedView:
-    """Unwrap one keyframe's images before and after the edit, and keep the part of the change that is reliable."""
+    """Unwrap one reference frame's images before and after the edit, and keep the reliable part of the change."""
     template, regions = load_template(), _chart_regions()
     old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-4)

@@ -1,4 +1,4 @@
-"""Build layers from the generator's keyframes, and store them."""
+"""Build layers from the generator's reference frames, and store them."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import asdict, dataclass
@@ -15,7 +15,7 @@ from tempcons.compositing.baking.bake import bake_surface
 from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, needs_close_up, render_close_up
 from tempcons.compositing.baking.glasses_fit import fit_glasses
-from tempcons.compositing.baking.keyframes import CropRenderer, Keyframes, rank_frames
+from tempcons.compositing.baking.reference_frames import CropRenderer, ReferenceFrames, rank_frames
 from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.layer import Layer
@@ -36,11 +36,11 @@ from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
 
-MAX_BAKED_KEYFRAMES = 6  # maximum number of a scene's keyframes that go into a surface or an accessory
+MAX_BAKED_REFERENCES = 6  # maximum number of a scene's reference frames that go into a surface or an accessory
 LAYER_FILE = "layer.zip"
 
 EntryReader = Callable[[int], Iterator[bytes]]
-"""Yields a layer's stored entries from a given index on: one per scene, or one per keyframe for a replacement."""
+"""Yields a layer's stored entries from a given index on: one per scene, or a replacement's per reference frame."""
 
 
 @dataclass(frozen=True)
@@ -49,8 +49,8 @@ class LayerSource:
 
     clip: Clip
     geometry: Geometry  # of all aligned frames
-    edited: Edited  # the direct edit of the keyframes
-    last: Rendering  # the keyframes after the last phase, or ``edited`` if no phase runs
+    edited: Edited  # the direct edit of the reference frames
+    last: Rendering  # the reference frames after the last phase, or ``edited`` if no phase runs
     spec: LayerSpec
     shown: range | None = None  # the ids of the only frames that will be rendered; None for all
 
@@ -66,15 +66,15 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         KeyboardInterrupt: stopped by the user; the next run resumes stitch tuning.
     """
     geometry, aligned, spec, edited = source.geometry, source.geometry.aligned, source.spec, source.edited
-    keyframes = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
+    references = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
     after, after_key = source.last.frames, source.last.key
     if config.tuning is not None:
-        after, after_key = tune_borders(source.clip, keyframes, spec.domain, source.last, config, context)
+        after, after_key = tune_borders(source.clip, references, spec.domain, source.last, config, context)
     style = None
     if edited.frame_filter is not None:
-        is_preview = len(keyframes) < len(geometry)  # which shouldn't wait for the flow of the whole clip
+        is_preview = len(references) < len(geometry)  # which shouldn't wait for the flow of the whole clip
         clip = source.clip.at(edited.frame_ids) if is_preview else source.clip
-        style = StyleLayer(clip, keyframes, edited.frame_filter, spec, config)
+        style = StyleLayer(clip, references, edited.frame_filter, spec, config)
 
     def make_entries() -> Iterator[bytes]:
         assert edited.unedited is not None
@@ -84,22 +84,22 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         if style:
 
             def close_up(mask_at: Callable[[int], np.ndarray]) -> CropRenderer:
-                return render_close_up(source.last, keyframes, mask_at, *options, STYLE_DETAIL_SIGMA)
+                return render_close_up(source.last, references, mask_at, *options, STYLE_DETAIL_SIGMA)
 
-            is_close_up = not quick and needs_close_up(source.last, keyframes)
+            is_close_up = not quick and needs_close_up(source.last, references)
             heads = style.encode_heads(edited, after, close_up if is_close_up else None, source.shown)
             return iter(track(heads, "cutting out the edit", len(after)))
         region = "eyes" if spec.kind == "accessory" else spec.part if config.region == "face" else config.region
         if replacement.keeps_detail(spec, config) and not quick:
             renderers = [
-                render_close_up(rendering, keyframes, region, *options) for rendering in (edited.unedited, source.last)
+                render_close_up(rendering, references, region, *options) for rendering in (edited.unedited, source.last)
             ]
             size = max(size, CLOSE_UP_SIZE)
-        size = max(GRID, min(size, int(side_px(keyframes.aligned.quads).max())))  # at most the face's own size
+        size = max(GRID, min(size, int(side_px(references.aligned.quads).max())))  # at most the face's own size
         if spec.kind != "replacement":
-            return (_bake_scene(source, keyframes, scene, renderers, size) for scene in keyframes.aligned.scenes)
-        frames, is_every_frame = (edited.unedited.frames, after), len(keyframes) == len(geometry)
-        patches = replacement.keyframe_patches(keyframes, frames, renderers, size, spec, config, is_every_frame)
+            return (_bake_scene(source, references, scene, renderers, size) for scene in references.aligned.scenes)
+        frames, is_every_frame = (edited.unedited.frames, after), len(references) == len(geometry)
+        patches = replacement.reference_patches(references, frames, renderers, size, spec, config, is_every_frame)
         return (patch.to_bytes() for patch in track(prefetch(patches), "cutting out the edit", len(after)))
 
     depends: dict[str, Any] = {"stitch": asdict(config), "spec": asdict(spec), "quick": quick, "geometry": geometry.key}
@@ -108,7 +108,7 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
     entries, key = _store_in_cache(make_entries, depends, context)
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
-        last_ids = edited.frame_ids[[scene[-1] for scene in keyframes.aligned.scenes]]
+        last_ids = edited.frame_ids[[scene[-1] for scene in references.aligned.scenes]]
 
         def of_scene(number: int) -> tuple[Layer, bool]:
             own = aligned.scenes[number]
@@ -124,23 +124,23 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
     def blends(first: int) -> Iterator[Blend]:
         start = max(0, int(np.searchsorted(edited.frame_ids, aligned.frame_ids[first], "right")) - 1)
         rest, origin = (range(start, len(after)), int(np.searchsorted(aligned.frame_ids, edited.frame_ids[start])))
-        frames = (keyframes.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
+        frames = (references.aligned.select(rest), aligned.select(range(origin, len(geometry))), after.select(rest))
         pastes = replacement.plan_pastes(map(Patch.from_bytes, entries(start)), *frames, spec, config)
         return (partial(_paste_faded, paste) for paste in islice(pastes, first - origin, None))
 
     if not config.recolour or spec.domain == "in":
         return Replacement(key, aligned, blends)
-    colours = replacement.style_colours(keyframes.aligned.frames, after)
+    colours = replacement.style_colours(references.aligned.frames, after)
     return Replacement(key, aligned, blends, lambda _, frame, amount: replacement.map_colours(colours, frame, amount))
 
 
 def _bake_scene(
-    source: LayerSource, keyframes: Geometry, scene: range, renderers: list[CropRenderer], size: int
+    source: LayerSource, references: Geometry, scene: range, renderers: list[CropRenderer], size: int
 ) -> bytes:
     """Bake and serialise the surface or the glasses of one scene."""
-    ranked = [scene[index] for index in rank_frames(keyframes.select(scene), MAX_BAKED_KEYFRAMES)]
+    ranked = [scene[index] for index in rank_frames(references.select(scene), MAX_BAKED_REFERENCES)]
     before, after = (lambda index, side, render=render: render(ranked[index], side) for render in renderers)
-    best = Keyframes(keyframes.select(ranked), before, after, size)
+    best = ReferenceFrames(references.select(ranked), before, after, size)
     if source.spec.kind == "surface":
         layer: Layer = bake_surface(best, source.spec.surface)
     else:

@@ -13,7 +13,7 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.baking.reference_frames import CropRenderer
 from tempcons.compositing.image_ops import blur, load_crop
 from tempcons.compositing.replacement.regions import SNAP_RADIUS, Region, region_mask
 from tempcons.faces.crop import side_px

@@ -1,7 +1,7 @@
-"""Fit one pair of glasses to the glasses that the generator renders on a scene's keyframes.
+"""Fit one pair of glasses to the glasses that the generator renders on a scene's reference frames.
 
-The darkening that the edit causes in each keyframe is projected onto the front of the glasses and averaged over all
-views and both halves. The rim's shape is fitted to that map by least squares, with ordinary glasses as the prior.
+The darkening that the edit causes in each reference frame is projected onto the front of the glasses and averaged over
+all views and both halves. The rim's shape is fitted to that map by least squares, with ordinary glasses as the prior.
 """
 
 import logging
@@ -12,7 +12,7 @@ import numpy as np
 from scipy.optimize import OptimizeResult, least_squares
 from scipy.special import expit
 
-from tempcons.compositing.baking.keyframes import FRONTAL_SINE, Keyframes, frame_quality
+from tempcons.compositing.baking.reference_frames import FRONTAL_SINE, ReferenceFrames, frame_quality
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, is_monochrome
 from tempcons.compositing.layers.accessory import Glasses, fit_to_head, glasses_pose, scene_colours
 from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
@@ -34,14 +34,14 @@ CLEAR_TRANSMISSION, TINTED_TRANSMISSION = 0.95, (0.1, 0.3)
 MAX_RIM_BRIGHTNESS = 0.33  # relative to the face's brightness; the generator renders thin rims too pale
 
 
-def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) -> Glasses:
+def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = False) -> Glasses:
     """Fit the glasses of a scene whose video has a blur of ``softness_px``. ``tinted`` forces dark lenses."""
-    geometry, quality = keyframes.geometry, frame_quality(keyframes.geometry)
+    geometry, quality = references.geometry, frame_quality(references.geometry)
     shape = np.average([geometry.pose(i).to_head(points) for i, points in enumerate(geometry.points)], 0, quality)
     model, nose = fit_to_head(LensShape(), shape)
     views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))])
     weights = quality * np.exp(-((views / FRONTAL_SINE) ** 2).sum(1)) + 1e-9
-    fronts = [_sample_fronts(keyframes, index, model, nose) for index in range(len(geometry))]
+    fronts = [_sample_fronts(references, index, model, nose) for index in range(len(geometry))]
     before, after = np.average(fronts, axis=0, weights=weights).astype(np.float32)
     lens, rim_darkening, lens_darkening = fit_lens(gray(np.log((before + LOG_OFFSET) / (after + LOG_OFFSET))))
     if max(rim_darkening, lens_darkening) < MIN_DARKENING:
@@ -59,14 +59,14 @@ def fit_glasses(keyframes: Keyframes, softness_px: float, tinted: bool = False) 
     )
 
 
-def _sample_fronts(keyframes: Keyframes, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
+def _sample_fronts(references: ReferenceFrames, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
     """Sample the images before and after the edit at X and Y, (H, W, 3) each, averaging the left and right half."""
-    geometry, size = keyframes.geometry, keyframes.size
+    geometry, size = references.geometry, references.size
     pose, to_crop = glasses_pose(geometry.head(index), nose), source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]
     coordinates = [cv2.split(half.astype(np.float32)) for half in halves]
     half_weight = float(expit(-10 * pose.view[0]))  # the generator renders the far lens of a turned face poorly
-    images = (render(index, size) for render in (keyframes.before, keyframes.after))
+    images = (render(index, size) for render in (references.before, references.after))
     return [
         np.average(
             [cv2.remap(image, x, y, cv2.INTER_LINEAR) for x, y in coordinates], 0, [half_weight, 1 - half_weight]
@@ -114,7 +114,7 @@ def _fit_materials(
     geometry: Geometry,
     softness_px: float,
 ) -> Glasses:
-    """Give the model the colours of the generator's glasses, in the light of the first keyframe."""
+    """Give the model the colours of the generator's glasses, in the light of the first reference frame."""
     rim, lens = (mask > 0.7 for mask in _rim_and_lens_masks(model.lens))
     crop, light = geometry.aligned.frames.take(0), geometry.light[0]
     colour = np.percentile(after[rim], 20, axis=0)

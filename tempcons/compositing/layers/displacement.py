@@ -19,7 +19,7 @@ MIN_GAP = 0.03  # eye distances; a relative change of smaller gaps is unreliable
 
 
 class Displacement(NamedTuple):
-    """An edit's change of shape, as measured on K keyframes."""
+    """An edit's change of shape, as measured on K reference frames."""
 
     offsets: np.ndarray  # (K, 468, 3) in eye distances; these leave all gaps unchanged
     expressions: np.ndarray  # (K, 2) the source's expression (:func:`mesh.expression`)
@@ -46,7 +46,7 @@ class Displacement(NamedTuple):
         return self._replace(offsets=factor * self.offsets, gains=factor * self.gains)
 
     def of(self, points: np.ndarray) -> np.ndarray:
-        """Return the offsets (468, 3) in px for a mesh (468, 3); keyframes with a similar expression weigh most."""
+        """Return the offsets (468, 3) in px for a mesh (468, 3); frames with a similar expression weigh most."""
         if not self.offsets.any() and not self.gains.any():
             return np.zeros_like(points)
         pose = load_template().pose_of(points)
@@ -60,7 +60,7 @@ class Displacement(NamedTuple):
 def fit_displacement(sources: np.ndarray, before: np.ndarray, after: np.ndarray, weights: np.ndarray) -> Displacement:
     """Fit a displacement to meshes (K, 468, 3) of the source and of the generator before and after the edit.
 
-    ``weights`` (K,) are the weights of the keyframes.
+    ``weights`` (K,) are the weights of the reference frames.
     """
     template, offsets, gaps = load_template(), [], []
     for old, new in zip(before, after, strict=True):

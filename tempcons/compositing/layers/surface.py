@@ -34,7 +34,7 @@ LIGHT_BLUR = 14.0  # sigma in texels of the blur that measures the light on the 
 DISPLACED_MARGIN = 0.25  # eye distances around the inner ring; there is no visible skin farther out
 NEGLIGIBLE = 1e-3  # smaller texture values change no intensity
 MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
-MAX_KEYFRAMES = 64
+MAX_REFERENCES = 64
 SCATTERING = np.array([0.85, 1.05, 1.1], np.float32)  # red light spreads under the skin, so shadows there are warm
 PNG_HEADER = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">IIBB", CHART, CHART, 8, 2)  # 8-bit RGB, CHART px square
 
@@ -119,8 +119,8 @@ class Surface(Layer):
 
     @classmethod
     def from_arrays(cls, arrays: Arrays) -> Self:
-        if not 1 <= (count := len(arrays["weights"])) <= MAX_KEYFRAMES:
-            raise ValueError(f"{count} keyframes")
+        if not 1 <= (count := len(arrays["weights"])) <= MAX_REFERENCES:
+            raise ValueError(f"{count} reference frames")
         displacement = Displacement(
             Bounds(-3, 3, (count, mesh.POINTS, 3)).read(arrays, "offsets"),
             Bounds(0, 100, (count, 2)).read(arrays, "expressions"),

@@ -16,7 +16,7 @@ from collections.abc import Iterator, Sequence
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.baking.reference_frames import CropRenderer
 from tempcons.compositing.image_ops import (
     FINE_SIGMA,
     GRID,
@@ -61,10 +61,10 @@ def detail_patches(
     keep_eyes: bool = False,
     removes_glasses: bool = False,
 ) -> Iterator[Patch]:
-    """Yield a patch for each keyframe. Only a few frames are held in memory at a time.
+    """Yield a patch for each reference frame. Only a few frames are held in memory at a time.
 
     Args:
-        geometry: geometry of the keyframes.
+        geometry: geometry of the reference frames.
         renderers: the generator's images before and after the edit.
         size: side of the patches in px, at least GRID.
         gaps: see :mod:`.smoothing`.

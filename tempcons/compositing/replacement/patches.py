@@ -1,7 +1,7 @@
 """The replacement layer: the generator's pixels, inside masks from the geometry (paper, Section 3.4).
 
-An in-domain edit keeps the source's detail (:mod:`.detail`) and is propagated from keyframes (:mod:`.propagation`).
-A style, or any edit without ``stitch.detail``, is rendered on every frame and blended in.
+An in-domain edit keeps the source's detail (:mod:`.detail`) and is propagated from reference frames
+(:mod:`.propagation`). A style, or any edit without ``stitch.detail``, is rendered on every frame and blended in.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -10,14 +10,14 @@ from functools import partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.baking.reference_frames import CropRenderer
 from tempcons.compositing.image_ops import high_pass
 from tempcons.compositing.replacement.blinks import blink_masks
 from tempcons.compositing.replacement.detail import detail_patches, preserves_eyes
 from tempcons.compositing.replacement.mask import edit_mask
 from tempcons.compositing.replacement.paste import Patch, paste, paste_feathered, paste_poisson
 from tempcons.compositing.replacement.propagation import propagate
-from tempcons.compositing.replacement.smoothing import GAPS, KEYFRAME_GAPS
+from tempcons.compositing.replacement.smoothing import GAPS, REFERENCE_GAPS
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.faces.geometry import Geometry
 from tempcons.frames import Frames, evenly_spaced
@@ -35,8 +35,8 @@ def keeps_detail(spec: LayerSpec, config: StitchConfig) -> bool:
     return config.detail and spec.domain == "in"
 
 
-def keyframe_patches(
-    keyframes: Geometry,
+def reference_patches(
+    references: Geometry,
     frames: Sequence[Frames],
     renderers: Sequence[CropRenderer],
     size: int,
@@ -44,25 +44,25 @@ def keyframe_patches(
     config: StitchConfig,
     is_every_frame: bool,
 ) -> Iterator[Patch]:
-    """Yield a patch for each keyframe. If the rendered face replaces the source's, the patch holds only its mask.
+    """Yield a patch for each reference frame. If the rendered face replaces the source's, it holds only its mask.
 
     Args:
         frames: the generator's frames before and after the edit.
         renderers: the same frames at up to ``size`` px.
-        is_every_frame: whether every frame is a keyframe.
+        is_every_frame: whether every frame is a reference frame.
     """
     before, after = frames
-    mask = edit_mask(keyframes, before, after, spec, config)
+    mask = edit_mask(references, before, after, spec, config)
     if not keeps_detail(spec, config):
         zeros = np.zeros((*after.size, 3), np.float32)
         yield from (Patch(1 - mask(index, len(zeros)), zeros) for index in range(len(after)))
         return
     if spec.protected_region == "skin_tone":  # a lighter or darker band would show
         renderers = renderers[0], partial(_render_in_same_tone, renderers[0], renderers[1])
-    keep_eyes = spec.removes_glasses or spec.leaves_eyes_unchanged or preserves_eyes(keyframes, before, after)
-    blink_mask, gaps = blink_masks(keyframes), GAPS if is_every_frame else KEYFRAME_GAPS
-    for index, patch in enumerate(detail_patches(keyframes, renderers, size, gaps, keep_eyes, spec.removes_glasses)):
-        opacity = mask(index, size) * (not spec.precedes_new_glasses or keyframes.wears(index, "glasses"))
+    keep_eyes = spec.removes_glasses or spec.leaves_eyes_unchanged or preserves_eyes(references, before, after)
+    blink_mask, gaps = blink_masks(references), GAPS if is_every_frame else REFERENCE_GAPS
+    for index, patch in enumerate(detail_patches(references, renderers, size, gaps, keep_eyes, spec.removes_glasses)):
+        opacity = mask(index, size) * (not spec.precedes_new_glasses or references.wears(index, "glasses"))
         yield patch.faded(opacity if keep_eyes else opacity * (1 - cv2.resize(blink_mask(index), (size, size))))
 
 
@@ -73,15 +73,22 @@ def _render_in_same_tone(before: CropRenderer, after: CropRenderer, index: int, 
 
 
 def plan_pastes(
-    patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned, after: Frames, spec: LayerSpec, config: StitchConfig
+    patches: Iterable[Patch],
+    references: Aligned,
+    aligned: Aligned,
+    after: Frames,
+    spec: LayerSpec,
+    config: StitchConfig,
 ) -> Iterator[Paste]:
-    """Yield a paste function per aligned frame, from :func:`keyframe_patches` and the edited keyframes ``after``."""
+    """Yield a paste function per aligned frame, from :func:`reference_patches` and their edited frames ``after``."""
     if keeps_detail(spec, config):
-        for quad, patch in zip(aligned.quads, prefetch(propagate(prefetch(patches), keyframes, aligned)), strict=False):
+        for quad, patch in zip(
+            aligned.quads, prefetch(propagate(prefetch(patches), references, aligned)), strict=False
+        ):
             yield partial(paste, quad=quad, patch=patch)
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered
-        for quad, image, hole in zip(keyframes.quads, after.stream(), patches, strict=True):
+        for quad, image, hole in zip(references.quads, after.stream(), patches, strict=True):
             yield partial(blend, quad=quad, image=image, mask=1 - hole.keep)
 
 

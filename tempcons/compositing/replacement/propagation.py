@@ -1,7 +1,7 @@
-"""Propagate a replacement from its keyframes to the frames in between, along the source's optical flow.
+"""Propagate a replacement from its reference frames to the frames in between, along the source's optical flow.
 
-An edit moves with the face and changes slowly, so only about every third frame is a keyframe. Keyframes are denser
-where the face itself changes quickly, as in speech or a blink.
+An edit moves with the face and changes slowly, so only about every third frame is a reference frame. They are
+denser where the face itself changes quickly, as in speech or a blink.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -17,19 +17,19 @@ from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
 from tempcons.frames import Frames
 from tempcons.results import Aligned, Part
 
-MAX_INTERVAL_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # longest interval between keyframes
-MAX_CHANGE = 8.0  # intensity by which the eyes or the mouth may change between keyframes
+MAX_INTERVAL_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # longest interval between reference frames
+MAX_CHANGE = 8.0  # intensity by which the eyes or the mouth may change between reference frames
 CHANGE_PX = 128  # side at which that change is measured
-MIN_VISIBILITY = 0.2  # where neither keyframe shows a pixel, their distance in time decides
-MOTION_MARGIN = 0.04  # fraction of the crop's side; more than a face moves between two keyframes
+MIN_VISIBILITY = 0.2  # where neither reference frame shows a pixel, their distance in time decides
+MOTION_MARGIN = 0.04  # fraction of the crop's side; more than a face moves between two reference frames
 
 
-def dense_keyframes(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
-    """Choose the indices of a replacement's keyframes, including the first and last frame of each scene.
+def dense_references(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
+    """Choose the indices of a replacement's reference frames, including the first and last frame of each scene.
 
     Args:
         part: the part of the head that the edit changes; for "eyes", mouth movement is ignored.
-        sparser: factor by which the keyframes may be farther apart.
+        sparser: factor by which the reference frames may be farther apart.
     """
     max_step, chosen = max(1, int(sparser * MAX_INTERVAL_S[part] * fps)), []
     drift = np.cumsum(frame_differences(aligned.frames, [EYES] if part == "eyes" else [EYES, MOUTH]))
@@ -54,13 +54,13 @@ def frame_differences(frames: Frames, parts: Sequence[Rectangle]) -> list[float]
     return [0.0, *(max(float(change[window].mean()) for window in windows) for change in changes)]
 
 
-def propagate(patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned) -> Iterator[Patch]:
-    """Yield a patch for each aligned frame, given the patches of the keyframes.
+def propagate(patches: Iterable[Patch], references: Aligned, aligned: Aligned) -> Iterator[Patch]:
+    """Yield a patch for each aligned frame, given the patches of the reference frames.
 
-    Between two keyframes the patch is a weighted mean of both, warped along the flow. A keyframe weighs more if it is
+    Between two reference frames the patch is a weighted mean of both, warped along the flow. One weighs more if it is
     nearer in time, and where it passes the forward-backward check.
     """
-    positions = np.searchsorted(aligned.frame_ids, keyframes.frame_ids).tolist()
+    positions = np.searchsorted(aligned.frame_ids, references.frame_ids).tolist()
     earlier: tuple[int, Patch] | None = None
     for later in zip(positions, patches, strict=True):
         if earlier is not None and later[0] - earlier[0] > 1:
@@ -70,7 +70,7 @@ def propagate(patches: Iterable[Patch], keyframes: Aligned, aligned: Aligned) ->
 
 
 def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Patch]:
-    """Yield the patches between two keyframes, given by index. Only the window that these change is computed."""
+    """Yield the patches between two reference frames, given by index. Only the window that these change is computed."""
     (first, last), [size] = ends, {len(patch.keep) for patch in ends.values()}
     boxes, margin = np.array([patch.box for patch in ends.values()]), round(MOTION_MARGIN * size)
     (left, top), (right, bottom) = (boxes[:, :2].min(0) - margin).clip(0), boxes[:, 2:].max(0) + margin

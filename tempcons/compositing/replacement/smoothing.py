@@ -19,7 +19,7 @@ from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side
-KEYFRAME_GAPS = (1,)  # the same when only about every third frame is a keyframe
+REFERENCE_GAPS = (1,)  # the same when only about every third frame is a reference frame
 MAX_DIFFERENCE = 25.0  # intensity; a neighbour that differs by more gets almost no weight
 FLOW_CACHE_SIZE = 128  # a second smoothing pass needs the same flows a few frames later
 

@@ -6,7 +6,7 @@ from functools import lru_cache, partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import CropRenderer
+from tempcons.compositing.baking.reference_frames import CropRenderer
 from tempcons.compositing.clip_layers import Blend
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, disc, load_crop, ramp, resized
 from tempcons.compositing.replacement.mask import OUTLINE_GRID, edit_mask

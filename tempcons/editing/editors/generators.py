@@ -187,10 +187,10 @@ class AdaptedGenerator(FileEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import blend_generators
-        from tempcons.styles.file import is_style_file
         from tempcons.weights.load import check_code_shape, load_generator
+        from tempcons.weights.style_header import holds_style
 
-        if self.file and is_style_file(Path(self.file)):
+        if self.file and holds_style(Path(self.file)):
             return Style(file=self.file).load(family, strength)
         path, files = self.find_weights()
         adapted = load_generator(path, family.size).generator.requires_grad_(False)

@@ -17,7 +17,7 @@ from tempcons.faces.tracking.mesh_tracking import (
 from tempcons.video.buffer import FrameBuffer
 
 MIN_POINTS = 6  # that must agree on the motion
-CONFIDENCE = 0.7  # of the result: enough for the smoother to follow it, too little for a keyframe
+CONFIDENCE = 0.7  # of the result: enough for the smoother to follow it, too little for a reference frame
 
 
 def follow_past_edge(frame: FrameBuffer, last: MeshDetection, shift: np.ndarray) -> Measurement | None:

@@ -1,4 +1,4 @@
-"""Keyframes: the few frames on which the generator renders an edit that is then baked onto the mesh."""
+"""Reference frames: the few frames on which the generator renders an edit that is then baked onto the mesh."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -12,17 +12,17 @@ from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import silhouette
 
-PER_CLIP = 40  # maximum number of keyframes, which its scenes share
-MIN_PER_SCENE = 2  # keyframes that each scene gets even when the budget is exceeded
+PER_CLIP = 40  # maximum number of reference frames, which its scenes share
+MIN_PER_SCENE = 2  # reference frames that each scene gets even when the budget is exceeded
 BLUR_SPEED = 2.0  # eye distances per second at which motion blur halves a frame's quality
-FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first keyframe
+FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first reference frame
 
 CropRenderer = Callable[[int, int], np.ndarray]
 """Maps a frame index and a side in px to that frame's aligned crop, (side, side, 3) float32 from 0 to 255."""
 
 
 @dataclass(frozen=True)
-class Keyframes:
+class ReferenceFrames:
     """Frames of one scene, rendered before and after an edit, with the best frame first."""
 
     geometry: Geometry
@@ -64,7 +64,7 @@ def rank_frames(geometry: HeadSequence, count: int) -> list[int]:
     return chosen
 
 
-def select_keyframes(geometry: Geometry, per_scene: int = MAX_PER_SCENE) -> np.ndarray:
+def select_references(geometry: Geometry, per_scene: int = MAX_PER_SCENE) -> np.ndarray:
     """Return the ascending indices of the frames to render. Their number doesn't grow with the length of the clip."""
     scenes = list(dict.fromkeys(geometry.model_scenes))
     count = min(per_scene, max(MIN_PER_SCENE, PER_CLIP // len(scenes)))

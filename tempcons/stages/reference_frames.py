@@ -1,12 +1,12 @@
-"""Choosing keyframes, and their direct edit."""
+"""Choosing reference frames, and their direct edit."""
 
 from dataclasses import replace
 
 import numpy as np
 
-from tempcons.compositing.baking.keyframes import MAX_PER_SCENE, select_keyframes
+from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.image_ops import blur
-from tempcons.compositing.replacement.propagation import dense_keyframes
+from tempcons.compositing.replacement.propagation import dense_references
 from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.config import Config
@@ -19,20 +19,20 @@ from tempcons.faces.openings import measure_openings, opening_rarity
 from tempcons.person import Person
 from tempcons.results import Edited
 
-DRAFT_SPACING = 3.0  # factor on the keyframe spacing of a draft's replacement layer
+DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
 FACE_MARGIN, FACE_FEATHER = 0.05, 0.03  # of the region that follows the source, as fractions of the side
 
 
-def keyframe_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
+def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
     """Return the indices of the aligned frames to render for a layer. They include a user-chosen anchor."""
     indices = np.arange(len(person.aligned.frame_ids))
     if config.renders_every_frame:
         return indices
     if spec.kind == "replacement":
-        chosen = dense_keyframes(person.aligned, person.clip.fps, spec.part, DRAFT_SPACING if config.draft else 1.0)
+        chosen = dense_references(person.aligned, person.clip.fps, spec.part, DRAFT_SPACING if config.draft else 1.0)
     else:
         count = 1 if config.draft else min(MAX_PER_SCENE, config.excerpt_frames or MAX_PER_SCENE)
-        chosen = select_keyframes(person.geometry, count)
+        chosen = select_references(person.geometry, count)
     return np.union1d(chosen, indices[person.aligned.frame_ids == config.anchor])
 
 
@@ -51,18 +51,24 @@ def direct_edit(
         for_layer: also render them without the edit, as a layer is baked from both.
         replaces_face: the layer shows the generator's eyes and mouth; one on the mesh keeps the source's.
     """
-    keyframes = person.select(indices)
+    references = person.select(indices)
     is_whole = config.renders_every_frame and len(indices) == len(person.geometry) and not config.draft
     follows_source = is_whole and config.residual_motion > 0 and free_entries(person.latents.generator) > 0
     with_unedited = for_layer or (follows_source and edit_config.domain == "in")
     edited = edit(
-        keyframes.latents, keyframes.inverted, edit_config, context, config.anchor, config.anchor_window, with_unedited
+        references.latents,
+        references.inverted,
+        edit_config,
+        context,
+        config.anchor,
+        config.anchor_window,
+        with_unedited,
     )
     if follows_source:
-        edited = source_motion(keyframes.geometry, config, context).for_direct_edit(edited)
+        edited = source_motion(references.geometry, config, context).for_direct_edit(edited)
     if config.phase == "direct":
         return replace(edited, domain=config.domain)
-    openings = measure_openings(keyframes.geometry)
+    openings = measure_openings(references.geometry)
     shows_openings = edited.domain == "out" or is_whole or replaces_face
     edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
     return replace(edited, openings=openings) if shows_openings else edited
