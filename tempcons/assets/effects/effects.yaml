@@ -78,7 +78,7 @@ effects:
       - {points: [70, 63, 105, 66, 107, 300, 293, 334, 296, 336], shift: [0, -0.045]}
       - {points: [55, 65, 52, 53, 46, 285, 295, 282, 283, 276], shift: [0, 0.012]}
   closed_eyes: {layer: closed_eyes, phrases: [closed eyes, shut eyes, eyes closed, eyes shut, close eyes]}
-  lift:  # the reverse of sagging: jowls, brows and the tip of the nose rise, and the lips fill
+  lift:  # a part of younger: jowls, brows and the tip of the nose rise, and the lips fill
     action_units:
       - {centre: [0.72, 1.35], radius: [0.25, 0.3], shift: [-0.04, -0.045]}
       - {centre: [0.72, -0.3], radius: [0.25, 0.17], shift: [0.0, -0.04]}
@@ -86,13 +86,11 @@ effects:
       - {centre: [0.12, 0.95], radius: [0.16, 0.07], shift: [0.0, -0.025]}
       - {centre: [0.12, 1.27], radius: [0.16, 0.08], shift: [0.0, 0.018]}
     eye_opening: 0.12
-  sagging:  # a part of older: jowls, brows and the corners of the mouth sink, and the lips thin
+  sagging:  # a part of older: jowls, brows and the tip of the nose sink. The lips stay, or speech would be harder to read
     action_units:
-      - {centre: [0.7, 1.35], radius: [0.22, 0.28], shift: [0.04, 0.055]}
+      - {centre: [0.76, 1.45], radius: [0.15, 0.26], shift: [0.04, 0.055]}
       - {centre: [0.75, -0.22], radius: [0.22, 0.15], shift: [0.0, 0.035]}
       - {centre: [0.2, 0.62], radius: [0.13, 0.15], shift: [0.015, 0.015]}
-      - {centre: [0.12, 0.95], radius: [0.16, 0.07], shift: [0.0, 0.018]}
-      - {centre: [0.12, 1.27], radius: [0.16, 0.08], shift: [0.0, -0.018]}
     furrows:
       - {path: [[0.3, 0.5], [0.48, 0.76], [0.58, 1.1]], width: 0.035, depth: 0.17}
       - {path: [[0.46, 1.1], [0.53, 1.3], [0.53, 1.55]], width: 0.035, depth: 0.13}
