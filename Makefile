@@ -3,7 +3,7 @@
 # make test-quick   only those that aren't marked slow: about three minutes on two cores
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
-# make figures CLIPS=FOLDER   measure the tables of docs/results.md; SCALE=full takes more frames, seeds and clips
+# make figures CLIPS=FOLDER   measure the tables of docs/results.md, or only TABLES="table1 styles"; SCALE=full takes three seeds
 # TORCH chooses PyTorch's build: cpu is much smaller, cu126 suits older GPUs and drivers (docs/gpus.md). The environment
 # keeps its build until you give another; TORCH= returns to the default one.
 
@@ -13,6 +13,7 @@ DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
 CLIPS ?= clips
 SCALE ?= small
+TABLES ?=
 UV ?= $(shell command -v uv)
 
 RUN := $(VENV)/bin
@@ -86,7 +87,7 @@ test-quick: $(INSTALLED)
 	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile -m "not slow" $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)
-	$(RUN)/python -m experiments.figures "$(CLIPS)" --scale $(SCALE)
+	$(RUN)/python -m experiments.figures "$(CLIPS)" $(TABLES) --scale $(SCALE)
 
 lint: $(INSTALLED)
 	$(RUN)/ruff check .

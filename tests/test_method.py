@@ -1,11 +1,13 @@
 """``make_consistent`` and ``prepare_phases`` on a generator that isn't ours, and that shows no face."""
 
+import re
+
 import pandas as pd
 import pytest
 import pytorch_lightning as pl
 import torch
 from pretend_gpu import GPU, pretended_gpu
-from tiny import same_state, state_copy, tiny_codes, tiny_generator
+from tiny import ROOT, same_state, state_copy, tiny_codes, tiny_generator
 from torch import nn
 
 import tempcons
@@ -135,3 +137,9 @@ def test_wrong_input_is_one_error(changes, message):
         tempcons.make_consistent(
             arguments.pop("generator"), arguments.pop("codes"), *arguments.pop("settings"), **arguments
         )
+
+
+def test_the_readmes_generator_gets_steadier(capsys):
+    [example] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
+    exec(example, {})
+    assert float(capsys.readouterr().out.splitlines()[-1]) > 10

@@ -14,6 +14,9 @@ lip sync     correlation of the mouth's opening with the source's, by the face m
 lip pixels   correlation of the lips' change over time with the source's, by their pixels; also for the reference
 lip motion   standard deviation of the source's opening in px; near 1, the mesh's reaction to an edit outweighs it
 
+Any difference of the reference from the source counts as its edit, also a head that is wider or moves otherwise, which
+tempcons doesn't copy. A beard or a false nose disturbs the mesh, and a new colour of the lips lowers "lip pixels".
+
 A keyframe that is restyled as a whole changes every pixel, so it has other columns:
 
 followed     1 minus our distance from the reference, relative to that of its first frame held still

@@ -1,4 +1,8 @@
 # The benchmark's pairs: the name of a clip's file without its suffix, then settings of the run.
+# On GitHub, most clips are from celebv-text/celebv-text.github.io; dim_studio is from filby89/spectre, locs_grimace from
+# bytedance/X-Portrait, speaker from timroelofs123/face_reaging, hat_beard from InterDigitalInc/latent-transformer, and
+# fringe from harlanhong/ACTalker. 07_mask is speaker with a drawn surgical mask, so little should change there.
+# The metrics cover the face, so they see little of the hair, and a dye's "weakest" means nothing.
 speaker-smile: [speaker, edit=smile]
 speaker-beard: [speaker, edit=beard]
 speaker-eyeglasses+smile: [speaker, "edit.stack=[eyeglasses,smile]"]

@@ -33,7 +33,7 @@ SWEEP = Path("sweeps", "job")
 COLUMNS = "edit domain phase seed settings method e_warp e_warp_2 e_long lpips drift sharpness motion followed blinks"
 
 
-def sweep_rows(clip: str, folder: Path, **labels: str) -> Iterator[Row]:
+def sweep_rows(clip: str, labels: Row, folder: Path) -> Iterator[Row]:
     """Yield the metrics of every method in every run of a job's sweep."""
     for row in read_metrics(folder / SWEEP).to_dict("records"):
         document = json.loads((folder / SWEEP / row["job"] / "metrics.json").read_text(encoding="utf-8"))
@@ -46,7 +46,7 @@ def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], *
     return Job(
         name,
         lambda folder: [options.run(clip, folder, "-m", *settings, f"sweep.name={SWEEP.name}")],
-        partial(sweep_rows, clip, **labels),
+        partial(sweep_rows, clip, labels),
     )
 
 

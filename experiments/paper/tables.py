@@ -1,12 +1,11 @@
 """Formats the tables of the method, next to the paper's published figures."""
 
 from functools import partial
-from typing import Any
 
 import pandas as pd
 
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
-from experiments.figures.table import Table, cell, markdown
+from experiments.figures.table import Row, Table, cell, markdown
 from experiments.paper import jobs
 from tempcons.sweep.tables import PAPER
 
@@ -46,14 +45,14 @@ def error_cell(runs: pd.DataFrame, name: str) -> str:
     return f"{spread(runs[f'{name}_change'], 0, 100, '+')} %"
 
 
-def method_cells(runs: pd.DataFrame) -> dict[str, Any]:
+def method_cells(runs: pd.DataFrame) -> Row:
     """Format the runs of one method."""
     errors = {title: error_cell(runs, name) for name, title in (FLOWS | {"e_long": "E_long"}).items()}
     distance = "0" if (runs.method == "direct").all() else spread(runs.lpips, 3)
     return errors | {"LPIPS": distance} | {name: spread(runs[name], 2) for name in ("followed", "sharpness")}
 
 
-def methods_of(rows: pd.DataFrame) -> dict[str, dict[str, Any]]:
+def methods_of(rows: pd.DataFrame) -> dict[str, Row]:
     """Format a row for each of the measured ``METHODS``."""
     return {
         title: method_cells(rows[rows.method == name]) for name, title in METHODS.items() if name in set(rows.method)
@@ -78,7 +77,7 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
 
 def comparison_table(rows: pd.DataFrame) -> str:
     """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours."""
-    rows, cells = with_changes(rows), {}
+    rows, cells = with_changes(rows), dict[str, Row]()
     shown = rows[(rows.inversion != "encoder") | rows.method.isin(["direct", "phase2"])]
     for edit, runs in shown.groupby("edit"):
         for inversion, note in ("joint", ""), ("encoder", ", `inversion=encoder`"):
@@ -131,6 +130,8 @@ def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
     """Format the README's summary of Tables 1 and 2."""
     cells = {}
     for (number, title), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
+        if rows.empty:
+            continue
         ours = with_changes(rows).query("method == 'phase2'")
         change, distance = published_change(number, "average", "ours")
         cells[title] = {

@@ -22,7 +22,7 @@ from tempcons.metrics import identity
 from tempcons.metrics.full_frames import Metrics
 from tempcons.metrics.table import cells, print_table
 from tempcons.preflight import prepare_run
-from tempcons.report.full_frames import PER_FRAME, compare_full_frames
+from tempcons.report.full_frames import MAX_COMPARED_FRAMES, PER_FRAME, compare_full_frames
 from tempcons.report.page import Video, templates
 from tempcons.report.report import FULL_COLUMNS, build_chart, provenance
 from tempcons.results import Clip
@@ -31,7 +31,6 @@ from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 log = logging.getLogger(__name__)
 
 SOURCE = "source"
-MAX_FRAMES = 300  # unless clip.num_frames is set; each face crop of each video takes 1 MB of memory
 CHARTS = {
     "Flicker to the next frame, minus the source's": "flicker",
     "Change of the face (0 to 255)": "change",
@@ -113,11 +112,10 @@ def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> 
         raise InputError("compare", finding, "give edits of the same part, and check clip.start and clip.end")
     if len(ids) < len(requested):
         notes.append(f"{len(ids)} of the source's {len(requested)} frames are in all videos; the others are left out")
-    if config.num_frames is None and len(ids) > MAX_FRAMES:
-        notes.append(
-            f"the first {MAX_FRAMES} of {len(ids)} frames are scored; use clip.start and clip.num_frames for others"
-        )
-        ids = ids[:MAX_FRAMES]
+    if config.num_frames is None and len(ids) > MAX_COMPARED_FRAMES:
+        scored = f"the first {MAX_COMPARED_FRAMES} of {len(ids)} frames are scored"
+        notes.append(f"{scored}; use clip.start and clip.num_frames for others")
+        ids = ids[:MAX_COMPARED_FRAMES]
     source = replace(full_source.select(ids), fps=full_source.fps * (len(ids) - 1) / (ids[-1] - ids[0]))
     videos = {SOURCE: source} | {name: edits[name].select([matches[name][i] for i in ids]) for name in edits}
     sizes = {name: clip.frames.size for name, clip in videos.items()}

@@ -7,6 +7,10 @@ flows r_t move as the source does if
 
 Each flow is between two frames of one video, so a drawing is never matched to a photograph. The errors of the flows
 would add up, so r_t is also pulled towards 0. The generator keeps the warp (:mod:`tempcons.networks.residual_motion`).
+
+The warp covers the face without hands in front of it. It restores quick motion, and fades within about six frames. An
+in-domain edit may change the motion on purpose, so its flow is measured on the frames without the edit. The weights of
+the flow fields need a row of the codes that the generator doesn't read, which only the default family has.
 """
 
 import copy

@@ -19,25 +19,27 @@ from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import prefetch
 
-MAX_COMPARED_FRAMES = 48
+COMPARED_FRAMES, MAX_COMPARED_FRAMES = 48, 300  # usually, and on request; each face of each video takes 1 MB of memory
 MAX_WARP_PAIRS = 16  # of these frames, for E_warp; unlike flicker, it needs the flow of each video
 PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
 
 
-def compared_range(steps: StepResults) -> range:
+def compared_range(steps: StepResults, every_frame: bool) -> range:
     """Return the positions in the clip of the frames around the anchor, on which composited clips are compared."""
     frame_ids = steps.person.clip.frame_ids
     middle = int(np.searchsorted(frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
-    return centred_range(middle, len(frame_ids), MAX_COMPARED_FRAMES)
+    return centred_range(middle, len(frame_ids), MAX_COMPARED_FRAMES if every_frame else COMPARED_FRAMES)
 
 
-def compare_composited(steps: StepResults, edits: Mapping[str, Clip], context: Context) -> dict[Path, Metrics]:
-    """Compare composited clips with the source on their :func:`compared_range`; see :func:`compare_full_frames`.
+def compare_composited(
+    steps: StepResults, edits: Mapping[str, Clip], span: range, context: Context
+) -> dict[Path, Metrics]:
+    """Compare composited clips with the source on a :func:`compared_range`; see :func:`compare_full_frames`.
 
     Args:
         edits: clips by name; each has all frames of the source.
     """
-    person, span = steps.person, compared_range(steps)
+    person = steps.person
     clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
     geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}

@@ -69,11 +69,11 @@ def evaluate_references(edit: PersonEdit, job: Job) -> StepResults:
 
 def evaluate_composited(results: StepResults, edits: Sequence[PersonEdit], job: Job) -> dict[Path, Metrics]:
     """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
-    direct, context, span = job.clip, job.context.without_logging(), compared_range(results)
+    direct, context, span = job.clip, job.context.without_logging(), compared_range(results, job.config.every_frame)
     for config, _, _, composited in edits:
         assert composited is not None
         direct = without_phases(composited, config, direct, context, job.clip.frame_ids[span])
-    return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, job.context)
+    return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, span, job.context)
 
 
 def run_baselines(

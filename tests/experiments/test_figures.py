@@ -1,26 +1,86 @@
 """The command that measures the docs' figures: it resumes, names its commit, and writes only its own blocks."""
 
-import json
 import subprocess
+from dataclasses import replace
 
+import pandas as pd
 import pytest
-from experiments.figures.tables import crop_means, markdown
 
 from experiments.benchmarks.quality import PAIRS, read_pairs
-from experiments.figures import plan
-from experiments.figures.measure import once, run_python
-from experiments.figures.pages import fill_pages, measured_commit
+from experiments.benchmarks.tables import HELD_OUT
+from experiments.figures.manual import PAGES, TABLES, format_blocks
+from experiments.figures.measure import Measurement
+from experiments.figures.pages import BLOCK, fill_pages
+from experiments.figures.raw import RAW, measured_commit, read_rows
+from experiments.figures.table import Job, Options, Table, markdown
+from experiments.paper import jobs
+from experiments.paper.tables import error_cell, with_changes
+from tempcons.api import compose
 from tempcons.errors import InputError
+from tempcons.sweep.names import expand_jobs
 
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
 
 
-def test_only_failed_jobs_are_repeated(tmp_path):
-    with pytest.raises(InputError, match=r"log\.txt"):
-        once(run_python, ["-c", "exit(1)"], tmp_path)
-    for text in ("first", "second"):
-        once(run_python, ["-c", f"print('{text}')"], tmp_path)
-    assert (tmp_path / "log.txt").read_text() == "first\n"
+def table_of(**programs):
+    """A table whose jobs each run a line of Python, and have what it prints as their row."""
+
+    def job(name):
+        return Job(
+            name, lambda _: [["-c", programs[name]]], lambda folder: [{"text": (folder / "log.txt").read_text()}]
+        )
+
+    return Table("speed", lambda options: map(job, programs), str)
+
+
+@pytest.fixture
+def measurement(tmp_path):
+    return Measurement(Options(tmp_path, tmp_path / "cache"), tmp_path, tmp_path / "out", "0012345", "a machine")
+
+
+def stored(measurement):
+    rows = read_rows(measurement.raw / "speed.csv")
+    return list(zip(rows.job, rows.commit, rows.text.str.strip(), strict=True))
+
+
+def test_a_failed_job_stops_no_other_and_is_the_only_one_that_another_machine_repeats(measurement, tmp_path):
+    with pytest.raises(InputError, match=r"1 of 2 jobs failed.*log\.txt"):
+        measurement.measure([table_of(a="exit(1)", b="print('first')")])
+    replace(measurement, out=tmp_path / "elsewhere").measure([table_of(a="print('second')", b="print('second')")])
+    assert stored(measurement) == [("a", "0012345", "second"), ("b", "0012345", "first")]
+
+
+@pytest.mark.parametrize(("keeps", "row"), [(True, ("a", "0012345", "first")), (False, ("a", "1e10000", "second"))])
+def test_another_commit_measures_again_unless_it_keeps_earlier_rows(measurement, keeps, row):
+    measurement.measure([table_of(a="print('first')")])
+    later = replace(measurement, commit="1e10000", keeps_earlier=keeps)
+    later.measure([table_of(a="print('second')", b="print('second')")])
+    assert stored(measurement) == [row, ("b", "1e10000", "second")]
+
+
+def test_a_missing_clip_is_reported_before_any_job_runs(measurement):
+    with pytest.raises(InputError, match="no clip elf_source"):
+        measurement.measure([table_of(a="print('first')"), TABLES["table1"]])
+    assert not measurement.out.exists()
+
+
+@pytest.mark.parametrize("name", ["table1", "table2", "comparison", "table3", "sweep", "styles"])
+def test_the_methods_jobs_are_accepted_runs_on_whole_clips(name, tmp_path):
+    for clip in (*jobs.CLIPS, *jobs.STYLE_CLIPS.values()):
+        (tmp_path / f"{clip}.mp4").touch()
+    *_, job = TABLES[name].jobs(Options(tmp_path, tmp_path))
+    _, *settings = job.commands(tmp_path)[0]
+    config = compose(*expand_jobs([setting for setting in settings if setting != "-m"])[-1])
+    assert config.clip.num_frames is None and config.renders_every_frame
+
+
+def test_no_style_is_measured_on_the_clip_that_it_was_learned_from(tmp_path):
+    names = [job.name for job in TABLES["table1"].jobs(Options(tmp_path, tmp_path))]
+    assert len(names) == 14 and "nada_disney_princess-princess_source-0" not in names
+
+
+def test_the_pages_show_the_raw_files():
+    assert {name: text for page in PAGES for name, text in BLOCK.findall(page.read_text("utf-8"))} == format_blocks(RAW)
 
 
 def test_a_block_is_replaced_unless_a_figure_has_none(tmp_path):
@@ -48,12 +108,10 @@ def test_the_commit_is_the_last_that_changed_the_code(tmp_path):
         measured_commit(tmp_path)
 
 
-def test_a_mean_change_is_the_mean_of_the_runs_changes(tmp_path):
-    for name, direct, result in (("a", 1.0, 0.9), ("b", 10.0, 5.0)):
-        (tmp_path / name).mkdir()
-        metrics = {"direct": {"e_warp": direct}, "phase2": {"e_warp": result, "second_flow": {}}}
-        (tmp_path / name / "metrics.json").write_text(json.dumps(metrics))
-    assert crop_means(tmp_path.iterdir()).to_dict() == pytest.approx({"e_warp": 2.95, "direct": 5.5, "change": -0.3})
+def test_a_mean_change_is_the_mean_of_the_runs_changes():
+    rows = pd.DataFrame({"job": list("aabb"), "method": 2 * ["direct", "phase2"], "e_warp": [1e-4, 9e-5, 1e-3, 5e-4]})
+    cells = {method: error_cell(runs, "e_warp") for method, runs in with_changes(rows).groupby("method")}
+    assert cells == {"direct": "5.50 ± 6.36", "phase2": "-30 ± 28 %"}
 
 
 def test_missing_values_are_dashes():
@@ -62,4 +120,4 @@ def test_missing_values_are_dashes():
 
 
 def test_the_benchmark_has_all_held_out_clips():
-    assert set(plan.HELD_OUT) <= {name.partition("-")[0] for name in read_pairs(PAIRS)}
+    assert set(HELD_OUT) <= {clip for clip, *_ in read_pairs(PAIRS).values()}

@@ -158,3 +158,10 @@ def test_the_command_stacks_them_without_torch(tmp_path, demo):
     [result] = (tmp_path / "applied").glob("me_beard+lipstick_a01030+smooth.*")
     x, y = demo[1].points[CHIN, :2].astype(int)
     assert np.array(Image.open(result))[y, x].sum() < 0.7 * demo[0][y, x].sum()
+
+
+def test_older_lowers_the_jowls_and_leaves_the_lips():
+    """Thinner or dragged lips make speech harder to read. The filter file has the effect's displacement."""
+    offsets = find_filter("older").layers[-1].displacement.offsets
+    np.testing.assert_allclose(offsets, find_filter("sagging").layers[-1].displacement.offsets, atol=1e-4)
+    assert np.abs(offsets[0, mesh.OUTER_LIPS]).max() < 0.1 * offsets[0, :, 1].max()

@@ -11,7 +11,7 @@ from PIL import Image
 from videos import demo_clip, encode, read_all
 
 import tempcons
-from experiments.figures.demo_hat import draw_hat
+from experiments.benchmarks.drawn_keyframes import draw_hat
 from tempcons.compositing.image_ops import blur, grown, pixel_grid, sample
 from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.layers.portrait.layer import Portrait
