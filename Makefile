@@ -1,6 +1,6 @@
 # make demo    a style on the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
 # make test    run the tests; PYTEST_ARGS="-k warp" picks some
-# make test-quick   only those that aren't marked slow: about three minutes on two cores
+# make test-quick   only those that aren't marked slow
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of docs/results.md, or only TABLES="table1 styles"; SCALE=full takes three seeds

@@ -10,7 +10,8 @@ import statistics
 import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -98,24 +99,32 @@ def time_camera(page: "Page") -> None:
     page.click("#home")
 
 
-def main() -> None:
+@contextmanager
+def open_page(folder: Path, width: int, height: int) -> Iterator["Page"]:
+    """Start a server that writes into ``folder``, and yield its page in a window of this size in px."""
     from playwright.sync_api import sync_playwright
 
     if CHROMIUM is None:
-        raise SystemExit("error: this benchmark needs Chromium; run: apt-get install chromium")
-    with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
-        video = write_video(Path(folder, "clip.mp4"), demo_frames() * REPEATS, VideoSettings(FPS, is_draft=True))
-        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=fake_camera(Path(folder, "camera.mjpeg")))
-        page = browser.new_page(viewport={"width": 1280, "height": 720})
+        raise SystemExit("error: this script needs Chromium; run: apt-get install chromium")
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=fake_camera(folder / "camera.mjpeg"))
+        page = browser.new_page(viewport={"width": width, "height": height})
         command = [sys.executable, "-m", "tempcons", "app", "--port=0", f"output.root={folder}"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
             try:
                 page.goto(next(line.split()[1] for line in server.stdout or () if line.startswith("open ")))
                 page.wait_for_selector(".tile", state="attached")
-                time_page(page, video)
+                yield page
             finally:
                 browser.close()
                 server.terminate()
+
+
+def main() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        video = write_video(Path(folder, "clip.mp4"), demo_frames() * REPEATS, VideoSettings(FPS, is_draft=True))
+        with open_page(Path(folder), 1280, 720) as page:
+            time_page(page, video)
 
 
 if __name__ == "__main__":

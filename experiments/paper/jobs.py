@@ -20,7 +20,7 @@ LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a
 OURS_ALONE = "~compare", "baselines=[]"
 # The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
-SWEEP_EDIT, SWEEP_PLOT = "nada_sketch", ROOT / "docs" / "lambda_r_alpha.png"
+SWEEP_EDIT, SWEEP_PLOT = "surprised", ROOT / "docs" / "lambda_r_alpha.png"
 STYLE_CLIPS = {
     "nada_zombie": "speaker",
     "nada_pixar": "slow_blink",

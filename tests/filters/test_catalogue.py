@@ -10,6 +10,7 @@ from PIL import Image
 from videos import demo_clip
 
 from tempcons.commands.apply import main
+from tempcons.compositing.baking.effect_surface import effect_surface
 from tempcons.compositing.layers.surface import CHART, chart_points
 from tempcons.errors import ConfigError
 from tempcons.faces import mesh
@@ -19,6 +20,7 @@ from tempcons.faces.tracking.tracker import PersonChoice, Tracker
 from tempcons.filters.catalogue import FOLDER, READY_MADE, find_filter, is_filter_name
 from tempcons.filters.filter import stack
 from tempcons.settings.colours import parse_colour
+from tempcons.settings.effects import effect_table
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 
@@ -163,5 +165,7 @@ def test_the_command_stacks_them_without_torch(tmp_path, demo):
 def test_older_lowers_the_jowls_and_leaves_the_lips():
     """Thinner or dragged lips make speech harder to read. The filter file has the effect's displacement."""
     offsets = find_filter("older").layers[-1].displacement.offsets
-    np.testing.assert_allclose(offsets, find_filter("sagging").layers[-1].displacement.offsets, atol=1e-4)
+    np.testing.assert_allclose(
+        offsets, effect_surface(effect_table().effects["sagging"]).displacement.offsets, atol=1e-4
+    )
     assert np.abs(offsets[0, mesh.OUTER_LIPS]).max() < 0.1 * offsets[0, :, 1].max()
