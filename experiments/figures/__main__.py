@@ -1,6 +1,6 @@
 """Measure the tables of docs/results.md at the checked-out commit, and write them there and into the README.
 
-    python -m experiments.figures CLIPS                      all tables; takes most of a day on two cores
+    python -m experiments.figures CLIPS                      all tables; takes hours
     python -m experiments.figures CLIPS table3 styles        only these
     python -m experiments.figures CLIPS --missing            only the rows that no commit has measured
     python -m experiments.figures                            measure nothing; write the pages from the raw files
