@@ -12,6 +12,7 @@ import torch
 from scipy.ndimage import gaussian_filter1d
 from torch import Tensor
 
+from tempcons.baselines.control_names import TARGET, TRIVIAL
 from tempcons.consistency.cached import CachedPhases
 from tempcons.consistency.settings import Recipe
 from tempcons.context import Context
@@ -20,9 +21,6 @@ from tempcons.networks.flow import FlowNetwork
 from tempcons.results import Edited
 from tempcons.video.render import render_frames
 from tempcons.warp import visible_xu, warp
-
-TRIVIAL, TARGET = ("smoothed_codes", "flow_warped_mean"), "target_alone"
-CONTROLS = *TRIVIAL, TARGET
 
 
 def controls(edited: Edited, context: Context) -> dict[str, Frames]:

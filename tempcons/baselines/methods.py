@@ -7,7 +7,7 @@ from typing import Any
 
 import torch
 
-from tempcons.baselines.controls import CONTROLS
+from tempcons.baselines.control_names import CONTROLS
 from tempcons.baselines.dvp_settings import PriorSettings
 from tempcons.baselines.interface import Baseline
 from tempcons.consistency.settings import Recipe

@@ -19,7 +19,7 @@ from torch import Tensor
 from torchvision.utils import flow_to_image, make_grid
 
 from tempcons import __version__
-from tempcons.baselines.controls import CONTROLS
+from tempcons.baselines.control_names import CONTROLS
 from tempcons.cache import write_json
 from tempcons.config import Config
 from tempcons.consistency.mask_images import PairMasks, load_masks

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pandas as pd
 
+from tempcons.baselines.control_names import CONTROLS
 from tempcons.errors import InputError
 from tempcons.sweep.results import METRIC_COLUMNS
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
-CONTROLS = ("smoothed_codes", "flow_warped_mean", "target_alone")
 DOMAINS = {"1": "out", "2": "in"}
 FORMATS = ("md", "tex", "csv")
 

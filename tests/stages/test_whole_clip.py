@@ -20,6 +20,7 @@ from tempcons.faces.openings import closed_eyes, lid_gaps, opening_rarity
 from tempcons.faces.template import load_template
 from tempcons.frames import Frames
 from tempcons.metrics.kept_motion import kept_motion
+from tempcons.report.full_frames import compared_range
 from tempcons.results import anchor_windows
 from tempcons.stages.measured_frames import measured_indices
 from tempcons.stages.phases import with_anchors
@@ -98,6 +99,17 @@ def test_a_long_clip_is_measured_on_a_sample_with_its_blink_unless_all_is_asked_
     assert len(sample) < 100 and {0, 1, 1234, 1499, 2998, 2999} <= set(sample)
     for setting in "metrics=all", "phase=both":
         assert len(measured_indices(long_edit(3000), geometry, compose("edit=nada_sketch", setting))) == 3000
+
+
+@pytest.mark.parametrize(
+    ("setting", "frames", "compared"),
+    [("edit=beard", 100, 48), ("metrics=all", 100, 100), ("recipe=paper", 100, 100), ("metrics=all", 3000, 300)],
+)
+def test_the_delivered_video_is_measured_around_the_anchor(setting, frames, compared):
+    edited = long_edit(frames)
+    steps = SimpleNamespace(edited=edited, person=SimpleNamespace(clip=SimpleNamespace(frame_ids=edited.frame_ids)))
+    span = compared_range(steps, compose(setting).every_frame)
+    assert len(span) == compared and abs(span[compared // 2] - edited.anchor) <= 1
 
 
 def test_the_steps_that_see_the_face_meet_a_rare_blink():
