@@ -28,13 +28,13 @@ from tempfile import TemporaryDirectory
 import cv2
 import pandas as pd
 
+from experiments.folders import ROOT
 from tempcons.errors import ConfigError, check_number
 from tempcons.settings.cli import report_errors
 from tempcons.video.encode import H264, VideoSettings
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import even_size, write_video
 
-ROOT = Path(__file__).parents[2]
 UNTIL_VIDEO, WHOLE, MEMORY, DISK = "until the video is written", "the whole run", "memory, MB", "cache, MB"
 PROCESSOR, HELP = "processor time", "--help"
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pandas as pd
 
-from experiments.figures.table import Row, cell
+from experiments.table import Row, cell
 
 FLICKER, OTHERS = ("flicker_1", "flicker_8"), ("weakest", "lip_sync", "lip_motion", "sharpness")
 

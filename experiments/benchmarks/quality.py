@@ -21,6 +21,7 @@ import pandas as pd
 import yaml
 from PIL import Image
 
+from experiments.folders import ROOT, find_clip
 from tempcons.api import compose, setting
 from tempcons.cache import Cache
 from tempcons.errors import InputError
@@ -33,7 +34,6 @@ from tempcons.settings.cli import report_errors
 from tempcons.video.clip import read_clip
 from tempcons.video.read import probe, read_pyav
 
-ROOT = Path(__file__).parents[2]
 PAIRS, VIDEO = Path(__file__).with_suffix(".yaml"), "full.mp4"
 TILE_PX = 384  # side of a face on a contact sheet
 EVENLY_SPACED_FRAMES = 2  # evenly spaced frames on it, besides the worst ones
@@ -51,14 +51,6 @@ def read_pairs(path: Path) -> dict[str, list[str]]:
     if not (pairs and isinstance(pairs, dict) and all(pair and isinstance(pair, list) for pair in pairs.values())):
         raise InputError("quality", f"{path} is not a list of pairs", form)
     return {str(name): list(map(str, pair)) for name, pair in pairs.items()}
-
-
-def find_clip(clips: Path, name: str) -> Path:
-    """Return the file with this stem, at any depth in a folder; raise InputError if there is none."""
-    path = next((path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file()), None)
-    if path is None:
-        raise InputError("quality", f"no clip {name} in {clips}", "list your own clips and edits with --pairs")
-    return path.absolute()
 
 
 def settings_of(pair: Sequence[str], clips: Path, frames: int) -> list[str]:

@@ -10,8 +10,7 @@ import pandas as pd
 from experiments.benchmarks import bench
 from experiments.benchmarks.delivered import FLICKER, delivered_cells, delivered_scores
 from experiments.benchmarks.quality import PAIRS, VIDEO, read_pairs
-from experiments.figures.raw import ORIGIN
-from experiments.figures.table import Command, Job, Options, Row, Table, markdown
+from experiments.table import ORIGIN, Command, Job, Options, Row, Table, markdown
 from tempcons.api import setting
 from tempcons.video.read import probe
 

@@ -12,12 +12,12 @@ ends, so the same command resumes, also on another machine. Speed is measured la
 import argparse
 from pathlib import Path
 
-from experiments.benchmarks.quality import ROOT
 from experiments.figures.manual import PAGES, TABLES, format_blocks
 from experiments.figures.measure import Measurement
 from experiments.figures.pages import fill_pages
 from experiments.figures.raw import RAW, describe_machine, measured_commit
-from experiments.figures.table import Options
+from experiments.folders import ROOT
+from experiments.table import Options
 from tempcons.errors import ConfigError, near_names
 from tempcons.settings.cli import report_errors
 

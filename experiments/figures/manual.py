@@ -3,9 +3,9 @@
 from pathlib import Path
 
 from experiments.benchmarks import tables as benchmarks
-from experiments.benchmarks.quality import ROOT
 from experiments.figures.pages import with_origin
 from experiments.figures.raw import read_rows
+from experiments.folders import ROOT
 from experiments.paper import tables as paper
 
 PAGES = ROOT / "README.md", ROOT / "docs" / "results.md"

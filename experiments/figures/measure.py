@@ -10,9 +10,9 @@ from pathlib import Path
 
 from filelock import FileLock
 
-from experiments.benchmarks.quality import ROOT
 from experiments.figures.raw import read_rows, save_job
-from experiments.figures.table import Job, Options, Table
+from experiments.folders import ROOT
+from experiments.table import Job, Options, Table
 from tempcons.errors import InputError
 from tempcons.runtime.cpu_quota import available_cpus
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pandas as pd
 
-from experiments.figures.table import Table
+from experiments.table import Table
 from tempcons.errors import InputError
 
 BLOCK = re.compile(r"<!-- figures: (\w+) -->\n(.*?)\n?<!-- end -->", re.DOTALL)

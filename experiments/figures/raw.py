@@ -8,13 +8,12 @@ from pathlib import Path
 
 import pandas as pd
 
-from experiments.figures.table import Row
+from experiments.table import ORIGIN, Row
 from tempcons.api import compose
 from tempcons.errors import InputError
 from tempcons.runtime.cpu_quota import available_cpus
 
 RAW = Path(__file__).with_name("raw")
-ORIGIN = ["job", "commit", "machine"]
 MEASURED_PATHS = "tempcons", "conf", "train.py", "requirements.txt", ":!*.md"
 
 

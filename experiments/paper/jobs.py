@@ -1,14 +1,13 @@
 """The runs behind the tables of the method. All are on whole clips, and those of the paper's tables are sweeps."""
 
 import json
-import shutil
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
 from experiments.benchmarks.delivered import delivered_scores
-from experiments.benchmarks.quality import ROOT
-from experiments.figures.table import Job, Options, Row
+from experiments.folders import ROOT
+from experiments.table import Command, Job, Options, Row
 from tempcons.sweep.results import read_metrics
 
 CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS; nothing was tuned on the last one
@@ -20,7 +19,7 @@ LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a
 OURS_ALONE = "~compare", "baselines=[]"
 # The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
-SWEEP_EDIT, SWEEP_PLOT = "surprised", ROOT / "docs" / "lambda_r_alpha.png"
+TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"
 STYLE_CLIPS = {
     "nada_zombie": "speaker",
     "nada_pixar": "slow_blink",
@@ -29,14 +28,14 @@ STYLE_CLIPS = {
     "nada_disney_princess": "ravdess_surprised",
 }
 STYLE_METRICS = "e_warp", "lpips", "sharpness", "followed", "blinks"
-SWEEP = Path("sweeps", "job")
+SWEEPS = "sweeps"  # the folder in output.root
 COLUMNS = "edit domain phase seed settings method e_warp e_warp_2 e_long lpips drift sharpness motion followed blinks"
 
 
-def sweep_rows(clip: str, labels: Row, folder: Path) -> Iterator[Row]:
-    """Yield the metrics of every method in every run of a job's sweep."""
-    for row in read_metrics(folder / SWEEP).to_dict("records"):
-        document = json.loads((folder / SWEEP / row["job"] / "metrics.json").read_text(encoding="utf-8"))
+def sweep_rows(clip: str, labels: Row, sweep: Path) -> Iterator[Row]:
+    """Yield the metrics of every method in every run of a sweep."""
+    for row in read_metrics(sweep).to_dict("records"):
+        document = json.loads((sweep / row["job"] / "metrics.json").read_text(encoding="utf-8"))
         origin = {"clip": clip, "frames": document["conditions"]["frames"], **labels}
         yield origin | {column: row[column] for column in COLUMNS.split()}
 
@@ -45,8 +44,8 @@ def sweep_job(options: Options, name: str, clip: str, settings: Sequence[str], *
     """Return the job that runs a sweep on a clip; ``labels`` are further columns of its rows."""
     return Job(
         name,
-        lambda folder: [options.run(clip, folder, "-m", *settings, f"sweep.name={SWEEP.name}")],
-        partial(sweep_rows, clip, labels),
+        lambda folder: [options.run(clip, folder, "-m", *settings, f"sweep.name={name}")],
+        lambda folder: sweep_rows(clip, labels, folder / SWEEPS / name),
     )
 
 
@@ -77,18 +76,14 @@ def ablation_jobs(options: Options) -> Iterator[Job]:
 
 
 def trade_off_jobs(options: Options) -> Iterator[Job]:
-    """The sweep over lambda_r and alpha. Reading its rows also copies its plot into the docs."""
-    sweep = sweep_job(options, SWEEP_EDIT, ONE_CLIP, ["experiment=sweep_lambda_r_alpha", f"edit={SWEEP_EDIT}"])
+    """The sweep over lambda_r and alpha, which also writes its plot into the docs."""
+    sweep = sweep_job(options, TRADE_OFF, ONE_CLIP, [f"experiment=sweep_{TRADE_OFF}", f"edit={SWEEP_EDIT}"])
 
-    def read(folder: Path) -> Iterator[Row]:
-        shutil.copy(folder / SWEEP / f"{SWEEP.name}.png", SWEEP_PLOT)
-        yield from sweep.read(folder)
+    def commands(folder: Path) -> list[Command]:
+        plot = ["-m", "tempcons", "sweep", "plot", str(folder / SWEEPS / TRADE_OFF), "--out", str(ROOT / "docs")]
+        return [*sweep.commands(folder), plot]
 
-    yield Job(
-        sweep.name,
-        lambda folder: [*sweep.commands(folder), ["-m", "tempcons", "sweep", "plot", str(folder / SWEEP)]],
-        read,
-    )
+    yield Job(sweep.name, commands, sweep.read)
 
 
 def style_jobs(options: Options) -> Iterator[Job]:

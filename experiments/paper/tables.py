@@ -5,8 +5,8 @@ from functools import partial
 import pandas as pd
 
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
-from experiments.figures.table import Row, Table, cell, markdown
 from experiments.paper import jobs
+from experiments.table import Row, Table, cell, markdown
 from tempcons.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()

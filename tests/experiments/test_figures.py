@@ -12,9 +12,9 @@ from experiments.figures.manual import PAGES, TABLES, format_blocks
 from experiments.figures.measure import Measurement
 from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
-from experiments.figures.table import Job, Options, Table, markdown
 from experiments.paper import jobs
 from experiments.paper.tables import error_cell, with_changes
+from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.errors import InputError
 from tempcons.sweep.names import expand_jobs

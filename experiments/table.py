@@ -7,11 +7,12 @@ from typing import Any
 
 import pandas as pd
 
-from experiments.benchmarks.quality import find_clip
+from experiments.folders import find_clip
 from tempcons.api import setting
 
 Row = dict[str, Any]
 Command = Sequence[str]  # Python's arguments
+ORIGIN = ["job", "commit", "machine"]  # the first columns of every raw row
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,16 @@
+"""Where the scripts find the checkout and the clips."""
+
+from pathlib import Path
+
+from tempcons.errors import InputError
+
+ROOT = Path(__file__).parents[1]
+
+
+def find_clip(clips: Path, name: str) -> Path:
+    """Return the file with this stem, at any depth in a folder; raise InputError if there is none."""
+    path = next((path for path in sorted(clips.rglob("*")) if path.stem == name and path.is_file()), None)
+    if path is None:
+        remedy = "get it as docs/results.md says, or give benchmarks.quality your own list with --pairs"
+        raise InputError("clips", f"no clip {name} in {clips}", remedy)
+    return path.absolute()
