@@ -3,6 +3,7 @@
 import json
 from collections.abc import Iterator, Sequence
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 from experiments.benchmarks.delivered import delivered_scores
@@ -19,6 +20,9 @@ LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a
 OURS_ALONE = "~compare", "baselines=[]"
 # The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
+# Their inversion and other settings. `recipe=paper` and Deep Video Prior are slow, so each is a job.
+COMPARISONS = {"paper": ("joint", "baselines=[]"), "dvp": ("joint", "~compare"), "encoder": ("encoder", *OURS_ALONE)}
+RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
 TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"
 STYLE_CLIPS = {
     "nada_zombie": "speaker",
@@ -60,19 +64,18 @@ def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
 
 
 def comparison_jobs(options: Options) -> Iterator[Job]:
-    """An edit of Tables 1 and 2 with the paper's recipe and Deep Video Prior, and with codes from the encoder alone."""
-    for inversion, others in ("joint", ()), ("encoder", OURS_ALONE):
+    """An edit of Tables 1 and 2 with each of the ``COMPARISONS``."""
+    for name, (inversion, *others) in COMPARISONS.items():
         for edit, experiment in ONE_EDIT.items():
             settings = f"experiment={experiment}", f"edit={edit}", f"inversion={inversion}", *others
-            yield sweep_job(options, f"{edit}-{inversion}", ONE_CLIP, settings, inversion=inversion)
+            yield sweep_job(options, f"{edit}-{name}", ONE_CLIP, settings, inversion=inversion)
 
 
 def ablation_jobs(options: Options) -> Iterator[Job]:
     """Table 3: each phase alone and both, under either recipe."""
-    for recipe in "tempcons", "paper":
-        for edit in ONE_EDIT:
-            settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", "metrics.controls=false"
-            yield sweep_job(options, f"{edit}-{recipe}", ONE_CLIP, settings, recipe=recipe)
+    for recipe, phase, edit in product(("tempcons", "paper"), RESULTS, ONE_EDIT):
+        settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", f"phase={phase}", "metrics.controls=false"
+        yield sweep_job(options, f"{edit}-{recipe}-{phase}", ONE_CLIP, settings, recipe=recipe)
 
 
 def trade_off_jobs(options: Options) -> Iterator[Job]:

@@ -21,7 +21,6 @@ METHODS = {
 }
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
-RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
 
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
@@ -79,6 +78,7 @@ def comparison_table(rows: pd.DataFrame) -> str:
     """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours."""
     rows, cells = with_changes(rows), dict[str, Row]()
     shown = rows[(rows.inversion != "encoder") | rows.method.isin(["direct", "phase2"])]
+    shown = shown.drop_duplicates(["edit", "inversion", "method"])  # two jobs have the direct edit, controls and ours
     for edit, runs in shown.groupby("edit"):
         for inversion, note in ("joint", ""), ("encoder", ", `inversion=encoder`"):
             methods = methods_of(runs[runs.inversion == inversion])
@@ -90,9 +90,9 @@ def ablation_table(rows: pd.DataFrame) -> str:
     """Format Table 3."""
     rows, cells = with_changes(rows), {}
     for (edit, domain, recipe), runs in rows.groupby(["edit", "domain", "recipe"]):
-        for phase, method in RESULTS.items():
+        for phase in (phase for phase in jobs.RESULTS if phase in set(runs.phase)):
             published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
-            row = method_cells(runs[(runs.phase == phase) & (runs.method == method)])
+            row = method_cells(runs[(runs.phase == phase) & (runs.method == jobs.RESULTS[phase])])
             cells[f"`{edit}`, `{recipe}`, `{phase}`"] = row | {"published E_warp / LPIPS": published}
     return markdown("edit, recipe, phase", cells)
 
