@@ -22,6 +22,7 @@ OURS_ALONE = "~compare", "baselines=[]"
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
 # Their inversion and other settings. `recipe=paper` and Deep Video Prior are slow, so each is a job.
 COMPARISONS = {"paper": ("joint", "baselines=[]"), "dvp": ("joint", "~compare"), "encoder": ("encoder", *OURS_ALONE)}
+RECIPES = "tempcons", "paper"
 RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
 TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"
 STYLE_CLIPS = {
@@ -73,7 +74,7 @@ def comparison_jobs(options: Options) -> Iterator[Job]:
 
 def ablation_jobs(options: Options) -> Iterator[Job]:
     """Table 3: each phase alone and both, under either recipe."""
-    for recipe, phase, edit in product(("tempcons", "paper"), RESULTS, ONE_EDIT):
+    for recipe, phase, edit in product(RECIPES, RESULTS, ONE_EDIT):
         settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", f"phase={phase}", "metrics.controls=false"
         yield sweep_job(options, f"{edit}-{recipe}-{phase}", ONE_CLIP, settings, recipe=recipe)
 

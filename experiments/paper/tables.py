@@ -1,6 +1,7 @@
 """Formats the tables of the method, next to the paper's published figures."""
 
 from functools import partial
+from itertools import product
 
 import pandas as pd
 
@@ -87,12 +88,13 @@ def comparison_table(rows: pd.DataFrame) -> str:
 
 
 def ablation_table(rows: pd.DataFrame) -> str:
-    """Format Table 3."""
+    """Format Table 3. A recipe or phase that an edit still lacks gets dashes."""
     rows, cells = with_changes(rows), {}
-    for (edit, domain, recipe), runs in rows.groupby(["edit", "domain", "recipe"]):
-        for phase in (phase for phase in jobs.RESULTS if phase in set(runs.phase)):
+    for (edit, domain), runs in rows.groupby(["edit", "domain"]):
+        for recipe, phase in product(jobs.RECIPES, jobs.RESULTS):
             published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
-            row = method_cells(runs[(runs.phase == phase) & (runs.method == jobs.RESULTS[phase])])
+            run = runs[(runs.recipe == recipe) & (runs.phase == phase) & (runs.method == jobs.RESULTS[phase])]
+            row = method_cells(run) if len(run) else {}
             cells[f"`{edit}`, `{recipe}`, `{phase}`"] = row | {"published E_warp / LPIPS": published}
     return markdown("edit, recipe, phase", cells)
 
@@ -102,7 +104,7 @@ def trade_off_table(rows: pd.DataFrame) -> str:
     results = with_changes(rows).query("method == 'phase2'")
     cells = {
         f"`{settings}`": {"E_warp": error_cell(run, "e_warp"), "LPIPS": spread(run.lpips, 3)}
-        | {"drift": spread(run.drift, 3), "sharpness": spread(run.sharpness, 2)}
+        | {"drift": spread(run.drift, 3), "followed": spread(run.followed, 2), "sharpness": spread(run.sharpness, 2)}
         for settings, run in results.groupby("settings", sort=False)
     }
     return markdown("job", cells)

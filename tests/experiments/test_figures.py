@@ -123,6 +123,13 @@ def test_a_method_that_two_jobs_measure_has_one_row_and_each_change_is_from_its_
     assert [line.split(" | ")[1] for line in lines[2:]] == ["1.00", "-50 %", "-10 %", "-40 %"]
 
 
+def test_table_3_shows_what_is_not_measured():
+    rows = read_rows(RAW / "table3.csv").query("edit == 'surprised' and job != 'surprised-paper-latent'")
+    lines = TABLES["table3"].format(rows).splitlines()[2:]
+    assert len(lines) == 6
+    assert [line.split(" | ")[0] for line in lines if "| - | - |" in line] == ["| `surprised`, `paper`, `latent`"]
+
+
 def test_missing_values_are_dashes():
     table = markdown("clip", {"a": {"x": 1.234, "y": None}, "b": {"y": 7}})
     assert table.splitlines()[2:] == ["| a | 1.23 | - |", "| b | - | 7 |"]
