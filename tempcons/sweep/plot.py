@@ -16,7 +16,7 @@ PANELS = {
     "drift": "drift of the generator (LPIPS)",
     "sharpness": "sharpness (direct edit: 1)",
     "motion": "motion (direct edit: 1)",
-    "followed": "motion that is followed (source: 1)",
+    "followed": "followed (source: 1)",
 }
 OPTIONAL = ("drift", "followed")  # panels that are left out if no job has the metric
 # Logged key -> title, for the sweep's report and the W&B dashboard.
