@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import zlib
 from collections.abc import Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import av
@@ -47,6 +49,18 @@ def panning_texture(random: np.random.Generator) -> np.ndarray:
     return np.stack([texture[:, 2 * index : 2 * index + 96] for index in range(COUNT)])
 
 
+def write_source(path: Path, codec: str, frames: np.ndarray) -> None:
+    encoder, pixel_format, options, _ = CODECS[codec]
+    muxer = {"movflags": "frag_keyframe+empty_moov"} if "fragmented" in path.name else {}
+    with av.open(str(path), "w", container_options=muxer) as container:
+        stream = container.add_stream(encoder, rate=25, options={"g": str(GOP), **options})
+        assert isinstance(stream, av.VideoStream)
+        stream.height, stream.width, stream.pix_fmt = 64, 96, pixel_format
+        for pixels in frames:
+            container.mux(stream.encode(av.VideoFrame.from_ndarray(pixels, format="rgb24")))
+        container.mux(stream.encode())
+
+
 def check_seeks(path: Path, random: np.random.Generator) -> None:
     video, expected = probe(path), read_all(path)
     assert len(expected) == COUNT
@@ -65,16 +79,12 @@ def random(request, monkeypatch) -> np.random.Generator:
 
 @pytest.mark.parametrize(("codec", "suffix"), [(name, kind) for name in CODECS for kind in CODECS[name][3].split()])
 def test_seek_in_a_source(tmp_path, random, codec: str, suffix: str) -> None:
-    encoder, pixel_format, options, _ = CODECS[codec]
     path = tmp_path / f"a.{suffix}"
-    muxer = {"movflags": "frag_keyframe+empty_moov"} if suffix.startswith("fragmented") else {}
-    with av.open(str(path), "w", container_options=muxer) as container:
-        stream = container.add_stream(encoder, rate=25, options={"g": str(GOP), **options})
-        assert isinstance(stream, av.VideoStream)
-        stream.height, stream.width, stream.pix_fmt = 64, 96, pixel_format
-        for pixels in panning_texture(random):
-            container.mux(stream.encode(av.VideoFrame.from_ndarray(pixels, format="rgb24")))
-        container.mux(stream.encode())
+    # For root, SVT-AV1 gives the calling thread real-time priority. Later tests' servers and browsers would inherit
+    # that, and starve each other.
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(write_source, path, codec, panning_texture(random)).result()
+    assert not hasattr(os, "SCHED_FIFO") or os.sched_getscheduler(0) != os.SCHED_FIFO
     check_seeks(path, random)
 
 
