@@ -79,12 +79,6 @@ def align_examples(path: Path, cache: Cache) -> Examples:
     return Examples(folder, names)
 
 
-def align_example(picture: np.ndarray) -> AlignedPortrait | None:
-    """Return the largest face of a picture (H, W, 3) uint8, upright; None if it has none."""
-    faces = find_faces(picture)
-    return _aligned(picture, faces[0]) if faces else None
-
-
 def _report(path: Path, faults: list[tuple[str, Fault]], usable: int) -> None:
     """Warn of each fault, or raise one InputError if no example is usable."""
     if not usable:

@@ -22,7 +22,7 @@ from tempcons.settings.frame_filter import PENCIL
 from tempcons.styles import learn
 from tempcons.styles.atlas import mean_atlas, segment_skin, sharp_atlas
 from tempcons.styles.example_fit import find_fault
-from tempcons.styles.examples import align_example, align_examples
+from tempcons.styles.examples import align_examples
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
 from tempcons.styles.portrait import GRID, AlignedPortrait
@@ -80,15 +80,16 @@ def mesh_error(first, second):
 
 
 @pytest.mark.parametrize("quarters", [1, 2, 3])
-def test_a_turned_picture_is_aligned_upright(photos, quarters):
+def test_a_turned_picture_is_aligned_upright(photos, quarters, tmp_path):
     sheet = np.pad(photos[0].pixels, ((0, 40), (200, 0), (0, 0)), constant_values=255)
-    upright, turned = (align_example(np.ascontiguousarray(np.rot90(sheet, turns))) for turns in (0, quarters))
+    upright, turned = aligned(tmp_path, a=sheet, b=np.rot90(sheet, quarters))
     assert mesh_error(turned, upright) < 2 and abs(turned.image - upright.image).mean() < 0.02
 
 
 def test_a_sideways_drawing_is_aligned_upright(tmp_path):
     picture = np.array(Image.open(shared("data/inputs/examples/sideways.jpg")).convert("RGB").rotate(90, expand=True))
-    assert abs(artwork("sideways.jpg", tmp_path).image - align_example(picture).image).mean() < 0.02
+    (upright,) = aligned(tmp_path, upright=picture)
+    assert abs(artwork("sideways.jpg", tmp_path).image - upright.image).mean() < 0.02
 
 
 @pytest.mark.parametrize("rows", [1, 2])
@@ -181,9 +182,9 @@ def test_artwork_with_white_skin_stays_in_colour(photos, tmp_path):
     assert (frame_filter.shading, frame_filter.saturation) == (0, 1)
 
 
-def test_the_hair_of_a_line_drawing_is_no_skin():
+def test_the_hair_of_a_line_drawing_is_no_skin(tmp_path):
     sheet = np.array(Image.open(shared("prototypes/style_targets.jpg")))
-    drawing = align_example(np.ascontiguousarray(sheet[400:600, 600:800]))  # long hair, as white as face and paper
+    (drawing,) = aligned(tmp_path, drawing=sheet[400:600, 600:800])  # long hair, as white as face and paper
     beyond = ~grown(drawing.masks.face + drawing.masks.skin > 0.3, 10)
     assert segment_skin(drawing)[beyond].mean() < 0.01
 

@@ -22,7 +22,7 @@ from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.head_tracking import find_mesh
 from tempcons.settings.frame_filter import PENCIL
 from tempcons.styles.atlas import mean_atlas, sharp_atlas, skin_tone
-from tempcons.styles.examples import align_example, align_examples
+from tempcons.styles.examples import align_examples
 from tempcons.styles.file import read_style
 from tempcons.styles.filter_fit import fit_frame_filter
 from tempcons.styles.generated import NoisyGenerator
@@ -65,9 +65,11 @@ def eyes_of(points: np.ndarray) -> np.ndarray:
     return sum(fill_polygon(points[eye], GRID) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)) > 0.5
 
 
-def test_a_tilted_drawing_on_a_large_sheet_is_aligned(photos):
+def test_a_tilted_drawing_on_a_large_sheet_is_aligned(photos, tmp_path):
     matrix = cv2.getRotationMatrix2D((256, 256), 15, 0.8) + np.array([[0, 0, 380], [0, 0, 60]])
-    aligned = align_example(cv2.warpAffine(drawing(photos[0]).pixels, matrix, (1000, 700), borderValue=(255,) * 3))
+    sheet = cv2.warpAffine(drawing(photos[0]).pixels, matrix, (1000, 700), borderValue=(255,) * 3)
+    Image.fromarray(sheet).save(tmp_path / "sheet.png")
+    (aligned,) = align_examples(tmp_path / "sheet.png", Cache(tmp_path))
     assert np.linalg.norm((aligned.points - photos[0].points)[:, :2], axis=1).mean() < 10
 
 
