@@ -26,6 +26,8 @@ def main() -> None:
     for name in FILTERS:
         with TemporaryDirectory() as folder:
             [applied] = tempcons.apply(name, clip, f"output.root={folder}", "clip.num_frames=8")
+            if applied.result is None:
+                raise SystemExit(applied.error)
             tiles.append(read_tiles(applied.result, range(1), name))
     rows = np.array_split(np.concatenate(tiles), ROWS)
     Image.fromarray(np.vstack([np.hstack(list(row)) for row in rows])[:, :-GAP_PX]).save(out, quality=80)
