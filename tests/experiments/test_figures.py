@@ -58,6 +58,13 @@ def test_another_commit_measures_again_unless_it_keeps_earlier_rows(measurement,
     assert stored(measurement) == [row, ("b", "1e10000", "second")]
 
 
+def test_a_video_is_preferred_to_other_files_of_its_name(tmp_path):
+    for name in "talk.json", "talk.jpg", "talk.mp4", "talk.png", "keyframe.png":
+        (tmp_path / name).touch()
+    options = Options(tmp_path, tmp_path / "cache")
+    assert (options.clip("talk").name, options.clip("keyframe").name) == ("talk.mp4", "keyframe.png")
+
+
 def test_a_missing_clip_is_reported_before_any_job_runs(measurement):
     with pytest.raises(InputError, match="no clip elf_source"):
         measurement.measure([table_of(a="print('first')"), TABLES["table1"]])
