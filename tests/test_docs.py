@@ -21,8 +21,8 @@ from tempcons.editing import editors
 from tempcons.inversion import methods
 from tempcons.settings.cli import CONF, expand_arguments
 from tempcons.settings.components import Component
+from tempcons.settings.hydra_internals import expand_jobs
 from tempcons.settings.typed import settings_of
-from tempcons.sweep.names import expand_jobs
 from tempcons.training.logger_settings import WandbConfig
 
 README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"

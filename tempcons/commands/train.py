@@ -1,26 +1,27 @@
 """``tempcons train``, the default command: run the pipeline through Hydra."""
 
+import io
 import os
 import sys
 import time
+from argparse import Namespace
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import redirect_stdout, suppress
 from pathlib import Path
 
 import hydra
-from hydra._internal.hydra import Hydra
 from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
-from omegaconf import DictConfig, flag_override
+from omegaconf import Container, DictConfig, OmegaConf
 
 from tempcons.errors import ConfigError
-from tempcons.settings.cli import SWEEP_FLAGS, expand_arguments, report_errors
-from tempcons.settings.files import register_file_source
+from tempcons.settings.cli import expand_arguments, report_errors
 from tempcons.settings.folders import CONF, folders_in
-from tempcons.settings.hydra_parser import patch_hydra_parser
+from tempcons.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
 from tempcons.sweep.job import Objectives, name_after_settings, run, run_job
 from tempcons.sweep.repeat import resolve_config_folders
 
+ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
 LOAD_SAMPLES = 9
 LOAD = Path("/proc/loadavg")  # the fourth field is "running threads/all threads"
 
@@ -38,19 +39,39 @@ def train(config: DictConfig) -> Objectives | None:
     return None
 
 
-def resolved_config(hydra: Hydra, config: DictConfig, part: str) -> DictConfig:
-    """Return the configuration that ``--cfg`` prints, with the recipe resolved for the editor's domain as in a run."""
-    sanitized = _get_sanitized_cfg(hydra, config, part)
-    if part == "job" and not {"-h", "--help"} & set(sys.argv):  # the help shows no values
-        from tempcons.config import RECIPE, parse  # slow to import
+def print_job_settings(package: str | None) -> None:
+    """Print ``--cfg job``: Hydra's own output, with the recipe resolved for the editor's domain as in a run.
 
-        with suppress(ConfigError), flag_override(sanitized, ["struct", "readonly"], [False, False]):
-            used = parse(sanitized, folders_in(sys.argv)).composed  # settings that are missing or wrong are still shown
-            sanitized.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
-    return sanitized
+    Raises:
+        ConfigError: there is no setting or group named ``package``.
+    """
+    from tempcons.config import RECIPE, parse  # slow to import
+
+    sys.argv[1:] = [*(argument for argument in sys.argv[1:] if argument != "--resolve"), f"--package={ROOT_PACKAGE}"]
+    with redirect_stdout(io.StringIO()) as unresolved:
+        train()
+    config = DictConfig(OmegaConf.create(unresolved.getvalue()))
+    with suppress(ConfigError):  # settings that are missing or wrong are still shown
+        used = parse(config, folders_in(sys.argv)).composed
+        config.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
+    is_whole = package in (None, ROOT_PACKAGE)
+    shown = config if is_whole else OmegaConf.select(config, str(package))
+    if shown is None:
+        raise ConfigError("config", f"--package {package} has no value", "--cfg job alone prints all settings")
+    if isinstance(shown, Container):
+        OmegaConf.resolve(shown)
+        shown = ("" if is_whole else f"# @package {package}\n") + OmegaConf.to_yaml(shown).removesuffix("\n")
+    print(shown)
 
 
-_get_sanitized_cfg, Hydra.get_sanitized_cfg = Hydra.get_sanitized_cfg, resolved_config  # type: ignore[method-assign, assignment]
+def check_flags(flags: Namespace) -> None:
+    """Raise ConfigError for flags that can't be combined, which Hydra would report with a traceback."""
+    actions = [name for name in ("run", "multirun", "cfg", "info", "shell_completion") if getattr(flags, name)]
+    if len(actions) > 1:
+        names = " and ".join(f"--{name.replace('_', '-')}" for name in actions)
+        raise ConfigError("config", f"{names} can't be combined", "give one of them")
+    if flags.resolve and not (flags.cfg or flags.help):
+        raise ConfigError("config", "--resolve has nothing to print", "add --cfg job")
 
 
 def spin_if_idle() -> None:
@@ -69,10 +90,16 @@ def spin_if_idle() -> None:
 
 def main(arguments: Sequence[str]) -> None:
     """Run the pipeline, or a sweep of it."""
-    with report_errors():
+    with report_errors(), lazy_help_allowed():
         sys.argv[1:] = expand_arguments(resolve_config_folders(arguments))  # Hydra reads them from there
-        if not set(sys.argv) & set(SWEEP_FLAGS) and "torch" not in sys.modules:
-            spin_if_idle()
-        patch_hydra_parser()
+        flags = parse_flags(sys.argv[1:])
+        check_flags(flags)
         register_file_source()
+        if flags.cfg == "job" and not (flags.help or flags.hydra_help):
+            print_job_settings(flags.package)
+            return
+        if flags.cfg == "hydra" and flags.resolve:  # Hydra's section refers to the job's, which Hydra would drop first
+            sys.argv += ["--cfg=all", f"--package={flags.package or 'hydra'}"]
+        if not flags.multirun and "torch" not in sys.modules:
+            spin_if_idle()
         train()

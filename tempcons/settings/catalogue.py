@@ -53,7 +53,7 @@ def _load(catalogue: Catalogue, group: str, name: str, changed: tuple[int, ...])
     """Compose an option once for each state of its group's files; the page asks for an edit at every frame."""
     from omegaconf import OmegaConf
 
-    from tempcons.settings.hydra_state import compose_privately
+    from tempcons.settings.hydra_internals import compose_privately
 
     domain = ["+domain=auto"] if group == "edit" else []  # an edit may override it
     config = compose_privately(None, [*catalogue.search_path, *domain, f"+{group}={json.dumps(name)}"])

@@ -15,7 +15,7 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.runtime.exit_codes import exit_on_error
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.folders import CONF, DIRECTORY_FLAGS, folders_in
-from tempcons.settings.hydra_state import compose_privately
+from tempcons.settings.hydra_internals import compose_privately
 from tempcons.settings.migration import renew
 from tempcons.settings.prompts import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.settings.quoting import STACKS, TEXTS, edit_argument, for_shell, quote_argument, texts_in

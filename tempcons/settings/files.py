@@ -7,45 +7,10 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from hydra._internal.core_plugins import file_config_source
-from hydra._internal.sources_registry import SourcesRegistry
-from hydra.plugins.config_source import ConfigResult
 from omegaconf import DictConfig, OmegaConf
 from omegaconf._utils import get_yaml_loader
 
 from tempcons.errors import ConfigError
-
-# Config groups whose files default to ``# @package _global_``.
-GLOBAL_GROUPS = ("experiment", "local", "recipe")
-
-
-class FileConfigSource(file_config_source.FileConfigSource):
-    """Hydra's file source, extended to find ``# @package`` below a byte-order mark, a ``---`` or a comment.
-
-    Hydra misses that line there and silently ignores the settings. Files in ``GLOBAL_GROUPS`` may omit it. File names
-    may end in ``.yml``. As in earlier releases, experiments may also be in ``experiments/`` next to ``conf/``.
-    """
-
-    def is_config(self, config_path: str) -> bool:
-        return self._file(config_path).is_file()
-
-    def load_config(self, config_path: str) -> ConfigResult:
-        path = self._file(config_path)
-        settings, header = read_settings(path), package_header(path.read_text("utf-8-sig"))
-        if not header and config_path.split("/")[0] in GLOBAL_GROUPS:
-            header = "# @package _global_"
-        return ConfigResult(self.provider, self.full_path(), settings, self._get_header_dict(header))
-
-    def _file(self, config_path: str) -> Path:
-        name = re.sub(r"\.ya?ml$", "", config_path)
-        names = [name, f"../{name.replace('/', 's/')}"] if name.startswith("experiment/") else [name]
-        files = [Path(self.path, f"{stem}.{suffix}") for stem in names for suffix in ("yaml", "yml")]
-        return next(filter(Path.is_file, files), files[0])
-
-
-def register_file_source() -> None:
-    """Make Hydra read files with :class:`FileConfigSource`. Its own class of that name gives way."""
-    SourcesRegistry.instance().types[FileConfigSource.scheme()] = FileConfigSource
 
 
 def package_header(text: str) -> str:

@@ -54,7 +54,7 @@ def _is_mobile(arguments: Sequence[str]) -> bool:
     """Whether the family that the arguments compose is named mobile, in every job of a sweep."""
     from hydra.errors import HydraException
 
-    from tempcons.settings.hydra_state import compose_privately
+    from tempcons.settings.hydra_internals import compose_privately
 
     chosen = [argument.partition("=") for argument in arguments if CHOOSES_FAMILY.match(argument)]
     jobs = product(*([f"{name}={value}" for value in re.split(r",(?![^[]*\])", values)] for name, _, values in chosen))

@@ -6,16 +6,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from hydra._internal.config_loader_impl import ConfigLoaderImpl
-from hydra._internal.core_plugins.basic_sweeper import BasicSweeper
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import hash_file, make_key
 from tempcons.errors import TempconsError
-from tempcons.settings.folders import CONF
 from tempcons.settings.help import edits, program
-from tempcons.settings.hydra_state import private_hydra
 from tempcons.settings.quoting import FILES
 from tempcons.settings.saved_run import find_saved_config, load_saved_run
 
@@ -37,20 +33,6 @@ def hash_files(path: Path) -> dict[str, str]:
     path = path.expanduser()
     files = path.iterdir() if path.is_dir() else [path]
     return {file.name: hash_file(file) for file in files if file.is_file()}
-
-
-def expand_jobs(arguments: Sequence[str], search_path: Sequence[str] = ()) -> list[tuple[str, ...]]:
-    """Expand a multirun's arguments into jobs as Hydra does. Each job is a tuple of ``setting=value``.
-
-    Args:
-        search_path: where ``glob()`` finds options of a group, besides conf/.
-    """
-    with private_hydra(CONF) as loader:
-        for path in search_path:
-            loader.get_search_path().append("command-line", path)
-        parser = OverridesParser.create(ConfigLoaderImpl(loader.get_search_path()))
-        [jobs] = BasicSweeper.split_arguments(parser.parse_overrides(list(arguments)), None)
-    return [tuple(job) for job in jobs]
 
 
 def setting_name(override: str) -> str:

@@ -18,12 +18,13 @@ from omegaconf import OmegaConf
 from tempcons.errors import ConfigError
 from tempcons.settings.cli import SWEEP_FLAGS, compose_overrides, expand_arguments
 from tempcons.settings.folders import CONF
+from tempcons.settings.hydra_internals import expand_jobs
 from tempcons.settings.migration import is_gone, renew
 from tempcons.settings.old_names import CHOICES
 from tempcons.settings.people import SHARED
 from tempcons.settings.quoting import FILES, quoted
 from tempcons.settings.saved_run import SavedRun, find_saved_config, load_saved_run
-from tempcons.sweep.names import NOT_IN_KEY, expand_jobs, setting_name, swept_settings
+from tempcons.sweep.names import NOT_IN_KEY, setting_name, swept_settings
 from tempcons.sweep.saved_code import ALLOW_FLAG, check_search_path, check_targets
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")

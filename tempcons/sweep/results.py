@@ -12,10 +12,11 @@ import yaml
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.errors import InputError
+from tempcons.settings.hydra_internals import expand_jobs
 from tempcons.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.settings.saved_run import load_saved_run
 from tempcons.sweep.job import METRICS, read_status
-from tempcons.sweep.names import NOT_IN_KEY, expand_jobs
+from tempcons.sweep.names import NOT_IN_KEY
 from tempcons.training.logger_settings import CURVES_FILE
 
 # change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.

@@ -13,9 +13,9 @@ from tempcons.settings.cli import compose_overrides
 from tempcons.settings.components import TARGET
 from tempcons.settings.files import read_settings
 from tempcons.settings.folders import folders_in
+from tempcons.settings.hydra_internals import expand_jobs
 from tempcons.settings.migration import OUR_TARGETS
 from tempcons.settings.saved_run import SavedRun
-from tempcons.sweep.names import expand_jobs
 from tempcons.training.logger_settings import WANDB_LOGGER
 
 ALLOW_FLAG = "--allow-code"

@@ -11,7 +11,8 @@ import pytest
 
 from tempcons.commands.sweep import main
 from tempcons.config import parse
-from tempcons.sweep.names import expand_jobs, sweep_arguments
+from tempcons.settings.hydra_internals import expand_jobs
+from tempcons.sweep.names import sweep_arguments
 
 ROOT = Path(__file__).parents[2]
 NAMES = sorted(path.stem for path in (ROOT / "conf" / "experiment").glob("*.yaml"))

@@ -17,7 +17,7 @@ from experiments.paper.tables import error_cell, with_changes
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.errors import InputError
-from tempcons.sweep.names import expand_jobs
+from tempcons.settings.hydra_internals import expand_jobs
 
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
 

@@ -24,7 +24,7 @@ from tempcons.__main__ import main
 from tempcons.errors import ConfigError, InputError, TempconsError, near_names
 from tempcons.preflight import explain_memory
 from tempcons.settings.cli import compose, expand_arguments, report_errors
-from tempcons.sweep.names import expand_jobs
+from tempcons.settings.hydra_internals import expand_jobs
 
 CONF = ROOT / "conf"
 Run = Callable[..., Ended]
@@ -121,7 +121,7 @@ def test_help_names_the_command_that_was_called(capsys, monkeypatch):
 @pytest.mark.parametrize("folder", ["conf/experiment", "experiments"])  # the latter in earlier releases
 def test_experiments_are_choices(folder, tmp_path, monkeypatch):
     shutil.copytree(CONF, tmp_path / "conf")
-    monkeypatch.setattr("tempcons.settings.hydra_state.CONF", tmp_path / "conf")
+    monkeypatch.setattr("tempcons.settings.hydra_internals.CONF", tmp_path / "conf")
     (tmp_path / folder).mkdir(exist_ok=True)
     mine = tmp_path / folder / "mine.yaml"
     mine.write_text("defaults:\n  - override /recipe: paper\nphase: latent\n", encoding="utf-8")

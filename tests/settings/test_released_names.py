@@ -16,7 +16,7 @@ from torch.nn import Identity
 from tempcons.api import compose
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.settings.cli import CONF, expand_arguments
-from tempcons.sweep.names import expand_jobs
+from tempcons.settings.hydra_internals import expand_jobs
 
 MODULES = """
     api app baselines.methods cache errors family frames pipeline report results threads video warp weights_command

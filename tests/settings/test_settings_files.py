@@ -9,7 +9,7 @@ from omegaconf import DictConfig
 
 from tempcons.errors import ConfigError
 from tempcons.settings.cli import explain_settings
-from tempcons.settings.hydra_state import private_hydra
+from tempcons.settings.hydra_internals import private_hydra
 
 TEXT = "# @package _global_\nlambda_r: 200\nname: Zoë\n"
 

@@ -18,10 +18,11 @@ from omegaconf import OmegaConf
 
 from tempcons.cache import write_json
 from tempcons.errors import ConfigError
+from tempcons.settings.hydra_internals import expand_jobs
 from tempcons.sweep import callback, job
 from tempcons.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
 from tempcons.sweep.job import select_objectives
-from tempcons.sweep.names import expand_jobs, job_key, sweep_arguments, sweep_folder
+from tempcons.sweep.names import job_key, sweep_arguments, sweep_folder
 from tempcons.sweep.results import count_states, read_jobs
 
 ROOT = Path(__file__).parent.parent.parent
