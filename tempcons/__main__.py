@@ -1,6 +1,7 @@
 """The command line: ``tempcons edit=surprised phase=both``, and subcommands such as ``apply``; see ``--help``."""
 
 import io
+import logging
 import os
 import sys
 
@@ -15,6 +16,7 @@ def main() -> None:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")  # the terminal may not be able to encode a clip's name
     tolerate_closed_pipes()
+    logging.raiseExceptions = False  # a log file on a full disk would print a traceback for each line
     arguments = sys.argv[1:]
     if arguments[:1] in (["apply"], ["paint"]):  # their matrices are small, and OpenBLAS's idle threads spin
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")

@@ -58,8 +58,8 @@ class Family(PhaseNetworks):
         return require_stylegan(self.generator, purpose)
 
     def cache_key(self, *parts: str) -> dict[str, Any]:
-        """Return the entries of :attr:`keys` that a stage depends on."""
-        return {part: self.keys[part] for part in parts}
+        """Return the entries of :attr:`keys` that a stage depends on, to be merged with its other inputs."""
+        return {"family": {part: self.keys[part] for part in parts}}
 
     def to_device(self) -> None:
         super().to_device()

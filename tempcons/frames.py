@@ -17,7 +17,9 @@ from weakref import WeakSet
 
 import av
 import numpy as np
+from numpy.typing import DTypeLike
 
+from tempcons.cache import hash_file_once
 from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # filters read and write frames without torch
@@ -201,6 +203,11 @@ class Frames:
             digest.update(frame.data)
         return digest.hexdigest()
 
+    def cache_key(self) -> Any:
+        """Return what identifies the pixels. For stored frames, hashing the file once is faster than decoding them."""
+        path = getattr(self.array, "filename", None)
+        return self.digest if path is None else [hash_file_once(path), self.array.shape, self.positions]
+
 
 def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tensor | np.ndarray]) -> None:
     """Write a ``.npy`` of (T, H, W) RGB frames batch by batch; memory doesn't grow with T.
@@ -217,7 +224,7 @@ def write_frames(path: Path, shape: tuple[int, int, int], batches: Iterable[Tens
     count = 0
     is_large = 3 * math.prod(shape) > PACKED_ABOVE or shape[0] > PACKED_LONGER
     try:
-        with pack(path.with_suffix(PACKED), shape) if is_large else _npy_writer(path, shape) as write:
+        with pack(path.with_suffix(PACKED), shape) if is_large else npy_writer(path, (*shape, 3), np.uint8) as write:
             for batch in batches:
                 frames = batch if isinstance(batch, np.ndarray) else to_frames(batch)
                 if frames.dtype != np.uint8 or frames.shape[1:] != (*shape[1:], 3):
@@ -240,12 +247,23 @@ def store_frames(path: Path | None, shape: tuple[int, int, int], batches: Iterab
 
 
 @contextmanager
-def _npy_writer(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarray], object]]:
-    """Yield a function that appends frames to a new ``.npy``. With a memory map, a full disk would kill the process."""
+def npy_writer(path: Path, shape: tuple[int, ...], dtype: DTypeLike) -> Iterator[Callable[[np.ndarray], object]]:
+    """Yield a function that appends rows to a new ``.npy`` file of this shape. A full disk raises OSError.
+
+    Use this in place of NumPy's writers. On a full disk, a writable memory map kills the process with a bus error, and
+    ``numpy.save`` doesn't say what went wrong.
+    """
     with path.open("wb") as file:
-        header = {"descr": "|u1", "fortran_order": False, "shape": (*shape, 3)}
-        np.lib.format.write_array_header_1_0(file, header)
-        yield lambda frames: file.write(np.ascontiguousarray(frames).data)
+        np.lib.format.write_array_header_1_0(
+            file, {"descr": np.dtype(dtype).str, "fortran_order": False, "shape": shape}
+        )
+        yield lambda rows: file.write(np.ascontiguousarray(rows, dtype).data)
+
+
+def write_array(path: Path, array: np.ndarray) -> None:
+    """Write a whole array with :func:`npy_writer`."""
+    with npy_writer(path, array.shape, array.dtype) as write:
+        write(array)
 
 
 @contextmanager
@@ -264,6 +282,14 @@ def pack(path: Path, shape: tuple[int, int, int]) -> Iterator[Callable[[np.ndarr
 
         yield write
         container.mux(stream.encode())
+
+
+def reduced_size(size: tuple[int, int], longest: int | None) -> tuple[int, int]:
+    """Scale (H, W) down so that the longer side is at most ``longest``; None keeps the size."""
+    if longest is None or max(size) <= longest:
+        return size
+    height, width = (max(1, round(side * longest / max(size))) for side in size)
+    return height, width
 
 
 def evenly_spaced(count: int, wanted: int) -> list[int]:

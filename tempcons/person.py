@@ -116,7 +116,7 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
         latents = inversion.invert(inverted, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)
-        latents = Latents(codes, inverted.frame_ids, family.generator, f"mean-{inverted.key}")
+        latents = Latents(codes, inverted.frame_ids, family.generator)
     return Person(
         clip, replace(geometry, aligned=inverted) if references is None else geometry, inverted, latents, family
     )

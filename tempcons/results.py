@@ -7,14 +7,15 @@ into the selected frames.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Self
 
 import numpy as np
 
-from tempcons.cache import hash_array
+from tempcons.cache import hash_array, make_key
 from tempcons.errors import ConfigError, check_number
 from tempcons.frames import Frames, Positions
 from tempcons.settings.frame_filter import FrameFilter
@@ -39,8 +40,11 @@ class Clip:
     fps: float  # frame rate of the selected frames: the source's divided by the stride
     source: Path
     reader: str  # "decord", "pyav" or "images"
-    key: str
+    key: str  # a digest of the source file and of all that was done to it; long clips are too slow to hash by pixels
     has_alpha: bool = False  # whether the source has transparent pixels; the frames are composited on grey
+
+    def cache_key(self) -> str:
+        return self.key
 
     def at(self, frame_ids: Positions) -> Clip:
         """Return the frames with these ids."""
@@ -65,7 +69,10 @@ class Aligned:
     quads: np.ndarray
     found: np.ndarray  # (T,) bool, False where the landmarks were interpolated
     cuts: tuple[int, ...]  # frame ids that begin a new scene, ascending; never the first frame
-    key: str
+    key: str  # a digest of the clip and the fields above, so the crops needn't be cut out to be hashed
+
+    def cache_key(self) -> str:
+        return self.key
 
     @property
     def scenes(self) -> list[range]:
@@ -101,12 +108,12 @@ class Generated:
 class Rendering(Generated):
     """Such a result in the cache."""
 
-    folder: Path  # the stage's folder
+    folder: Path = field(default=Path(), compare=False)  # of the stage that made it; a phase's has its curves
 
     @property
     def key(self) -> str:
-        """The cache key of the frames, for stages that depend on them."""
-        return self.folder.name
+        """A digest of the contents of all fields, for stages that depend on them."""
+        return make_key("rendering", {"fields": self})
 
     def select(self, positions: Positions) -> Self:
         """Return the codes and frames at these positions."""
@@ -120,12 +127,15 @@ class Latents:
     codes: Tensor
     frame_ids: np.ndarray
     generator: ImageGenerator
-    key: str
+
+    @cached_property
+    def key(self) -> str:
+        """A digest of the contents of all fields."""
+        return make_key("latents", {"fields": self})
 
     def select(self, positions: Positions) -> Latents:
         """Return the codes at these positions."""
-        key = subset_key(self.key, positions)
-        return replace(self, codes=self.codes[positions], frame_ids=self.frame_ids[positions], key=key)
+        return replace(self, codes=self.codes[positions], frame_ids=self.frame_ids[positions])
 
 
 @dataclass(frozen=True)
@@ -245,11 +255,6 @@ class Edited(EditedVideo, Rendering):
         """Join the renderings of aligned frames; by default, the middle frame of each scene is its anchor."""
         fields = {"windows": anchor_windows(aligned.scenes, None, None), "scenes": tuple(aligned.scenes)} | fields
         return cls(**vars(edited), unedited=unedited, aligned=aligned.frames, frame_ids=aligned.frame_ids, **fields)
-
-    @property
-    def key(self) -> str:
-        """The cache key of the frames and their anchors."""
-        return f"{self.folder.name}-{'-'.join(f'{w.anchor}:{w.frames.start}:{w.frames.stop}' for w in self.windows)}"
 
     def excerpt(self, positions: Positions) -> Edited:
         """Return the edit of the frames at ascending positions, which must contain the anchor."""

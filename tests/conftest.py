@@ -1,12 +1,15 @@
 """Setup for all tests: offline W&B, a fixed random seed, and which files are slow."""
 
+import gc
 import os
+from collections.abc import Iterator
 from pathlib import Path
 
 os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB_SILENT": "true"}
 
 import pytest
 import torch
+from shared_work import share_parsed_interpolations, share_tracking
 
 TESTS = Path(__file__).parent
 # Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
@@ -33,6 +36,20 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.path in paths:
             item.add_marker(pytest.mark.slow)
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector away from all that was imported and collected, or each collection takes a second."""
+    gc.collect()
+    gc.freeze()
+
+
+@pytest.fixture(autouse=True, scope="session")
+def shared_work() -> Iterator[None]:
+    with pytest.MonkeyPatch.context() as patch:
+        share_parsed_interpolations(patch)
+        share_tracking(patch)
+        yield
 
 
 @pytest.fixture(autouse=True)

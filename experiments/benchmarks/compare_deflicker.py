@@ -25,8 +25,7 @@ from tempcons.deflicker.pair import resized
 from tempcons.deflicker.run import full_frame_metrics
 from tempcons.deflicker.steps import remove_flicker
 from tempcons.family import load_lpips
-from tempcons.frames import Frames
-from tempcons.metrics.evaluate import reduced_size
+from tempcons.frames import Frames, reduced_size
 from tempcons.metrics.ewarp import safe_ratio
 from tempcons.metrics.table import print_table
 from tempcons.video.clip import ClipConfig, read_clip

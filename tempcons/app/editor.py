@@ -83,14 +83,14 @@ class FrameEditor:
         def render(layer: PlannedLayer) -> Rendered:
             index = current if layer.spec.kind == "replacement" else best
             key = make_key("edit", {"edit": repr(layer.edit.parts), "latents": person.latents.key, "frame": index})
-            return Rendered(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit, key)), {})
+            return Rendered(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)), {})
 
         clip = self.person.clip.select(np.flatnonzero(self.person.clip.frame_ids == frame_id))
         clip = clip if background is None else replace(clip, frames=Frames(background[None]))
         stitch = replace(self.stitch, tuning=None)
         return edit_person(person, edit, stitch, render, clip, self.context, quick=True)
 
-    def _direct_edit(self, person: Person, index: int, edit: EditConfig, key: str) -> Edited:
+    def _direct_edit(self, person: Person, index: int, edit: EditConfig) -> Edited:
         """Render one aligned frame without and with an edit."""
         family, aligned = self.context.family, person.aligned.select([index])
         steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
@@ -100,7 +100,7 @@ class FrameEditor:
             "noise", parts, lambda: generator_for_edit(rounded, self.person.latents, family, self._clip_change)
         )
         before = self._cached("frame", (aligned.frame_ids, parts), lambda: _render(generator, codes, family.device))
-        unedited = Rendering(codes=codes, generator=generator, frames=before, folder=Path(key))
+        unedited = Rendering(codes=codes, generator=generator, frames=before)
         edits = [load_edit(part, family) for part in edit.parts]
         for part_edit in edits:
             codes, generator = part_edit.apply(codes, generator)

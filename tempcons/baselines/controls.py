@@ -36,7 +36,8 @@ def controls(edited: Edited, context: Context) -> dict[str, Frames]:
         write_frames(folder / "flow_warped_mean.npy", (len(edited.frames), *edited.frames.size), means)
 
     scenes = [slice(scene.start, scene.stop) for scene in edited.scenes]
-    folder = context.cache.get("controls", {"edited": edited.key, **family.cache_key("measuring_flow")}, make)
+    depends = {"codes": edited.codes, "generator": edited.generator, "frames": edited.frames, "scenes": edited.scenes}
+    folder = context.cache.get("controls", depends | family.cache_key("measuring_flow"), make)
     return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL}
 
 

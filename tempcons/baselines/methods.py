@@ -1,7 +1,7 @@
 """Baselines: other methods, shown in the same table as a run's result. A baseline's fields are its settings."""
 
 import re
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -41,7 +41,7 @@ class DeepVideoPriorBaseline(PriorSettings, Baseline):
             module = DeepVideoPrior(family.perceptual, context.seed, self)
             fit_video_prior(module, edited.aligned, edited.frames, trainer, folder, family.device)
 
-        depends = {"edited": edited.key, "settings": asdict(self), "seed": context.seed}
+        depends = {"source": edited.aligned, "edited": edited.frames, "settings": self, "seed": context.seed}
         depends |= {"trainer": trainer.cache_key(), **family.cache_key("perceptual")}
         return Frames.open(context.cache.get("dvp", depends, make, resumable=True) / "frames.npy")
 
@@ -65,7 +65,7 @@ class ExplicitBaseline(Baseline):
             codes = optimise_codes(phases, self.lr, folder)
             render_frames(edited.generator, codes, folder / "frames.npy", context.family.device)
 
-        depends = {"settings": asdict(self), **phases.key("phase1")}
+        depends = {"settings": self, **phases.key("phase1")}
         return Frames.open(context.cache.get("wplus", depends, make, resumable=True) / "frames.npy")
 
 
@@ -88,7 +88,7 @@ class EditBaseline(Baseline):
             render_frames(generator, codes, folder / "frames.npy", family.device)
             return {"weights": edit.files}
 
-        depends = {"latents": latents.key, "edit": self.edit.cache_key(), "files": edit.files}
+        depends = {"latents": latents, "edit": self.edit, "files": edit.files, **family.cache_key("networks")}
         return Frames.open(context.cache.get("other_edit", depends, make) / "frames.npy")
 
 

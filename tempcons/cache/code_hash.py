@@ -5,7 +5,7 @@ import hashlib
 import secrets
 import sys
 from collections.abc import Callable, Iterator
-from functools import cache
+from functools import cache, partial
 from importlib.util import find_spec, resolve_name
 from pathlib import Path
 
@@ -29,6 +29,11 @@ def hash_code(module: str) -> str:
     Comments, docstrings and blank lines don't count.
     """
     return _hash_imports(ROOT, module, _read_once)
+
+
+def hash_function(function: Callable) -> str:
+    """Return the SHA-256 of the module that defines a function, ours or a user's; see :func:`hash_target`."""
+    return hash_target((function.func if isinstance(function, partial) else function).__module__)
 
 
 def hash_target(target: str) -> str:
@@ -79,11 +84,13 @@ def _read(root: Path, name: str) -> tuple[str, list[str]]:
     """Return the SHA-256 of a module's syntax tree, and the modules in ``root`` that it imports."""
     path = _path(root, name)
     try:
-        tree = _StripDocstrings().visit(ast.parse(path.read_bytes()))
+        tree = ast.parse(path.read_bytes())
     except SyntaxError:  # importing it reports that
         return "", []
     package = name if path.stem == "__init__" else name.rpartition(".")[0]
     imported = [other for other in _imported(tree, package) if other not in IGNORED and _path(root, other).is_file()]
+    for block in _blocks(tree):  # comments never reach the syntax tree, but docstrings do
+        block[:] = [node for node in block if not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))]
     return _hash(ast.dump(tree)), imported
 
 
@@ -100,7 +107,7 @@ def _path(root: Path, name: str) -> Path:
 
 
 def _imported(tree: ast.AST, package: str) -> Iterator[str]:
-    for node in ast.walk(tree):
+    for node in (statement for block in _blocks(tree) for statement in block):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and (package or not node.level):
@@ -108,8 +115,10 @@ def _imported(tree: ast.AST, package: str) -> Iterator[str]:
             yield from (module, *(f"{module}.{alias.name}" for alias in node.names))
 
 
-class _StripDocstrings(ast.NodeTransformer):
-    """Drops docstrings. Comments never reach the syntax tree."""
-
-    def visit_Expr(self, node: ast.Expr) -> ast.Expr | None:
-        return None if isinstance(node.value, ast.Constant) else node
+def _blocks(node: ast.AST) -> Iterator[list[ast.AST]]:
+    """Yield every list of statements in a tree. Skipping the expressions makes this much faster than ``ast.walk``."""
+    for name in ("body", "orelse", "finalbody", "handlers", "cases"):
+        if block := getattr(node, name, None):
+            yield block
+            for child in block:
+                yield from _blocks(child)

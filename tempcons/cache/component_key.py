@@ -2,12 +2,11 @@
 
 import dataclasses
 import os
-from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
 from tempcons.cache.code_hash import hash_target
-from tempcons.cache.stages import hash_file
+from tempcons.cache.keys import hash_file_once
 from tempcons.settings.components import ORIGIN, TARGET, Component, is_component
 from tempcons.settings.typed import settings_of
 
@@ -26,11 +25,5 @@ def component_key(value: Any) -> Any:
     if isinstance(value, list | tuple):
         return [component_key(item) for item in value]
     if isinstance(value, str | Path) and os.path.isfile(value):  # unlike Path's, it takes a text of any length
-        status = os.stat(value)
-        return [str(value), _hash_file(os.path.abspath(value), status.st_mtime_ns, status.st_size)]
+        return [str(value), hash_file_once(value)]
     return value
-
-
-@lru_cache
-def _hash_file(path: str, changed: int, size: int) -> str:
-    return hash_file(Path(path))

@@ -19,7 +19,9 @@ from typing import Any
 import numpy as np
 from filelock import FileLock, Timeout
 
-from tempcons.cache.code_hash import PACKAGE, hash_code
+from tempcons.cache.code_hash import hash_function
+from tempcons.cache.installation import installation_key
+from tempcons.cache.keys import describe, hash_file, make_key
 from tempcons.errors import NotCachedError
 from tempcons.runtime.allocator import release_freed_memory
 from tempcons.runtime.events import StageReused, emit, running
@@ -32,23 +34,6 @@ MANIFEST = "manifest.json"
 CHECKPOINT = "checkpoint"
 # Files up to this size are hashed in full; larger ones are sampled.
 WHOLE_BYTES, SAMPLE_BYTES, SAMPLES = 256 << 20, 1 << 16, 64
-
-
-def make_key(stage: str, depends: dict[str, Any]) -> str:
-    """Return a key of 16 hex digits that changes when anything in ``depends`` (plain JSON types) changes."""
-    text = json.dumps([stage, depends], sort_keys=True, default=str)
-    return hashlib.sha256(text.encode()).hexdigest()[:16]
-
-
-def hash_file(path: Path) -> str:
-    """Return the SHA-256 of a file."""
-    with path.open("rb") as file:
-        return hashlib.file_digest(file, "sha256").hexdigest()
-
-
-def hash_array(array: np.ndarray) -> str:
-    """Return the SHA-256 of an array's values."""
-    return hashlib.sha256(np.ascontiguousarray(array).data).hexdigest()
 
 
 @dataclass
@@ -71,14 +56,14 @@ class Cache:
 
         Args:
             stage: the name of the stage and of its folder.
-            depends: everything the result depends on (plain JSON types): settings, keys of earlier stages, hashes of
-                input files and weights, seed.
-            make: computes the result into the given folder. Its return value is stored as ``info``. If it is defined
-                in this package, its source code is part of the key.
+            depends: everything that ``make`` reads: settings, the seed, and the frames, codes and networks themselves.
+                The key is a digest of their contents; see :func:`~tempcons.cache.keys.describe`. The versions of the
+                libraries and of the bundled weights are added.
+            make: computes the result into the given folder. Its return value is stored as ``info``. The source code
+                of its module, and of the modules that this imports, is part of the key.
             resumable: keep the files of an interrupted ``make``, so that it can resume from its checkpoints.
         """
-        if make.__module__.startswith(f"{PACKAGE}."):
-            depends = {**depends, "code": hash_code(make.__module__)}
+        depends = {"inputs": describe(depends), "code": hash_function(make), "installation": installation_key()}
         key = make_key(stage, depends)
         folder = self.root / stage / key
         if self._reusable(stage, folder, remove=False):
@@ -94,8 +79,13 @@ class Cache:
                 shutil.rmtree(partial)
             partial.mkdir(exist_ok=True)
             began = time.perf_counter()
-            with running(stage):
-                info = make(partial) or {}
+            try:
+                with running(stage):
+                    info = make(partial) or {}
+            except BaseException:
+                if not resumable:  # its files are of no use, and may be what has filled the disk
+                    shutil.rmtree(partial, ignore_errors=True)
+                raise
             if resumable:
                 gc.collect()  # a trainer, its module and its optimiser form a reference cycle
             release_freed_memory()

@@ -9,6 +9,7 @@ import numpy as np
 import pandas as pd
 
 from tempcons.cache import Cache, write_json
+from tempcons.cache.code_hash import hash_code
 from tempcons.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.comparison.matching import describe_match, match_frames
 from tempcons.config import Config
@@ -70,9 +71,8 @@ def run(config: Config, paths: Mapping[str, str], folder: Path) -> dict[str, Met
         SOURCE if name == SOURCE else str(number): clip for number, (name, clip) in enumerate(matched.videos.items())
     }
     streams = {key: clip.frames.stream() for key, clip in clips.items()}
-    copies = compare_full_frames(
-        streams, {key: clip.key for key, clip in clips.items()}, matched.source, geometry, context
-    )
+    depends = {**clips, "matching": hash_code(__name__)}  # the clips are cropped and resized as they are read
+    copies = compare_full_frames(streams, depends, matched.source, geometry, context)
     metrics = dict(zip(matched.videos, copies.values(), strict=True))
     if network is not None:
         aligned, size = geometry.aligned, context.family.size

@@ -22,6 +22,9 @@ class SceneLayers(Layer):
     aligned: Aligned
     of_scene: Callable[[int], tuple[Layer, bool]]  # a scene's layer, and whether it is fitted to that scene already
 
+    def cache_key(self) -> str:
+        return self.key
+
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Layer:
         ends = self.aligned.frame_ids[[scene[-1] for scene in self.aligned.scenes]]
         layer, is_fitted = self.of_scene(int(np.searchsorted(ends, head.frame_id)))
@@ -38,6 +41,9 @@ class Replacement(Layer):
     blends: Callable[[int], Iterator[Blend]]  # one for each aligned frame, from an index on
     background: Callable[[int, np.ndarray, float], np.ndarray] | None = None  # a blend that takes the frame id first
     _next: dict[int, Iterator[Blend]] = field(default_factory=dict, init=False)
+
+    def cache_key(self) -> str:
+        return self.key
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Layer:
         return replace(self)  # each renderer reads at its own pace

@@ -1,11 +1,12 @@
 """Render one person's layers onto the frames of a run's clip."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import asdict, dataclass, replace
+from dataclasses import dataclass, replace
 
 import numpy as np
 
 from tempcons.cache import make_key
+from tempcons.cache.code_hash import hash_code
 from tempcons.compositing.clip_layers import ClipLayer
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces.geometry import Geometry
@@ -41,7 +42,7 @@ class Composite:
             rest = clip.select(range(first, len(clip.frames)))
             return (frame.pixels for frame in self.render(map(RgbBuffer, rest.frames.stream()), rest))
 
-        depends = {"clip": clip.key, "layers": [layer.key for layer in self.layers], "span": asdict(self.span)}
+        depends = {"clip": clip, "composite": self, "code": hash_code(__name__)}
         frames = Frames(StreamedFrames((len(clip.frames), *clip.frames.size), frames_from))
         return replace(clip, frames=frames, key=make_key("composite", depends))
 

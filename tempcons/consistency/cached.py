@@ -1,13 +1,13 @@
 """The two phases as cached stages of a run."""
 
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, fields, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any, cast
 
 from torch import Tensor
 
-from tempcons.cache import component_key, hash_array
+from tempcons.cache import component_key
 from tempcons.consistency.added_losses import losses_of_phase
 from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.driver import Phases
@@ -15,7 +15,7 @@ from tempcons.consistency.settings import Recipe
 from tempcons.consistency.target import target_frames
 from tempcons.context import Context
 from tempcons.frames import Frames, Positions
-from tempcons.results import Edited, Rendering
+from tempcons.results import Edited, EditedVideo, Rendering
 from tempcons.video.render import render_frames
 from tempcons.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
@@ -66,7 +66,8 @@ class CachedPhases(Phases):
 
     @property
     def _video_key(self) -> dict[str, Any]:
-        return {"edited": self.video.key, "domain": self.video.domain, "openings": self.video.openings is not None}
+        """The fields that the method can read. The others differ between runs that can share their phases."""
+        return {"video": {field.name: getattr(self.video, field.name) for field in fields(EditedVideo)}}
 
     def key(self, phase: str) -> dict[str, Any]:
         """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""
@@ -74,12 +75,13 @@ class CachedPhases(Phases):
         settings = asdict(replace(self.recipe, losses={}))
         return {
             **self._video_key,
+            "target": self.target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
-            "curve": {"estimates": bool(self.metrics_every), "gradients": self.log_gradients},  # cached with the result
+            "curve": {"estimates": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
             "trainer": self.trainer.cache_key(),
             "seed": self.seed,
-            **self.context.family.cache_key("perceptual", "flow", "measuring_flow"),
+            **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
         }
 
     @cached_property
@@ -91,6 +93,7 @@ class CachedPhases(Phases):
             target_frames(self.video, self.recipe, self.networks, folder / "frames.npy")
 
         depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
+        depends["flow_size"] = self.networks.flow_size
         folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
         return Frames.open(folder / "frames.npy")
 
@@ -115,12 +118,11 @@ class CachedPhases(Phases):
             save_generator(folder / "generator.safetensors", module.generator, base)
             render_frames(module.generator, codes, folder / "frames.npy", self.networks.device)
 
-        folder = self._cached("phase2", {"codes": hash_array(codes.numpy())}, make)
+        folder = self._cached("phase2", {"codes": codes}, make)
         generator, frames = saved_generator(folder / "generator.safetensors", base), Frames.open(folder / "frames.npy")
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
-        _ = self.target  # a stage of its own, before the phase
         folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
         replay_curve(self.log_id, phase, folder)
         return folder

@@ -10,8 +10,7 @@ from tempcons.compositing.replacement.smoothing import estimate_motion, warp_ima
 from tempcons.consistency.along_flow import CHANGE_THRESHOLD
 from tempcons.deflicker.overlays import Overlays
 from tempcons.deflicker.pair import Pair
-from tempcons.frames import evenly_spaced
-from tempcons.metrics.evaluate import reduced_size
+from tempcons.frames import evenly_spaced, reduced_size
 
 RADIUS = 3  # frames before and after
 MAX_FLOW_PX = 1280  # longer side at which flow is estimated

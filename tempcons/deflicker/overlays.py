@@ -14,7 +14,7 @@ from scipy.ndimage import binary_fill_holes
 from tempcons.compositing.image_ops import disc, gray
 from tempcons.compositing.replacement.smoothing import DIS, channel_max, warp_image
 from tempcons.deflicker.pair import Pair, resized
-from tempcons.metrics.evaluate import reduced_size
+from tempcons.frames import reduced_size
 
 DETECTION_PX = 640  # longer side at which overlays are detected; the lengths below refer to this size
 HIGH_PASS_PX, WINDOW_PX = 3.0, 9  # standard deviation of the high-pass filter; window of the local statistics

@@ -18,6 +18,7 @@ from tempcons.preflight import check_folder
 from tempcons.report.page import Video, templates, write_preview
 from tempcons.report.report import environment, table
 from tempcons.runtime.latest import point_latest
+from tempcons.runtime.new_files import all_or_nothing
 from tempcons.runtime.progress import track
 from tempcons.video.depth import restore_depth
 from tempcons.video.output import is_deep
@@ -40,7 +41,8 @@ def run(edited: str, original: str | None, folder: Path, output: OutputConfig) -
     frames = track(result.stream(), "writing the video", len(result.pair.edited))
     deep = is_deep(result.edit.source, keep_depth=True)
     write_video(folder / "steady.mp4", restore_depth(frames, result.edit, deep, alpha=False), result.settings)
-    metrics = write_report(folder, result, {"edited": edited, "original": original})
+    with all_or_nothing(folder):
+        metrics = write_report(folder, result, {"edited": edited, "original": original})
     point_latest(folder, Path(output.root))
     print_table("full frames", {TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"])
     return {name: value for name, value in metrics["steady"].items() if value is not None}

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.cache import Cache
+from tempcons.cache import Cache, hash_file_once
 from tempcons.deflicker.colours import REFERENCE_INTERVAL, Guide, colour_corrections, reference_colours
 from tempcons.deflicker.detail import Detail
 from tempcons.deflicker.lighting import LUMA, Lighting
@@ -24,8 +24,7 @@ from tempcons.deflicker.signatures import (
     split_at,
 )
 from tempcons.errors import InputError
-from tempcons.frames import Frames, write_frames
-from tempcons.metrics.evaluate import reduced_size
+from tempcons.frames import Frames, npy_writer, reduced_size, write_array, write_frames
 from tempcons.results import Clip
 from tempcons.runtime.progress import track
 from tempcons.video.bars import Area
@@ -85,11 +84,12 @@ def remove_flicker(edited: str, original: str | None, cache: Cache) -> Deflicker
         matched = source_signatures[np.rint(pair.positions).astype(np.int64)]
         cuts = [*cuts_from_signatures(edit_signatures), *cuts_from_signatures(matched), *find_cuts(originals)]
     scenes = split_at(len(edit_signatures), cuts)
-    dependencies = {"edited": edit.key, "original": source and source.key, "positions": pair.positions.tolist()}
+    dependencies: dict[str, object] = {"edited": edit, "original": source, "positions": pair.positions}
     colours = cache.get("steady_colours", dependencies, lambda folder: _solve_colours(pair, area, scenes, folder))
     segments = split_at(len(edit_signatures), cache.info(colours)["segments"])
     detail = Detail(pair, np.load(colours / "changes.npy", mmap_mode="r"), np.load(colours / "gains.npy"), segments)
     chunks = split_at(len(edit_signatures), range(0, len(edit_signatures), CHUNK_FRAMES))
+    dependencies |= {"colours": [hash_file_once(colours / name) for name in ("changes.npy", "gains.npy")]}
     folder = cache.get(
         "steady_frames", dependencies, lambda folder: _write_chunks(detail, chunks, folder), resumable=True
     )
@@ -126,23 +126,19 @@ def _solve_colours(pair: Pair, area: Area, scenes: Sequence[range], folder: Path
     guide, lighting = Guide(*guiding), Lighting(pair, area, scenes)
     segments = lighting.segments
     num_references = sum(len(segment[::REFERENCE_INTERVAL]) for segment in segments)
-    references = _create_memmap(folder / "keys.npy", (num_references, 3, *size))
-    colours = track(reference_colours(edited, guide, segments), "solving the reference frames", num_references)
-    for i, reference in enumerate(colours):
-        references[i] = reference[0]
-    solved, luma = _create_memmap(folder / "changes.npy", (count, *size, 4)), list[float]()
-    num_chunks = sum(len(segment[::CHUNK_FRAMES]) for segment in segments)
-    for chunk in track(colour_corrections(edited, guide, segments, references), "propagating the colours", num_chunks):
-        solved[len(luma) : len(luma) + len(chunk)] = chunk
-        luma += [127.5 * crop_small(change[..., :3].astype(np.float32), area).mean((0, 1)) @ LUMA for change in chunk]
-    solved.flush()
-    np.save(folder / "gains.npy", lighting.gains(np.array(luma)))
+    with npy_writer(folder / "keys.npy", (num_references, 3, *size), np.float16) as write:
+        solved = reference_colours(edited, guide, segments)
+        for colours in track(solved, "solving the reference frames", num_references):
+            write(colours.numpy())
+    corrections = colour_corrections(edited, guide, segments, np.load(folder / "keys.npy", mmap_mode="r"))
+    num_chunks, luma = sum(len(segment[::CHUNK_FRAMES]) for segment in segments), list[float]()
+    with npy_writer(folder / "changes.npy", (count, *size, 4), np.float16) as write:
+        for chunk in track(corrections, "propagating the colours", num_chunks):
+            write(chunk)
+            changes = chunk[..., :3].astype(np.float32)
+            luma += [127.5 * crop_small(change, area).mean((0, 1)) @ LUMA for change in changes]
+    write_array(folder / "gains.npy", lighting.gains(np.array(luma)))
     return {"segments": [segment.start for segment in segments]}
-
-
-def _create_memmap(path: Path, shape: tuple[int, ...]) -> np.memmap:
-    """Create a memory-mapped float16 array."""
-    return np.lib.format.open_memmap(path, "w+", np.float16, shape)
 
 
 def _write_chunks(detail: Detail, chunks: Sequence[range], folder: Path) -> None:

@@ -72,8 +72,8 @@ def edit(
         return {"weights": files}
 
     depends = {
-        "latents": latents.key,
-        "edits": [part.cache_key() for part in config.parts],
+        "latents": latents,
+        "edits": config.parts,
         "sha256": [record["sha256"] for record in files],
         **family.cache_key("networks"),
     }
@@ -82,21 +82,20 @@ def edit(
     edited = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
     stride = 1 if edits[0].frame_filter is None else STYLE_STRIDE
     held = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
-    unedited = _render_unedited(base, latents.codes, held, edited.key, context) if with_unedited else None
+    unedited = _render_unedited(base, latents.codes, held, context) if with_unedited else None
     return Edited.of(
         edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )
 
 
-def _render_unedited(
-    generator: ImageGenerator, codes: Tensor, held: np.ndarray, edit_key: str, context: Context
-) -> Rendering:
+def _render_unedited(generator: ImageGenerator, codes: Tensor, held: np.ndarray, context: Context) -> Rendering:
     """Render the frames at the indices ``held`` (T,), each only once."""
     rendered, positions = np.unique(held, return_inverse=True)
 
     def make(folder: Path) -> None:
         render_frames(generator, codes[rendered], folder / "frames.npy", context.family.device)
 
-    folder = context.cache.get("unedited", {"edit": edit_key}, make)
+    depends = {"generator": generator, "codes": codes[rendered], **context.family.cache_key("generator")}
+    folder = context.cache.get("unedited", depends, make)
     frames = Frames.open(folder / "frames.npy", positions)
     return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)

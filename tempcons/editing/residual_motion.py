@@ -14,7 +14,7 @@ the flow fields need a row of the codes that the generator doesn't read, which o
 """
 
 import copy
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
@@ -44,7 +44,6 @@ MAX_PCA_FRAMES = 200
 FIELD_SCALE = GRID / 100  # a weight of 1 moves the pixels by about a hundredth of the side
 MOTION_FILE = "motion.safetensors"
 
-FaceMask = Callable[[int, int], np.ndarray]  # a frame's index and a side in px, to weights (side, side) in [0, 1]
 AnyRendering = TypeVar("AnyRendering", bound=Rendering)
 
 
@@ -61,8 +60,7 @@ class SourceMotion:
     """Makes renderings of consecutive frames move as their source does."""
 
     source: Aligned
-    face: FaceMask  # where they follow it
-    face_key: str  # for the cache
+    face: np.ndarray  # (T, GRID, GRID) in [0, 1], where they follow it
     components: int  # flow fields to add, if the codes have room for as many
     cache: Cache
 
@@ -80,7 +78,7 @@ class SourceMotion:
         return replace(self._warp(edited, folder), unedited=unedited, displacement=displacement)
 
     def for_phase(self, result: Rendering) -> Rendering:
-        """Return the result of a phase with the motion that it lost, as further flow fields. It keeps its folder."""
+        """Return the result of a phase with the motion that it lost, as further flow fields. It keeps its curves."""
         folder = self._fit(result)
         return result if folder is None else replace(self._warp(result, folder, REFIT_GAIN), folder=result.folder)
 
@@ -93,9 +91,8 @@ class SourceMotion:
             fit = fit_motion(rendering.frames, self.source.frames, self.source.scenes, self.face, components)
             save_state(folder / MOTION_FILE, dict(zip(("fields", "weights", "displacement"), fit, strict=True)), {})
 
-        return self.cache.get(
-            "motion", {"of": rendering.folder.name, "face": self.face_key, "fields": components}, make
-        )
+        depends = {"frames": rendering.frames, "source": self.source, "face": self.face, "fields": components}
+        return self.cache.get("motion", depends, make)
 
     def _warp(self, rendering: AnyRendering, fit: Path, gain: float = 1.0) -> AnyRendering:
         motion, frames = load_state(fit / MOTION_FILE)[0], rendering.frames
@@ -105,7 +102,7 @@ class SourceMotion:
             images = (warp_images(frames.images([index]), fields, weights[[index]]) for index in range(len(frames)))
             write_frames(folder / "frames.npy", (len(frames), *frames.size), images)
 
-        folder = self.cache.get("warped", {"of": rendering.folder.name, "motion": fit.name, "gain": gain}, make)
+        folder = self.cache.get("warped", {"frames": frames, "fields": fields, "weights": weights}, make)
         generator, codes = (
             copy.deepcopy(require_stylegan(rendering.generator, "residual_motion")),
             rendering.codes.clone(),
@@ -118,9 +115,9 @@ class SourceMotion:
 
 
 def fit_motion(
-    rendered: Frames, source: Frames, scenes: Sequence[range], face: FaceMask, components: int
+    rendered: Frames, source: Frames, scenes: Sequence[range], face: np.ndarray, components: int
 ) -> tuple[Tensor, Tensor, Tensor]:
-    """Fit the flows that make square frames move as the source's do.
+    """Fit the flows that make square frames move as the source's do, where ``face`` (T, GRID, GRID) is 1.
 
     Returns:
         K flow fields (K, 2, GRID, GRID) in fractions of the side; their weights (T, K) for each frame; and how far the
@@ -129,7 +126,7 @@ def fit_motion(
 
     def steps(index: int) -> np.ndarray:
         own, wanted = (_flow_to_next(frames, index) for frames in (rendered, source))
-        return (np.stack([own - wanted, wanted]) * face(index, GRID)[..., None] / SIZE).reshape(2, -1)
+        return (np.stack([own - wanted, wanted]) * face[index, ..., None] / SIZE).reshape(2, -1)
 
     flows = np.zeros((len(source), 2, 2 * GRID**2), np.float32)  # at first the right-hand sides of the normal equations
     indices = [index for scene in scenes for index in scene[:-1]]

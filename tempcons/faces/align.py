@@ -7,7 +7,7 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.cache import Cache, hash_array, make_key
+from tempcons.cache import Cache, make_key
 from tempcons.cache.code_hash import hash_code
 from tempcons.context import Context
 from tempcons.errors import InputError, NoFaceError, id_ranges
@@ -67,7 +67,7 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
     time_scale, quads = config.steady_s * clip.fps, tracked["quads"]
     steady = [steady_quads(quads[scene], geometry.points[scene], time_scale) for scene in geometry.aligned.scenes]
     aligned = _lazy_crops(clip.select(positions), tracked | {"quads": np.concatenate(steady)}, cut_ids, size)
-    return replace(geometry, aligned=aligned, key=f"{geometry.key}-{aligned.key}")
+    return replace(geometry, aligned=aligned)
 
 
 def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
@@ -77,7 +77,7 @@ def store_crops(aligned: Aligned, cache: Cache) -> Aligned:
         crops = track((crop[None] for crop in aligned.frames.stream()), "cropping the face", len(aligned.frames))
         write_frames(folder / "frames.npy", (len(aligned.frames), *aligned.frames.size), crops)
 
-    return replace(aligned, frames=Frames.open(cache.get("align", {"aligned": aligned.key}, make) / "frames.npy"))
+    return replace(aligned, frames=Frames.open(cache.get("align", {"aligned": aligned}, make) / "frames.npy"))
 
 
 def crops_of(clip: Clip, quads: np.ndarray, size: int) -> Frames:
@@ -91,8 +91,8 @@ def crops_of(clip: Clip, quads: np.ndarray, size: int) -> Frames:
 
 def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], size: int) -> Aligned:
     # The key depends on the result alone, so later stages are reused however the person was selected.
-    depends = {"clip": clip.key, "size": size, "cuts": cuts, "code": hash_code(crop_face.__module__)}
-    key = make_key("aligned", depends | {name: hash_array(array) for name, array in tracked.items()})
+    depends = {"clip": clip, "size": size, "cuts": cuts, "code": hash_code(crop_face.__module__)}
+    key = make_key("aligned", depends | tracked)
     return Aligned(frames=crops_of(clip, tracked["quads"], size), cuts=tuple(cuts), key=key, **tracked)
 
 

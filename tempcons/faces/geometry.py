@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from functools import cached_property
 from itertools import chain
 from pathlib import Path
@@ -14,7 +14,7 @@ import cv2
 import numpy as np
 from safetensors.numpy import load_file, save
 
-from tempcons.cache import Cache
+from tempcons.cache import Cache, make_key
 from tempcons.errors import id_ranges
 from tempcons.faces import attributes
 from tempcons.faces.crop import crop_to_source, source_to_crop
@@ -27,7 +27,7 @@ from tempcons.faces.tracking.head_tracking import HeadTracker, Parser, detect_me
 from tempcons.faces.tracking.mesh_tracking import map_mesh
 from tempcons.faces.tracking.survey import Survey, tracker_records
 from tempcons.frames import Positions
-from tempcons.results import Aligned, Clip, subset_key
+from tempcons.results import Aligned, Clip
 from tempcons.runtime.progress import track
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer
@@ -44,13 +44,19 @@ class Geometry(HeadSequence):
     tracks: np.ndarray  # (T,) track ids; they change at a cut, and when the face is lost
     people: np.ndarray  # (T,) person ids
     worn: np.ndarray  # (T, 3) bool: whether the person of the frame's scene has each of ``attributes.REGIONS``
-    key: str
+
+    @cached_property
+    def key(self) -> str:
+        """A digest of the contents of all fields."""
+        return make_key("geometry", {field.name: getattr(self, field.name) for field in fields(self)})
+
+    def cache_key(self) -> str:
+        return self.key
 
     def select(self, indices: Positions) -> Geometry:
         """Return the geometry of a subset of the frames."""
         columns = {name: getattr(self, name)[indices] for name in ("tracks", "people", "worn")}
-        aligned, key = self.aligned.select(indices), subset_key(self.key, indices)
-        return replace(super().select(indices), aligned=aligned, key=key, **columns)
+        return replace(super().select(indices), aligned=self.aligned.select(indices), **columns)
 
     @cached_property
     def model_scenes(self) -> list[range]:
@@ -98,7 +104,7 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache, survey: Survey
         return {"weights": weights, "worn": [[name in names for name in attributes.REGIONS] for names in worn]}
 
     hashes = [record["sha256"] for record in (*weights, load_asset("attributes").record)]
-    folder = cache.get("geometry", {"aligned": aligned.key, "clip": clip.key, "weights": hashes}, make)
+    folder = cache.get("geometry", {"aligned": aligned, "clip": clip, "weights": hashes}, make)
     scene_ids = np.repeat(range(len(aligned.scenes)), list(map(len, aligned.scenes)))
     if survey is not None and is_tracked:
         arrays = vars(survey.heads) | {"tracks": survey.tracks, "people": survey.people}
@@ -106,7 +112,7 @@ def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache, survey: Survey
         arrays = unpack_heads(load_file(folder / "heads.safetensors")) | {"tracks": scene_ids, "people": scene_ids}
     if missing := id_ranges(aligned.frame_ids[arrays["confidence"] == 0].tolist()):
         log.warning("geometry: no mesh fits frames %s; there the edit follows the flow and the landmarks", missing)
-    return Geometry(aligned=aligned, worn=np.array(cache.info(folder)["worn"])[scene_ids], key=folder.name, **arrays)
+    return Geometry(aligned=aligned, worn=np.array(cache.info(folder)["worn"])[scene_ids], **arrays)
 
 
 def _heads_at(clip: Clip, landmarks: np.ndarray, parser: Parser) -> Iterator[Head]:

@@ -80,11 +80,11 @@ def joint_codes(
 def _depends(aligned: Aligned, key: Any, context: Context) -> dict[str, Any]:
     networks = context.family.cache_key("networks", "perceptual")
     trainer = context.trainer.alone().cache_key()
-    return {"aligned": aligned.key, "method": key, "trainer": trainer, "seed": context.seed, **networks}
+    return {"aligned": aligned, "method": key, "trainer": trainer, "seed": context.seed, **networks}
 
 
 def _latents(folder: Path, aligned: Aligned, family: Family) -> Latents:
-    return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator, folder.name)
+    return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator)
 
 
 def with_learned_noise(latents: Latents, frames: Frames, config: NoiseConfig, context: Context) -> Latents:
@@ -125,11 +125,12 @@ def _fitted(
         log.info("invert: the clip is reconstructed at %.2f dB PSNR", psnr)
         return {"psnr_db": psnr}
 
-    depends = {"codes": latents.key, "trainer": context.trainer.alone().cache_key(), "seed": context.seed, **settings}
-    folder = context.cache.get("invert", depends | family.cache_key("perceptual"), make, resumable=True)
+    depends = {"codes": latents.codes, "frames": frames, "trainer": context.trainer.alone(), "seed": context.seed}
+    depends |= settings | family.cache_key("networks", "perceptual")
+    folder = context.cache.get("invert", depends, make, resumable=True)
     codes = torch.cat([latents.codes[:, :-1], saved_codes(folder / "last_row.safetensors")], 1)
     generator = saved_generator(folder / "generator.safetensors", family.generator)
-    return Latents(codes, latents.frame_ids, generator, folder.name)
+    return Latents(codes, latents.frame_ids, generator)
 
 
 @torch.no_grad()

@@ -37,5 +37,6 @@ def generator_drift(edited: Edited, tuned: Rendering, context: Context) -> float
             generator.cpu()
         return {"drift": torch.cat(distances).mean().item()}
 
-    depends = {"edited": edited.key, "tuned": tuned.key, **family.cache_key("perceptual")}
+    depends = {"codes": edited.codes, "generators": [edited.generator, tuned.generator]}
+    depends |= family.cache_key("generator", "perceptual")
     return context.cache.info(context.cache.get("metrics", depends, make))["drift"]

@@ -19,7 +19,7 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.errors import InputError
-from tempcons.frames import Frames
+from tempcons.frames import Frames, reduced_size
 from tempcons.metrics.ewarp import NanMean, e_warp, e_warp_lai2018, mean_motion, running_mean, safe_ratio
 from tempcons.metrics.quality import Distance, sharpness
 from tempcons.networks.flow import FlowNetwork
@@ -200,7 +200,7 @@ def measure(
     family, direct, anchor = context.family, edited.frames, edited.anchor
     cuts = [scene.start for scene in edited.scenes[1:]]
     depends = {
-        "direct": direct.digest,
+        "direct": direct,
         "anchor": anchor,
         "cuts": cuts,
         "gaps": gaps,
@@ -216,7 +216,7 @@ def measure(
             family.to_device()
             return asdict(evaluator.measure(frames, name))
 
-        folder = context.cache.get("metrics", {**depends, "frames": frames.digest}, make)
+        folder = context.cache.get("metrics", {**depends, "frames": frames}, make)
         metrics = VideoMetrics(**context.cache.info(folder))
         for row in metrics.per_frame:
             row["frame"] = int(edited.frame_ids[row["frame"]])
@@ -268,14 +268,6 @@ def check_same_clip(frames: Frames, other: Frames, name: str, other_name: str) -
         sizes = [f"{width}x{height}" for height, width in (frames.size, other.size)]
         finding = f"{name} is {sizes[0]} pixels, {other_name} is {sizes[1]}"
         raise InputError("metrics", finding, "resize both to the same size")
-
-
-def reduced_size(size: tuple[int, int], longest: int | None) -> tuple[int, int]:
-    """Scale (H, W) down so that the longer side is at most ``longest``; None keeps the size."""
-    if longest is None or max(size) <= longest:
-        return size
-    height, width = (max(1, round(side * longest / max(size))) for side in size)
-    return height, width
 
 
 def _column_mean(rows: Sequence[Mapping[str, Any]], name: str) -> Value:

@@ -6,8 +6,8 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.frames import to_images
-from tempcons.metrics.evaluate import LONG_STEP, reduced_size
+from tempcons.frames import reduced_size, to_images
+from tempcons.metrics.evaluate import LONG_STEP
 from tempcons.metrics.ewarp import NanMean, WarpError, running_mean, safe_ratio
 from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import FlowNetwork

@@ -39,13 +39,12 @@ def with_kept_motion(
     cache: Cache,
 ) -> dict[str, VideoMetrics]:
     """Add :func:`kept_motion` to each video's metrics. Cached."""
+    measurable = {name: videos[name] for name in metrics if not metrics[name].problem}
 
     def make(_: Path) -> dict[str, dict[str, Value]]:
-        return kept_motion(
-            {name: videos[name] for name in metrics if not metrics[name].problem}, source, geometry, pairs
-        )
+        return kept_motion(measurable, source, geometry, pairs)
 
-    depends = {"kept_motion": {name: videos[name].digest for name in metrics}, "geometry": geometry.key, "pairs": pairs}
+    depends = {"kept_motion": measurable, "source": source, "geometry": geometry, "pairs": pairs}
     values = cache.info(cache.get("metrics", depends, make))
     return {
         name: replace(row, summary=row.summary | values.get(name, dict.fromkeys(KEPT_MOTION)))

@@ -43,8 +43,7 @@ def compare_composited(
     clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
     geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
     videos = {name: clip.frames.stream() for name, clip in clips.items()}
-    keys = {name: clip.key for name, clip in clips.items()}
-    return compare_full_frames(videos, keys, clips["source"], geometry, context, math.ceil(len(span) / MAX_WARP_PAIRS))
+    return compare_full_frames(videos, clips, clips["source"], geometry, context, math.ceil(len(span) / MAX_WARP_PAIRS))
 
 
 def compare_full_frames(
@@ -88,6 +87,6 @@ def compare_full_frames(
         pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
         return {name: metrics | scores[name].summary for name, metrics in relative_to_source(absolute).items()}
 
-    key = {"clip": clip.key, "geometry": geometry.key, **depends, **family.cache_key("measuring_flow")}
+    key = {"clip": clip, "geometry": geometry, **depends, **family.cache_key("measuring_flow")}
     folder = context.cache.get("full_frames", key | {"stride": stride}, make)
     return {folder / f"{name}.mp4": metrics for name, metrics in context.cache.info(folder).items()}

@@ -15,7 +15,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from PIL import Image
 
 from tempcons import __version__
-from tempcons.metrics.evaluate import reduced_size
+from tempcons.frames import reduced_size
 from tempcons.video.display import VideoInfo
 from tempcons.video.encode import VideoSettings
 from tempcons.video.read import probe, read_pyav

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from errno import EACCES, EDQUOT, EEXIST, ELOOP, ENAMETOOLONG, ENOSPC, ENOTDIR, EPERM, EROFS
 
-from tempcons.errors import NotCachedError, TempconsError
+from tempcons.errors import InputError, NotCachedError, TempconsError
 
 INTERRUPT_EXIT_CODE = 130
 # The error numbers of an unwritable folder, each with the remedy to suggest besides choosing another folder.
@@ -17,6 +17,18 @@ UNWRITABLE = {
 
 
 @contextmanager
+def explain_unwritable() -> Iterator[None]:
+    """Turn the OSError of a full disk or a forbidden folder into an InputError with its remedy."""
+    try:
+        yield
+    except OSError as error:
+        if error.errno not in UNWRITABLE:
+            raise
+        remedy = f"{UNWRITABLE[error.errno]}set output.root and output.cache to another folder"
+        raise InputError("output", f"{error.strerror} ({error.filename or 'while writing'})", remedy) from error
+
+
+@contextmanager
 def exit_on_error() -> Iterator[None]:
     """Turn errors that users can fix into one message on stderr and exit code 1.
 
@@ -24,7 +36,8 @@ def exit_on_error() -> Iterator[None]:
     exception is a bug and keeps its traceback.
     """
     try:
-        yield
+        with explain_unwritable():
+            yield
     except TempconsError as error:
         print(f"error: {error}", file=sys.stderr)
         sys.exit(1)
@@ -33,9 +46,3 @@ def exit_on_error() -> Iterator[None]:
     except KeyboardInterrupt:
         print("stopped; the same command resumes from here", file=sys.stderr)
         sys.exit(INTERRUPT_EXIT_CODE)
-    except OSError as error:
-        if error.errno not in UNWRITABLE:
-            raise
-        remedy = f"{UNWRITABLE[error.errno]}set output.root and output.cache to another folder"
-        print(f"error: output: {error.strerror} ({error.filename or 'while writing'}); {remedy}", file=sys.stderr)
-        sys.exit(1)

@@ -9,6 +9,7 @@ from tempcons.cache import write_json
 from tempcons.filters.from_run import save_run_filter
 from tempcons.metrics.delivered import FRAME_GAPS
 from tempcons.report.report import Run, print_tables, provenance, write_report
+from tempcons.runtime.new_files import all_or_nothing
 from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.settings.help import program
 from tempcons.stages.job import Job
@@ -60,7 +61,8 @@ def save_report(
         return dict(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
     job.run_log.log_epochs(phase_folders, job.context.cache.reused)
-    all_files = write_report(job.folder, report, files)
+    with all_or_nothing(job.folder):
+        all_files = write_report(job.folder, report, files)
     job.run_log.log_results(report.logged, all_files)
     return all_files
 

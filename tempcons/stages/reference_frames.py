@@ -13,7 +13,7 @@ from tempcons.config import Config
 from tempcons.context import Context
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.residual_motion import SourceMotion, free_entries
+from tempcons.editing.residual_motion import GRID, SourceMotion, free_entries
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.openings import measure_openings, opening_rarity
 from tempcons.person import Person
@@ -77,9 +77,10 @@ def direct_edit(
 def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:
     """Return what gives renderings of all frames the motion of their face."""
 
-    def face(index: int, size: int) -> np.ndarray:
-        region = dilated(region_mask(geometry, index, size, "face"), FACE_MARGIN)
-        occluded = dilated(occlusion_mask(geometry, index, size) > 0.5, FACE_MARGIN)  # it must not follow a hand
-        return blur((region & ~occluded).astype(np.float32), FACE_FEATHER * size)
+    def face(index: int) -> np.ndarray:
+        region = dilated(region_mask(geometry, index, GRID, "face"), FACE_MARGIN)
+        occluded = dilated(occlusion_mask(geometry, index, GRID) > 0.5, FACE_MARGIN)  # it must not follow a hand
+        return blur((region & ~occluded).astype(np.float32), FACE_FEATHER * GRID)
 
-    return SourceMotion(geometry.aligned, face, geometry.key, config.residual_motion, context.cache)
+    faces = np.stack([face(index) for index in range(len(geometry))])
+    return SourceMotion(geometry.aligned, faces, config.residual_motion, context.cache)

@@ -1,8 +1,8 @@
 """Runs whose edit consists of retouches. They invert nothing, and measure crops of the composited frames."""
 
 from dataclasses import replace
-from pathlib import Path
 
+from tempcons.cache import make_key
 from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.context import Context
 from tempcons.faces.align import crops_of, store_crops
@@ -14,9 +14,8 @@ def retouched_references(person: Person, retouched: Clip, context: Context) -> R
     """Return crops of the retouched clip's reference frames, which take the direct edit's place in the report."""
     person = person.select(select_references(person.geometry, MAX_PER_SCENE))
     aligned, latents, references = person.inverted, person.latents, retouched.at(person.inverted.frame_ids)
-    crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=references.key)
-    unedited = Rendering(
-        codes=latents.codes, generator=latents.generator, frames=aligned.frames, folder=Path(crops.key)
-    )
+    key = make_key("retouched", {"clip": references, "aligned": aligned})
+    crops = replace(aligned, frames=crops_of(references, aligned.quads, context.family.size), key=key)
+    unedited = Rendering(codes=latents.codes, generator=latents.generator, frames=aligned.frames)
     edited = replace(unedited, frames=store_crops(crops, context.cache).frames)
     return Rendered(Edited.of(edited, unedited, aligned, domain="in"), {})

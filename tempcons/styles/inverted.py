@@ -68,5 +68,5 @@ def render_inverted(clips: Sequence[InvertedClip], context: Context) -> Inverted
             generator.select_inverted(frame.noises, frame.code)
             AlignedPortrait.of(generator.render(frame.code.to(family.device))).save(folder, number)
 
-    depends = {"latents": [clip.latents.key for clip in clips], **family.cache_key("generator")}
+    depends = {"frames": frames, "generator": family.generator}
     return InvertedPeople(context.cache.get("style_inverted", depends, make), frames)

@@ -95,8 +95,15 @@ def learn_style(
             shown = targets if isinstance(examples, FrameFilter) else examples
             _save_preview(folder / PREVIEW_FILE, shown, people, module.generator)
 
-        depends = {"targets": targets.folder.name, "steps": steps, "trainer": trainer.cache_key()}
-        depends |= {"start": start and start.record["sha256"], "inverted": inverted and inverted.folder.name}
+        depends = {
+            "people": [people, people.codes],
+            "targets": [examples, targets, frame_filter],
+            "inverted": inverted and [inverted, inverted.frames],
+            "start": start and start.differences,
+            "generator": generator,
+            "settings": {"steps": steps, "size": size, "family": family.name, "trainer": trainer, "seed": context.seed},
+            **family.cache_key("perceptual"),
+        }
         return context.cache.get(stage, depends, make, resumable=True)
 
     if not has_two_outputs(generator):
@@ -138,8 +145,8 @@ def make_targets(
             target.save(folder, number)
         return asdict(frame_filter)
 
-    source = asdict(examples) if isinstance(examples, FrameFilter) else examples.folder.name
-    folder = cache.get("style_targets", {"examples": source, "people": [people.folder.name, styled.folder.name]}, make)
+    depends = {"examples": examples, "people": people, "others": others and [others, others.frames]}
+    folder = cache.get("style_targets", depends, make)
     return PortraitFolder(folder), FrameFilter(**cache.info(folder))
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from tempcons.cache import hash_file_once
 from tempcons.compositing.image_ops import resized
 from tempcons.compositing.styles.frame_filter import CROP_PX
 from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
@@ -65,6 +66,9 @@ class PortraitFolder:
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.paths = folder, sorted(folder.glob("*.npz"))
+
+    def cache_key(self) -> list[str]:
+        return [hash_file_once(path) for path in self.paths]
 
     def __len__(self) -> int:
         return len(self.paths)

@@ -41,7 +41,7 @@ class SweepCallback(Callback):
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
         """Print which jobs failed and write the sweep's page; exit code 1 unless all jobs are done."""
-        # Imported here because they load pandas and torch, which --help doesn't need.
+        # Imported here because they load pandas and matplotlib, which --help doesn't need.
         from tempcons.sweep.page import write_sweep_page
         from tempcons.sweep.results import count_states, describe_job, read_jobs
 

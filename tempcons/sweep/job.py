@@ -13,8 +13,10 @@ from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
 from tempcons.cache import component_key, hash_file, make_key, write_json
+from tempcons.cache.installation import installation_key
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.runtime.collector import uncollected_imports
+from tempcons.runtime.exit_codes import explain_unwritable
 from tempcons.settings.catalogue import Catalogue
 from tempcons.settings.components import components_in
 from tempcons.settings.effects import OWN_FILE_VARIABLE
@@ -36,7 +38,8 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
     A job that fails records its error and returns None, so that the other jobs continue.
     """
     try:
-        metrics = run_once(config, folder)
+        with explain_unwritable():
+            metrics = run_once(config, folder)
     except Exception as error:
         is_known = isinstance(error, TempconsError)
         text = str(error) if is_known else f"{type(error).__name__}: {error}"
@@ -105,7 +108,7 @@ def user_folders() -> list[Path]:
 
 
 def code_key(config: DictConfig) -> str:
-    """Hash the package's code and weights, the edit files (a stack only names them), and users' code and effects."""
+    """Hash our code, weights and libraries, the edit files (a stack only names them), and users' code and effects."""
     package = Path(__file__).parent.parent
     files = [
         path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(package.rglob(pattern))
@@ -117,6 +120,7 @@ def code_key(config: DictConfig) -> str:
     components = [component for component in components_in(settings) if not component.target.startswith("tempcons.")]
     make_importable((component.target for component in components), catalogue.folders)
     hashes |= {component.where: make_key("component", component_key(component)) for component in components}
+    hashes["installation"] = make_key("installation", installation_key())
     own_effects = os.environ.get(OWN_FILE_VARIABLE)
     return make_key("code", hashes | (hash_files(Path(own_effects)) if own_effects else {}))
 

@@ -25,7 +25,7 @@ def test_a_frame_is_edited_only_with_a_face_and_within_the_span(tmp_path):
     rendered = Frames(to_frames(family.generator.synthesis(codes[1:])))
     clip = Clip(Frames(frames), ids, ids / 25, 25.0, tmp_path, "pyav", "clip")
     aligned = Aligned(rendered, ids[1:], points[1:], quads[1:], np.ones(TOTAL - 1, bool), (), "aligned")
-    latents = Latents(codes[1:], ids[1:], family.generator, "latents")
+    latents = Latents(codes[1:], ids[1:], family.generator)
     person = Person(clip, geometry_of(aligned), aligned, latents, family)
     editor = FrameEditor(person, small_context(tmp_path, family), parsed().stitch)
     edit = one_edit("direction", file=str(direction(tmp_path)))

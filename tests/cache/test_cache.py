@@ -119,7 +119,7 @@ def test_a_failed_step_leaves_nothing_that_is_trusted(tmp_path, resumable):
     cache, again = Cache(tmp_path), Maker()
     with pytest.raises(RuntimeError, match="stopped"):
         cache.get("step", DEPENDS, fail, resumable)
-    assert cache.records == [] and not (tmp_path / "step" / make_key("step", DEPENDS)).exists()
+    assert cache.records == [] and [path.suffix for path in tmp_path.glob("step/*/")] == [".partial"] * resumable
     cache.get("step", DEPENDS, again, resumable)
     assert again.found == (["half.txt"] if resumable else [])
     assert not list(tmp_path.rglob("*.partial"))

@@ -11,7 +11,7 @@ import torch
 from tiny import CHANNELS, SIZE, STYLE_DIM, tiny_codes, tiny_edited, tiny_generator, tiny_mobile
 
 from tempcons.cache import Cache
-from tempcons.editing.residual_motion import SourceMotion, fit_motion, free_entries
+from tempcons.editing.residual_motion import GRID, SourceMotion, fit_motion, free_entries
 from tempcons.frames import Frames, to_frames, to_images
 from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import FarnebackFlow
@@ -23,8 +23,7 @@ from tempcons.weights.stored import save_generator, saved_generator
 SWAY = 2.0 * np.sin(np.arange(16))  # px
 
 
-def everywhere(_, size):
-    return np.ones((size, size), np.float32)
+EVERYWHERE = np.ones((16, GRID, GRID), np.float32)
 
 
 def swaying(shifts, seed=0, sigma=3.0):
@@ -41,9 +40,7 @@ def followed(images, columns=slice(60, 200)):
 
 
 def test_frames_of_another_appearance_follow_the_source_where_the_mask_is():
-    def left_half(_, size):
-        return everywhere(_, size) * (np.arange(size) < size / 2)
-
+    left_half = EVERYWHERE * (np.arange(GRID) < GRID / 2)
     lagging = swaying(SWAY / 2, seed=1)
     fields, weights, _ = fit_motion(lagging, swaying(SWAY), [range(16)], left_half, 8)
     warped = warp_images(lagging.images(), fields, weights)
@@ -53,7 +50,7 @@ def test_frames_of_another_appearance_follow_the_source_where_the_mask_is():
 
 def test_no_motion_is_fitted_across_a_cut():
     still, jumping = swaying([0] * 5), swaying([0, 0, 3, 3, 9])
-    fields, weights, _ = fit_motion(still, jumping, [range(2), range(2, 4), range(4, 5)], everywhere, 8)
+    fields, weights, _ = fit_motion(still, jumping, [range(2), range(2, 4), range(4, 5)], EVERYWHERE, 8)
     torch.testing.assert_close(warp_images(still.images(), fields, weights), still.images(), atol=0.01, rtol=0)
 
 
@@ -95,7 +92,7 @@ def test_codes_and_generator_render_the_warped_frames_also_after_a_second_fit(tm
     frames = render_frames(generator, edited.codes[:1].expand_as(edited.codes), None, torch.device("cpu"))
     still = replace(edited, generator=generator, codes=edited.codes[:1].repeat(5, 1, 1), frames=frames)
     source = Frames(np.stack([cv2.resize(frame, (SIZE, SIZE)) for frame in swaying(3 * SWAY[:5], sigma=10).array]))
-    motion = SourceMotion(SimpleNamespace(frames=source, scenes=[range(5)]), everywhere, "face", 4, Cache(tmp_path))
+    motion = SourceMotion(SimpleNamespace(frames=source, scenes=[range(5)]), EVERYWHERE[:5], 4, Cache(tmp_path))
     direct = motion.for_direct_edit(still)
     assert not np.array_equal(direct.frames.array, frames.array)
     for result, fields in (direct, 4), (motion.for_phase(direct), 8):

@@ -55,7 +55,7 @@ def small_context(cache: Path | Cache, family: Family | None = None, **settings:
 def small_clip(family: Family) -> tuple[Latents, Aligned]:
     """Five frames as the family's generator draws them."""
     ids, black = np.arange(FRAMES), Frames(np.zeros((FRAMES, SIZE, SIZE, 3), np.uint8))
-    latents = Latents(tiny_codes(family.generator), ids, family.generator, "latents")
+    latents = Latents(tiny_codes(family.generator), ids, family.generator)
     nowhere = np.zeros((FRAMES, 5, 2))
     quads = nowhere[:, :4]
     aligned = Aligned(

@@ -25,5 +25,4 @@ def geometry_of(aligned, points=None, masks=(1, 0, 0, 0), worn=(False, False, Fa
         tracks=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         people=np.searchsorted(aligned.cuts, aligned.frame_ids, "right"),
         worn=np.broadcast_to(worn, (count, 3)),
-        key="geometry",
     )

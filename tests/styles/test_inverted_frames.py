@@ -32,7 +32,7 @@ def clip(base):
     for maps in generator.learn_noises(NOISE_SIZES[:2], changes=2):
         maps.data += 0.2 * torch.randn(maps.shape, generator=random)
     codes = code + 0.1 * torch.randn(FRAMES, *code.shape[1:], generator=random)
-    latents = Latents(codes, np.arange(FRAMES), generator.requires_grad_(False), "clip")
+    latents = Latents(codes, np.arange(FRAMES), generator.requires_grad_(False))
     return InvertedClip(latents, np.isin(np.arange(FRAMES), BLINK))
 
 

@@ -1,7 +1,7 @@
 """Build layers from the generator's reference frames, and store them."""
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -67,9 +67,9 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
     """
     geometry, aligned, spec, edited = source.geometry, source.geometry.aligned, source.spec, source.edited
     references = geometry.select(np.searchsorted(geometry.aligned.frame_ids, edited.frame_ids))
-    after, after_key = source.last.frames, source.last.key
+    after = source.last.frames
     if config.tuning is not None:
-        after, after_key = tune_borders(source.clip, references, spec.domain, source.last, config, context)
+        after = tune_borders(source.clip, references, spec.domain, source.last, config, context)
     style = None
     if edited.frame_filter is not None:
         is_preview = len(references) < len(geometry)  # which shouldn't wait for the flow of the whole clip
@@ -102,9 +102,8 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         patches = replacement.reference_patches(references, frames, renderers, size, spec, config, is_every_frame)
         return (patch.to_bytes() for patch in track(prefetch(patches), "cutting out the edit", len(after)))
 
-    depends: dict[str, Any] = {"stitch": asdict(config), "spec": asdict(spec), "quick": quick, "geometry": geometry.key}
-    depends |= {"before": edited.key, "after": after_key, "precision": context.trainer.used_precision}
-    depends |= {"shown": source.shown} if style else {}
+    depends = {"source": source if style else replace(source, shown=None), "after": after, "stitch": config}
+    depends |= {"quick": quick, "precision": context.trainer.used_precision}
     entries, key = _store_in_cache(make_entries, depends, context)
     if spec.kind != "replacement":
         kind = Surface if spec.kind == "surface" else Glasses
@@ -156,6 +155,8 @@ def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> 
 def _store_in_cache(
     make: Callable[[], Iterable[bytes]], depends: dict[str, Any], context: Context
 ) -> tuple[EntryReader, str]:
+    """Store a layer's entries. The key, a digest of all inputs and of this code, also identifies how it is rendered."""
+
     def write(folder: Path) -> None:
         with opencv_in_one_thread(), ZipFile(folder / LAYER_FILE, "w") as archive:
             for index, data in enumerate(make()):

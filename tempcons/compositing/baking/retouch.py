@@ -26,5 +26,5 @@ def make_retouch_layer(retouch: Retouch, geometry: Geometry) -> SceneLayers:
     effect = retouch.effect
     masks = [hash_file(Path(pigment.mask)) for pigment in effect.pigments if pigment.mask]
     contents = asdict(effect), retouch.strength, masks, effect.dye and parse_colour(effect.colour, effect.dye).tolist()
-    key = make_key("retouch", {"retouch": contents, "geometry": geometry.key, "code": hash_code(__name__)})
+    key = make_key("retouch", {"retouch": contents, "geometry": geometry, "code": hash_code(__name__)})
     return SceneLayers(key, geometry.aligned, of_scene)

@@ -6,7 +6,6 @@ generator, and each group of frames starts from the previous group's generator.
 
 import copy
 from collections.abc import Callable, Sequence
-from dataclasses import asdict
 from pathlib import Path
 from typing import NamedTuple
 
@@ -21,7 +20,7 @@ from tempcons.context import Context
 from tempcons.errors import ConfigError
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, to_frames, write_frames
+from tempcons.frames import Frames, to_frames, write_array, write_frames
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.results import Clip, Domain, Rendering
 from tempcons.runtime.progress import track
@@ -42,8 +41,8 @@ class Batch(NamedTuple):
 
 def tune_borders(
     clip: Clip, geometry: Geometry, domain: Domain, last: Rendering, config: StitchConfig, context: Context
-) -> tuple[Frames, str]:
-    """Tune the last phase's generator on the face's border; return its frames and their cache key.
+) -> Frames:
+    """Tune the last phase's generator on the face's border, and return its frames.
 
     Raises:
         ConfigError: an out-of-domain edit.
@@ -56,10 +55,10 @@ def tune_borders(
         raise ConfigError("stitch", f"{finding} (paper, Section 3.4)", "set stitch=feather or stitch=poisson")
     codes, generator, frames = last.codes, require_stylegan(last.generator, "stitch=tuned"), last.frames
     depends = {
-        "geometry": geometry.key,
-        "edited": last.key,
+        "geometry": geometry,
+        "edited": last,
         "region": config.region,
-        "tuning": asdict(tuning),
+        "tuning": tuning,
         "precision": trainer.used_precision,
     }
 
@@ -80,7 +79,7 @@ def tune_borders(
         write_frames(folder / "frames.npy", (len(frames), *frames.size), (np.load(part) for part in parts))
 
     folder = context.cache.get("stitch_tuning", depends, make, resumable=True)
-    return Frames.open(folder / "frames.npy"), folder.name
+    return Frames.open(folder / "frames.npy")
 
 
 def tune_scenes(
@@ -117,7 +116,7 @@ def tune_scenes(
         with autocast(device, trainer.used_precision):
             tune(tuned, batch, config, config.steps if is_first else config.steps_after)
             with torch.no_grad():
-                np.save(parts[index], to_frames(tuned.synthesis(batch.codes)))
+                write_array(parts[index], to_frames(tuned.synthesis(batch.codes)))
         save_state(checkpoint, tuned.state_dict(), {"done": index + 1})
     return parts
 

@@ -1,7 +1,7 @@
 """The tracker's result for a whole clip, cached, as a run needs it more than once."""
 
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -86,6 +86,6 @@ def survey_clip(clip: Clip, config: AlignConfig, cache: Cache, commercial_use: b
         return {"weights": weights}
 
     hashes = [record["sha256"] for record in weights]
-    folder = cache.get("faces", {"clip": clip.key, "choice": asdict(choice), "weights": hashes, **options}, make)
+    folder = cache.get("faces", {"clip": clip, "choice": choice, "weights": hashes, **options}, make)
     heads = HeadSequence(**unpack_heads(load_file(folder / "heads.safetensors")))
     return Survey(heads, **load_file(folder / "tracks.safetensors"))

@@ -1,0 +1,30 @@
+"""What every stage's result depends on besides its inputs and its code: the libraries and the bundled weights."""
+
+from contextlib import suppress
+from functools import cache
+from importlib import metadata
+from pathlib import Path
+from typing import Any
+
+from tempcons.cache.keys import hash_file, make_key
+
+PACKAGE_FOLDER = Path(__file__).parents[1]
+# The manifest has the hashes of the networks that are downloaded.
+WEIGHT_FILES = ("assets/*.safetensors", "weights/manifest.yaml")
+# The libraries that compute pixels or numbers. OpenCV is published under four names.
+LIBRARIES = (
+    *("torch", "torchvision", "pytorch-lightning", "torchmetrics", "kornia", "lpips", "open-clip-torch"),
+    *("numpy", "scipy", "av", "decord", "pillow", "pillow-heif", "ai-edge-litert"),
+    *("opencv-python", "opencv-python-headless", "opencv-contrib-python", "opencv-contrib-python-headless"),
+)
+
+
+@cache
+def installation_key() -> dict[str, Any]:
+    """Return the version of each installed library, and a digest of the weights. No library is imported."""
+    versions = {}
+    for name in LIBRARIES:
+        with suppress(metadata.PackageNotFoundError):
+            versions[name] = metadata.version(name)
+    weights = {path.name: hash_file(path) for pattern in WEIGHT_FILES for path in PACKAGE_FOLDER.glob(pattern)}
+    return {"libraries": versions, "weights": make_key("weights", weights)}

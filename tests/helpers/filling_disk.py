@@ -1,0 +1,53 @@
+"""Run a command on a small disk that fills up meanwhile: ``python filling_disk.py FOLDER FUNCTIONS ARGUMENTS...``.
+
+FOLDER has a ``disk`` and what the command reads. The command runs once for each of the comma-separated FUNCTIONS, and
+the disk is filled just before that function is called. Then the space is freed, and the command runs again.
+"""
+
+import json
+import os
+import shutil
+import sys
+from contextlib import redirect_stderr, suppress
+from io import StringIO
+from pathlib import Path
+from pkgutil import resolve_name
+from unittest.mock import patch
+
+from command_line import exit_code, own_logging
+from tiny_assets import random_weights
+
+from tempcons.__main__ import main
+
+
+def run(arguments: list[str]) -> None:
+    with own_logging(), patch("sys.argv", ["tempcons", *arguments]):
+        main()
+
+
+def run_on_filling_disk(disk: Path, target: str, arguments: list[str]) -> dict:
+    function, ballast = resolve_name(target), disk / "ballast"
+
+    def fill_then_call(*args, **kwargs):
+        with suppress(OSError), ballast.open("ab", buffering=0) as file:
+            while True:
+                file.write(bytes(1 << 20))
+        return function(*args, **kwargs)
+
+    arguments = [*arguments, f"output.root={disk}/outputs", f"output.cache={disk}/cache"]
+    with patch(target, fill_then_call), redirect_stderr(StringIO()) as errors:
+        code = exit_code(run, arguments)
+    files = [path.name for path in disk.glob("outputs/*/*/*") if path.is_file()]
+    ballast.unlink()
+    result = {"code": code, "err": errors.getvalue(), "files": files, "code_with_space": exit_code(run, arguments)}
+    for name in ("outputs", "cache"):
+        shutil.rmtree(disk / name)
+    return result
+
+
+if __name__ == "__main__":
+    folder, targets, *arguments = sys.argv[1:]
+    os.chdir(folder)
+    with random_weights(Path(folder, "weights")):
+        results = {name: run_on_filling_disk(Path(folder, "disk"), name, arguments) for name in targets.split(",")}
+    Path("results.json").write_text(json.dumps(results), encoding="utf-8")
