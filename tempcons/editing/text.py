@@ -17,6 +17,7 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 from torch.utils.data import DataLoader, TensorDataset
 
+from tempcons.cache.installation import library_versions
 from tempcons.context import Context
 from tempcons.editing.editors.inputs import TrainedEditor
 from tempcons.family import Family
@@ -163,6 +164,7 @@ def train_towards_text(
         "training": asdict(training),
         "network": [kind, options],
         "clip": [registry.record(name)["sha256"] for name in training.clip],
+        "libraries": library_versions(["open-clip-torch"]),
         "trainer": trainer.cache_key(),
         "seed": seed,
         **family.cache_key("generator"),

@@ -45,6 +45,7 @@ def cached_codes(aligned: Aligned, encode: Encode, key: Any, context: Context) -
 
     def make(folder: Path) -> None:
         family.to_device()
+        torch.manual_seed(context.seed)  # earlier stages may have been cached, which leaves another random state
         codes, shape = encode(aligned.frames), (len(aligned.frames), *family.mean_code.shape)
         if codes.shape != shape:
             finding = f"the inversion gave codes of shape {tuple(codes.shape)}"

@@ -60,8 +60,8 @@ def save_report(
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
-    job.run_log.log_epochs(phase_folders, job.context.cache.reused)
     with all_or_nothing(job.folder):
+        job.run_log.log_epochs(phase_folders, job.context.cache.reused)
         all_files = write_report(job.folder, report, files)
     job.run_log.log_results(report.logged, all_files)
     return all_files

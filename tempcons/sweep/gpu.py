@@ -23,12 +23,11 @@ def reserve_gpu(accelerator: str = "auto") -> Iterator[None]:
 
     A process keeps its first GPU, because CUDA can't switch after initialisation. Does nothing without GPUs.
     """
-    import torch
-
-    gpus = visible_gpus()
-    if accelerator == "cpu" or not gpus:
+    if accelerator == "cpu" or not (gpus := visible_gpus()):
         yield
         return
+    import torch
+
     os.environ[VISIBLE_GPUS_ENV], lock = wait_for_free_gpu(gpus.split(","))
     try:
         yield
