@@ -1,6 +1,7 @@
-# make demo    a style on the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
-# make test    run the tests; PYTEST_ARGS="-k warp" picks some
-# make test-quick   only those that aren't marked slow
+# make demo    a sketch of the demo clip, frame by frame and after the phases; DEMO_ARGS="edit=beard" runs that instead
+# make test    the fast tests, and one real journey for each thing that the README shows; PYTEST_ARGS="-k warp" picks some
+# make test-quick   only the fast tests
+# make test-all     all tests; it installs the extras
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of docs/results.md, or only TABLES="table1 styles"; SCALE=full takes three seeds
@@ -9,7 +10,7 @@
 
 PYTHON ?= python3
 VENV ?= .venv
-DEMO_ARGS ?= edit=nada_zombie clip.start=10 clip.num_frames=24
+DEMO_ARGS ?= edit=nada_sketch clip.start=10 clip.num_frames=24
 PYTEST_ARGS ?=
 CLIPS ?= clips
 SCALE ?= small
@@ -19,6 +20,7 @@ UV ?= $(shell command -v uv)
 RUN := $(VENV)/bin
 INSTALLED := $(VENV)/.installed
 RUNNABLE := $(VENV)/.runnable
+WITH_EXTRAS := $(VENV)/.extras
 TORCH_FILE := $(VENV)/.torch
 LAST_TORCH := $(shell cat $(TORCH_FILE) 2>/dev/null)
 TORCH ?= $(LAST_TORCH)
@@ -40,7 +42,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick lint figures venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all lint figures venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -76,15 +78,24 @@ $(INSTALLED): $(RUNNABLE)
 	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
 	touch $@
 
+$(WITH_EXTRAS): $(INSTALLED)
+	$(INSTALL) ".[app,clip,cluster,dashboard,sweeps]"
+	touch $@
+
 demo: $(RUNNABLE)
 	$(RUN)/python train.py $(DEMO_ARGS)
 
 # One thread for each process: more would fight over the cores.
+PYTEST := OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile
+
 test: $(INSTALLED)
-	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile $(PYTEST_ARGS)
+	$(PYTEST) -m "not slow or journey" $(PYTEST_ARGS)
 
 test-quick: $(INSTALLED)
-	OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile -m "not slow" $(PYTEST_ARGS)
+	$(PYTEST) -m "not slow" $(PYTEST_ARGS)
+
+test-all: $(WITH_EXTRAS)
+	$(PYTEST) $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)
 	$(RUN)/python -m experiments.figures "$(CLIPS)" $(TABLES) --scale $(SCALE)

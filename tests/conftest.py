@@ -1,19 +1,24 @@
-"""Setup for all tests: offline W&B, a fixed random seed, and which files are slow."""
+"""Setup for all tests: offline W&B, a fixed random seed, shared work, and which files are slow."""
 
 import gc
+import multiprocessing
 import os
 from collections.abc import Iterator
 from pathlib import Path
 
 os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB_SILENT": "true"}
+if os.environ.get("OMP_NUM_THREADS") == "1":  # as make sets it; OpenCV has a variable of its own
+    os.environ.setdefault("OPENCV_FOR_THREADS_NUM", "1")
 
 import pytest
 import torch
-from shared_work import share_parsed_interpolations, share_tracking
+from shared_work import share_composition, share_tracking
+
+from tempcons.runtime.allocator import keep_freed_memory, release_freed_memory
 
 TESTS = Path(__file__).parent
 # Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
-# many frames. ``make test-quick`` leaves them out, and all tests with a ``slow`` marker of their own.
+# many frames. They count as marked ``slow``.
 SLOW_FILES = """
     app/test_app app/test_keyframes app/test_same_pixels app/test_server
     comparison/test_compare_command deflicker/test_steady_command deflicker/test_what_is_meant editing/test_text
@@ -47,12 +52,30 @@ def pytest_collection_finish() -> None:
 @pytest.fixture(autouse=True, scope="session")
 def shared_work() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
-        share_parsed_interpolations(patch)
+        share_composition(patch)
         share_tracking(patch)
         yield
 
 
+@pytest.fixture(autouse=True, scope="module")
+def released_memory() -> Iterator[None]:
+    yield
+    release_freed_memory()
+
+
 @pytest.fixture(autouse=True)
-def fixed_seed() -> None:
-    """Seed torch, so that a test doesn't depend on those that ran before it."""
+def same_start() -> None:
+    """Seed torch and set up the allocator, so that a test doesn't depend on those that ran before it."""
     torch.manual_seed(0)
+    keep_freed_memory()  # as in a run; the functions of the API switch it off when they return
+
+
+@pytest.fixture
+def fork_server(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Start the processes of ``trainer.devices`` from a server, which imports PyTorch once for all of them.
+
+    They get their arguments pickled, as spawned processes do. ``test_own_components`` has spawned ones.
+    """
+    if "forkserver" in multiprocessing.get_all_start_methods():
+        multiprocessing.set_forkserver_preload(["tempcons.consistency.driver"])
+        monkeypatch.setattr("tempcons.training.processes.START_METHOD", "forkserver")

@@ -134,7 +134,7 @@ SETTINGS = {
     "family=ffhq inversion=pti inversion.pivot=e4": "inversion.pivot = 'e4'.*e4e",
     "family.size=128": "family.size = 128; family=mobile renders 256, 512, 1024 px",
     "inversion=joint inversion.noise.steps=0": r"noise\.steps = 0; 1 or more",
-    "inversion=joint inversion.noise.finest_size=99": "finest_size = 99; each at most once of",
+    "inversion=joint inversion.codes=null inversion.noise.finest_size=99": "finest_size = 99; each at most once of",
     "stitch.feather=9": "stitch.feather = 9.0; use a fraction",
     "stitch=tuned stitch.detail=true": "both set; .*stitch.detail=false",
     "render.crf=99": "render.crf = 99; from 0 to 51",

@@ -43,6 +43,7 @@ def required_settings(option: str) -> list[str]:
     return overrides if edit.keys() & {"mobile", "_target_"} else [*overrides, "family=ffhq"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", options())
 def test_every_option_is_accepted(option):
     group, name = option.split("=")

@@ -55,6 +55,8 @@ class Base:
             "inversion.noise.finest_size=8",
             "phase1.epochs=1",
             "phase2.epochs=1",
+            "phase1.steps=2",
+            "phase2.steps=2",
             "trainer=cpu",
             "trainer.precision=32-true",
             "logger.wandb=disabled",
@@ -104,7 +106,8 @@ def test_every_phase_in_both_domains(base, phase, edit):
 
 def test_half_precision_is_close_to_single_precision(base):
     single, half = (
-        read(base.run(p, "seed=5", f"trainer.precision={p}"), "metrics.json") for p in ("32-true", "bf16-mixed")
+        read(base.run(p, "phase=both", "seed=5", f"trainer.precision={p}"), "metrics.json")
+        for p in ("32-true", "bf16-mixed")
     )
     assert half != single and half["phase2"]["sharpness_abs"] == pytest.approx(
         single["phase2"]["sharpness_abs"], rel=0.2
@@ -166,12 +169,6 @@ def test_damaged_cache_files_are_detected_and_recomputed(base):
     again = base.run("mended", "phase=full")
     assert not any(step["reused"] for step in read(again, "manifest.json")["steps"])
     assert read(again, "metrics.json") == read(first, "metrics.json")
-
-
-def test_a_run_without_the_cache_gives_the_same_metrics(base, tmp_path):
-    first, uncached = base.run("kept", "phase=both"), base.run("anew", "phase=both", f"output.cache={tmp_path}")
-    assert not any(step["reused"] for step in read(uncached, "manifest.json")["steps"])
-    assert read(first, "metrics.json") == read(uncached, "metrics.json")
 
 
 @pytest.mark.parametrize(

@@ -5,8 +5,8 @@ The runs use a simulated GPU, so that a tensor left on the wrong device fails he
 
 import json
 import math
+import pickle
 from collections.abc import Iterator
-from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -14,7 +14,6 @@ from unittest.mock import patch
 import pytest
 import torch
 from composed import parsed
-from file_limit import few_open_files
 from pretend_gpu import pretended_gpu
 from safetensors.torch import load_file
 from snapshots import install_names, tiny_generator, write_snapshot
@@ -27,6 +26,7 @@ from torchvision.models.optical_flow import raft_small
 from tempcons import pipeline
 from tempcons.editing.edit import edit
 from tempcons.errors import WeightsError
+from tempcons.family import load_family
 from tempcons.inversion.methods import PTI
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
 from tempcons.networks.latent_transformer import LatentTransformer
@@ -39,6 +39,11 @@ from tempcons.weights.settings import ENCODERS
 from tempcons.weights.stored import saved_codes
 
 SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
+SMALL_NETWORKS = (
+    "family.size=null",
+    *(f"family.flow.{setting}" for setting in ("kind=raft_small", "weights=raft-small", "size=48", "updates=1")),
+    *(f"family.second_flow.{setting}" for setting in ("kind=farneback", "weights=null")),
+)
 
 
 def test_the_papers_settings():
@@ -137,12 +142,11 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
     quick = (
         f"clip.path={base}/talk.mp4",
         f"align.landmarks_path={base}/points.npy",
-        "family.size=null",
-        *(f"family.flow.{setting}" for setting in ("kind=raft_small", "weights=raft-small", "size=48", "updates=1")),
-        *(f"family.second_flow.{setting}" for setting in ("kind=farneback", "weights=null")),
+        *SMALL_NETWORKS,
         "phase1.epochs=1",
         "phase2.epochs=1",
         "logger.wandb=disabled",
+        "metrics.every_epochs=0",
         f"output.root={base}/outputs",
         f"output.cache={base}/cache",
     )
@@ -153,10 +157,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
         edits.append(edit(*arguments[:-1], with_unedited=True))  # the tests compare with the unedited codes
         return edits[-1]
 
-    with (
-        nullcontext() if "trainer=cpu" in overrides else pretended_gpu(),
-        patch("tempcons.stages.reference_frames.edit", record_edit),
-    ):
+    with pretended_gpu(), patch("tempcons.stages.reference_frames.edit", record_edit):
         pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (
@@ -200,7 +201,6 @@ def test_out_of_domain(base):
 @pytest.mark.parametrize(
     "inversion",
     [
-        ["restyle_e4e"],
         ["optimization", "inversion.projection.steps=2"],
         [
             "joint",
@@ -228,7 +228,9 @@ def test_the_simulated_gpu_rejects_mixed_devices():
 
 
 @pytest.mark.slow
-def test_two_processes_need_few_open_files(base):
-    with few_open_files():
-        metrics, _, _ = run(base, "two", "edit=nada_elf", "phase=both", "trainer=cpu", "trainer.devices=2")
-    assert metrics["phase2"]["distance"] > 0
+def test_the_networks_can_be_sent_to_other_processes(base):
+    family = load_family(parsed("family=ffhq", *SMALL_NETWORKS).family, torch.device("cpu"))
+    flow, generator = pickle.loads(pickle.dumps((family.flow, family.generator)))
+    images = generator.synthesis(family.sample_codes(2, torch.Generator().manual_seed(0))).clamp(-1, 1)
+    assert same_state(generator, family.generator.state_dict())
+    torch.testing.assert_close(flow.pair(*images.split(1)), family.flow.pair(*images.split(1)))

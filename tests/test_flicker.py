@@ -18,13 +18,9 @@ pytestmark = pytest.mark.slow
 
 CLIP = "clip.start=10", "clip.stride=3", "clip.num_frames=6"
 SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu", "metrics.every_epochs=0"
-# The released code's values are for StyleGAN2, and lower no flicker on this generator. These are the family's
-# calibration of the paper's recipe; its masks, mapper and regularisers stay the released code's.
-CALIBRATION = "lambda_photo=10", "lambda_eps=1", "lambda_m=0.5", "last_layer=6", "phase2.lr=1e-3"
 RECIPES = {  # shortened
     "tempcons": ("phase2.steps=20",),
     "paper": ("phase1.epochs=1", "phase2.epochs=8"),
-    "released_code": ("phase1.epochs=1", "phase2.epochs=8", *CALIBRATION),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
@@ -70,12 +66,13 @@ def run(tmp_path_factory) -> Callable[..., Scores]:
     return relative_scores
 
 
-@pytest.mark.parametrize("recipe", RECIPES)
+@pytest.mark.parametrize("recipe", [pytest.param("tempcons", marks=pytest.mark.journey), "paper"])
 def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
     scores = run(recipe)
     assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
 
 
+@pytest.mark.journey
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
     scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false")

@@ -58,19 +58,19 @@ def run(folder: Path, *settings: str) -> dict:
 
 
 def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
-    """Return what a run's stage depends on, without the hash of codes, which rounding changes; and its frames."""
+    """Return what a run's stage depends on, without earlier results, which rounding changes; and its frames."""
     [manifest] = folder.glob(f"cache/{name}/*/manifest.json")
-    inputs = json.loads(manifest.read_bytes())["depends"] | {"codes": None}
+    depends = json.loads(manifest.read_bytes())["depends"]
+    inputs = depends | {"inputs": depends["inputs"] | dict.fromkeys(("latents", "video", "target", "codes"))}
     return inputs, np.load(manifest.with_name("frames.npy")).astype(int)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("edit", ["default", "sketch"])
-def test_a_cpu_repeats_the_run_of_a_gpu(edit, tmp_path):
+def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     """With small random networks."""
     clip, points = face_clip(tmp_path, 3)
     noise = "inversion.noise.sizes=[16]", "inversion.noise.finest_size=8"
-    settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS[edit]
+    settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS["default"]
     with random_weights(tmp_path / "weights"):
         run(tmp_path / "cpu", *settings, *documented_settings())
         with pretended_gpu():

@@ -12,8 +12,13 @@ nbclient = pytest.importorskip("nbclient", reason='notebooks need the extra "dev
 FOLDER = Path(__file__).parent.parent / "notebooks"
 TIMEOUT_S = 900
 MAX_BYTES = 300_000
-# Enough frames for e_long, which the first notebook prints.
-TINY = ["clip.num_frames=9", "inversion.codes.steps=4", "inversion.noise.steps=4", "phase1.steps=2", "phase2.steps=3"]
+PHASES = ["phase1.epochs=1", "phase1.steps=1", "phase2.steps=1", "metrics.every_epochs=0"]
+CLIP = ["inversion=encoder", "residual_motion=0", *PHASES]
+TINY = {
+    "01_first_edit": ["clip.num_frames=9", "stitch.detail=false", *CLIP],  # e_long, which it prints, needs nine
+    "02_read_a_sweep": ["clip.num_frames=2", *CLIP],
+    "03_your_own_generator": PHASES,
+}
 PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml", "03_your_own_generator": "image/png"}
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
@@ -46,7 +51,7 @@ def test_it_runs(name, tmp_path, monkeypatch):
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
     settings = next(cell for cell in notebook.cells if cell.id == "settings")
-    settings.source += f"\nQUICK = {TINY if RESULTS[name] else TINY[-2:]}"  # without a clip, only the phases
+    settings.source += f"\nQUICK = {TINY[name]}"
     resources = {"metadata": {"path": str(FOLDER)}}
     nbclient.NotebookClient(notebook, timeout=TIMEOUT_S, resources=resources).execute(env=dict(os.environ))
     assert "Traceback" not in printed_text(notebook)

@@ -59,6 +59,7 @@ def test_oracle_rosinality_generator(path: Path) -> None:
     case.close("image_mix", g.synthesis(mixed))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", cases("e4e_encoder"))
 def test_oracle_e4e_encoder(path: Path) -> None:
     case = load_case(path)
@@ -67,6 +68,7 @@ def test_oracle_e4e_encoder(path: Path) -> None:
     _check_encoder(case, filled(encoder, case.info["state_rule"]))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", cases("restyle_psp_encoder"))
 def test_oracle_restyle_psp_encoder(path: Path) -> None:
     _check_restyle(load_case(path), progressive=False)

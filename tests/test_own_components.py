@@ -4,29 +4,33 @@ import json
 import struct
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
+import command_line
 import pandas as pd
 import pytest
-from command_line import PROGRAM
-from lab import examples, write
+from lab import examples, own_folder
 from tensorboardX.proto.event_pb2 import Event
 
 OWN = "--config-dir=lab/conf family=decoder edit=average losses=l1 +callbacks.norm._target_=weight_norm.WeightNorm"
-QUICK = "phase=both clip.num_frames=5 inversion.projection.steps=4 phase1.steps=2 phase2.steps=3"
+QUICK = "phase=both clip.num_frames=3 inversion.projection.steps=4 phase1.steps=2 phase2.steps=3"
 
 
-@pytest.fixture(scope="module")
-def folder(tmp_path_factory) -> Path:
-    write(path := tmp_path_factory.mktemp("own"), examples())
-    return path
+@pytest.fixture
+def folder(tmp_path) -> Iterator[Path]:
+    with own_folder(tmp_path):
+        yield tmp_path
 
 
-def train(folder: Path, arguments: str, code: int = 0) -> str:
-    command = [sys.executable, str(PROGRAM), *arguments.split()]
-    ended = subprocess.run(command, cwd=folder, capture_output=True, encoding="utf-8", check=False)
-    assert ended.returncode == code, ended.stdout + ended.stderr
-    return ended.stdout + ended.stderr
+@pytest.fixture
+def train(capsys):
+    def run(folder: Path, arguments: str, code: int = 0) -> str:
+        ended = command_line.train(arguments.split(), capsys, folder)
+        assert ended.code == code, ended.out + ended.err
+        return ended.out + ended.err
+
+    return run
 
 
 def scalars(path: Path) -> pd.DataFrame:
@@ -45,7 +49,7 @@ def test_each_example_is_short():
 
 
 @pytest.mark.slow
-def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder):
+def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder, train):
     baseline = "+baselines.damped._target_=damped.Damped +baselines.damped.weight=0.5"
     lightning = "logger=[csv,tensorboard] +trainer.profiler=simple +trainer.gradient_clip_val=1"
     printed = train(folder, f"{OWN} {QUICK} {baseline} {lightning} trainer.precision=bf16-mixed hydra.run.dir=run")
@@ -66,16 +70,17 @@ def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder):
 
 
 @pytest.mark.slow
-def test_they_reach_other_processes(folder):
-    train(folder, f"{OWN} {QUICK} logger=csv trainer=cpu trainer.devices=2 hydra.run.dir=two")
+def test_they_reach_other_processes(folder, train):
+    train(folder, f"{OWN} {QUICK} phase=generator logger=csv trainer=cpu trainer.devices=2 hydra.run.dir=two")
     logged = pd.read_csv(folder / "two" / "csv" / "metrics.csv")
     assert logged["train/loss_l1"].count() == 3 and logged["phase2-weight_norm"].count() == 1
 
 
 @pytest.mark.slow
-def test_a_sweep_runs_again_what_a_changed_loss_affects(folder):
-    sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1"
-    assert train(folder, f"{sweep} hydra/launcher=joblib").count("phase1: done") == 1
+def test_a_sweep_runs_again_what_a_changed_loss_affects(folder, train):
+    sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1 metrics.every_epochs=0"
+    command = [sys.executable, command_line.PROGRAM, *sweep.split(), "hydra/launcher=joblib"]
+    assert subprocess.check_output(command, cwd=folder, encoding="utf-8").count("phase1: done") == 1
     path = folder / "lab" / "warped_l1.py"
     path.write_text(path.read_text(encoding="utf-8").replace("return ", "return 2 * "), encoding="utf-8")
     printed = train(folder, sweep)

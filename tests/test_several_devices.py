@@ -20,13 +20,15 @@ from tempcons import pipeline
 from tempcons.consistency.cached import run_phases
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
-from tempcons.frames import PACKED, PACKED_LONGER
+from tempcons.frames import PACKED
 
-FRAMES, STEPS = PACKED_LONGER + 4, 3
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("fork_server")]
+
+FRAMES, STEPS = 14, 3
 
 
-@pytest.mark.slow
-def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, caplog):
+def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, caplog, monkeypatch):
+    monkeypatch.setattr("tempcons.frames.PACKED_LONGER", FRAMES - 4)  # the frames are stored as a long clip's are
     caplog.set_level(logging.INFO)
     frames, points = face_frames(6)
     order = np.resize([0, 1, 2, 3, 4, 5, 4, 3, 2, 1], FRAMES)
@@ -56,7 +58,6 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
     )
 
 
-@pytest.mark.slow
 def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):

@@ -37,7 +37,8 @@ def run(folder: Path, *settings: str) -> Path:
         "clip.reader=pyav",  # as read_all
         "inversion=encoder",
         "phase1.epochs=1",
-        "phase2.epochs=1",
+        "phase1.steps=1",
+        "phase2.steps=1",
         "metrics.every_epochs=0",
         "align.on_missing=keep_original",
         "render.lossless=true",

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from packaging.requirements import Requirement
+from packaging.version import Version
 
 ROOT = Path(__file__).parent.parent
 needs_make = pytest.mark.skipif(not shutil.which("make"), reason="make isn't installed")
@@ -84,3 +85,4 @@ def test_the_constraints_suit_every_build():
     pins = {pin.name: pin.specifier for pin in (Requirement(line) for line in lines if not line.startswith("#"))}
     assert [name for name in pins if name.startswith(("cuda", "nvidia"))] == []
     assert not [pin for name in ("torch", "torchvision") for pin in pins[name] if "+" in pin.version]
+    assert all(Version(pin.version) < Version("2.15") for pin in pins["torch"]), "later releases have no cu126 build"

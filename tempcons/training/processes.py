@@ -9,7 +9,7 @@ from multiprocessing import Pipe
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
 from threading import Thread
-from typing import Any
+from typing import Any, Literal
 
 import torch
 from pytorch_lightning.strategies import DDPStrategy, Strategy
@@ -21,6 +21,7 @@ from torch.multiprocessing.spawn import ProcessException
 from tempcons.errors import TempconsError
 from tempcons.runtime.events import Event, emit, subscribe
 
+START_METHOD: Literal["spawn", "forkserver"] = "spawn"  # CUDA doesn't survive a fork, and Windows has no fork server
 PACKAGE_LOG = logging.getLogger("tempcons")
 # Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
 HARMLESS_WARNINGS = (".*sync_dist=True.*", "Grad strides do not match.*")
@@ -45,7 +46,7 @@ class SpawnedDDP(DDPStrategy):
     pipe: Connection  # to the parent process; set by :func:`relay_messages`
 
     def __init__(self, ignored: Sequence[str]) -> None:
-        super().__init__(start_method="spawn")
+        super().__init__(start_method=START_METHOD)
         self.ignored = ignored
 
     def setup_environment(self) -> None:
@@ -59,7 +60,7 @@ class SpawnedDDP(DDPStrategy):
         super().setup_environment()
 
     def _configure_launcher(self) -> None:
-        self._launcher = _Launcher(self, start_method="spawn")
+        self._launcher = _Launcher(self, start_method=START_METHOD)
 
 
 class _Launcher(_MultiProcessingLauncher):

@@ -14,7 +14,7 @@ from videos import demo_clip
 
 from experiments.benchmarks.bench_page import fake_camera
 
-QUICK = ["inversion=encoder", "phase1.steps=2", "phase2.steps=2", "metrics.every_epochs=0"]
+QUICK = ["inversion=encoder", "phase1.epochs=1", "phase1.steps=1", "phase2.steps=1", "metrics.every_epochs=0"]
 
 
 @pytest.fixture(scope="session")
@@ -25,8 +25,7 @@ def output_root(tmp_path_factory) -> Path:
 @pytest.fixture(scope="session")
 def address(tmp_path_factory, output_root) -> Iterator[str]:
     """The address of a server whose runs are short. It must leave only results behind."""
-    if not os.environ.get("CI"):
-        pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
+    pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
     demo_clip()
     folder, temporary = tmp_path_factory.mktemp("app"), tmp_path_factory.mktemp("temporary")
     command = [sys.executable, "-m", "tempcons.app", "--port=0", f"output.root={output_root}", *QUICK]

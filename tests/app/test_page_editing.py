@@ -204,6 +204,7 @@ def test_the_picture_follows_the_handles_and_glasses_never_fade(app):
     app.click("#show-span")
 
 
+@pytest.mark.journey
 def test_save_now_writes_the_trimmed_video_which_can_be_deleted(app, tmp_path, output_root):
     app.toggle("sunglasses", "lipstick")
     assert app.page.locator("#best").is_disabled(), "a run has nothing to add"

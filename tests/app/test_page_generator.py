@@ -14,7 +14,7 @@ from tempcons.api import compose
 from tempcons.weights.arrays import asset_path
 
 pytestmark = pytest.mark.slow
-FRAMES = 6
+FRAMES = 3
 
 
 @pytest.fixture(scope="module")

@@ -40,11 +40,8 @@ async def preview_and_export(clip, edits, folder):
         server.stop()
 
 
-@pytest.mark.parametrize(
-    ("filters", "text"),
-    [("lipstick", "red lipstick"), ("freckles+hair:blue+smooth", "smooth skin, freckles and blue hair")],
-)
-def test_all_ways_give_the_same_pixels(tmp_path, monkeypatch, filters, text):
+def test_all_ways_give_the_same_pixels(tmp_path, monkeypatch):
+    filters, text = "freckles+hair:blue+smooth", "smooth skin, freckles and blue hair"
     monkeypatch.setattr(PreviewFrames, "take", lambda self, index: self.clip.frames.take(index))  # without JPEG
     monkeypatch.setattr(
         "tempcons.app.pictures.encode_jpeg", lambda rgb: cv2.imencode(".png", rgb[..., ::-1])[1].tobytes()

@@ -18,6 +18,7 @@ from videos import demo_clip, encode
 
 from tempcons import pipeline
 from tempcons.cache import Cache, code_hash
+from tempcons.family import load_family
 from tempcons.video.read import probe, read_pyav
 
 TINY = """
@@ -36,10 +37,11 @@ CHANGES = {
         inversion.codes.steps=3 inversion.codes.rough_ratio=0
         inversion.codes.components=1 inversion.codes.moving_rows=2 inversion.codes.lr=0.2
         inversion.codes.motion_lr=0.2 inversion.codes.lambda_typical=9 inversion.noise.steps=2
-        inversion.noise.sizes=[32] inversion.noise.changes=1 inversion.noise.finest_size=32
+        inversion.noise.sizes=[] inversion.noise.changes=1
         inversion.noise.finest_ratio=3 inversion.noise.lr=0.2 inversion.noise.lambda_l2=0
         inversion.noise.lambda_lpips=90 metrics.slice_row=0.2 family.second_flow={kind:dis} trainer.precision=bf16-mixed
     """,
+    f"{INVERSION} inversion.noise.sizes=[]": "inversion.noise.finest_size=16",
     f"{STYLE} phase=latent residual_motion=0": """
         lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
         rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
@@ -94,6 +96,13 @@ def run(tmp_path_factory):
     encode(folder / "face.mp4", np.stack(face))
     parse = cache(lambda settings: parsed(*TINY.split(), *settings.split()))
 
+    families = {}
+
+    def load_once(*arguments):
+        if (key := repr(arguments)) not in families:
+            families[key] = load_family(*arguments)
+        return families[key]
+
     @cache
     def run_once(settings: str, cache_folder: Path = folder / "cache") -> Path:
         config, output = parse(settings), tmp_path_factory.mktemp("run")
@@ -102,9 +111,11 @@ def run(tmp_path_factory):
 
     with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        # Neither has a setting, and at their full size they would take a fifth of the time.
+        # None of these has a setting, and together they would take a quarter of the time.
         patch.setattr("tempcons.metrics.kept_motion.SIZE", 32)
-        patch.setattr("tempcons.faces.attributes.NUM_FRAMES", 1)
+        patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as the tiny weights say
+        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
+        patch.setattr("tempcons.stages.job.load_family", load_once)
         yield run_once
 
 

@@ -137,9 +137,9 @@ def test_the_stage_returns_every_frame_and_refuses_styles(tmp_path) -> None:
     clip = Clip(edited.aligned, edited.frame_ids, edited.frame_ids / 25, 25.0, Path("a"), "pyav", "clip")
     config = replace(TUNED, tuning=BRIEF)
     rest = (config, small_context(tmp_path))
-    frames, key = tune_borders(clip, geometry_of(aligned), edited.domain, edited, *rest)
+    frames = tune_borders(clip, geometry_of(aligned), edited.domain, edited, *rest)
     assert frames.array.shape == edited.frames.array.shape
-    assert sorted(p.name for p in (tmp_path / "stitch_tuning" / key).iterdir()) == [
+    assert sorted(p.name for p in (tmp_path / "stitch_tuning").glob("*/*")) == [
         "frames.npy",
         "manifest.json",
     ]

@@ -13,6 +13,7 @@ from small_family import phases_of, small_context
 from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, tiny_generator, tiny_recipe
 from torch import Tensor
 
+from tempcons.cache import make_key
 from tempcons.consistency import cached
 from tempcons.consistency.cached import CachedPhases, run_phases
 from tempcons.consistency.curves import gradient_norms, load_curve
@@ -112,7 +113,7 @@ def test_phase_key_depends_only_on_settings_that_the_phase_uses(tmp_path):
     """A sweep over lambda_r runs phase 1 once."""
     plain, recipe = small_context(tmp_path), tiny_recipe()
     keys = {
-        (name, phase): CachedPhases.of(tiny_edited(), *fit).key(phase)
+        (name, phase): make_key(phase, CachedPhases.of(tiny_edited(), *fit).key(phase))
         for name, fit in {
             "plain": (recipe, plain),
             "lambda_r": (tiny_recipe(lambda_r=5.0), plain),
@@ -178,6 +179,7 @@ def test_more_devices_than_gpus_are_refused(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("fork_server")
 def test_two_processes_match_one_process(tmp_path, caplog):
     """Two devices with a pair each take the steps of one device with two."""
     caplog.set_level(logging.ERROR)

@@ -33,6 +33,7 @@ def output(tmp_path: Path) -> list[str]:
     return [f"output.root={tmp_path}/out", f"output.cache={tmp_path}/cache"]
 
 
+@pytest.mark.journey
 def test_the_command(tmp_path, output, monkeypatch, capsys):
     original, edited = encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / "it's, edited.mp4"
     encode(edited, EDITED, sound_s=0.4)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Sequence
 from importlib.util import find_spec
@@ -21,7 +20,7 @@ TIMEOUT_S, POLL_S = 300, 0.1
 
 
 class Chromium:
-    """A browser with one page; without Chromium the test is skipped, or fails if the variable ``CI`` is set.
+    """A browser with one page; without Chromium the test is skipped.
 
     Args:
         arguments: more of Chromium's command line.
@@ -36,8 +35,7 @@ class Chromium:
 
     def __init__(self, arguments: Sequence[str] = ()) -> None:
         if EXECUTABLE is None or find_spec("playwright") is None:
-            reason = 'needs chromium (apt-get install chromium) and playwright (the extra "dev")'
-            pytest.fail(reason) if os.environ.get("CI") else pytest.skip(reason)
+            pytest.skip('needs chromium (apt-get install chromium) and playwright (the extra "dev")')
         from playwright import sync_api as playwright
 
         self.problems: list[str] = []

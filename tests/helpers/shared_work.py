@@ -1,22 +1,54 @@
 """Pure functions that hundreds of tests call with the same arguments. Each process computes their results only once."""
 
+import copy
 import hashlib
 from functools import cache
 
 import numpy as np
 import pytest
+from hydra._internal.config_loader_impl import ConfigLoaderImpl
+from hydra._internal.config_repository import ConfigRepository
 from omegaconf import grammar_parser
 
 from tempcons.networks.lite import LiteNetwork
+from tempcons.settings.folders import CONF
 
+MERGE = "_compose_config_from_defaults_list"
 MAX_BYTES = 300 << 20  # of remembered outputs
 
 
-def share_parsed_interpolations(patch: pytest.MonkeyPatch) -> None:
-    """OmegaConf parses each ``${...}`` again whenever it is copied or read, which is a third of composing a config."""
-    parse = cache(grammar_parser.parse)
+def share_composition(patch: pytest.MonkeyPatch) -> None:
+    """Read and merge the files of ``conf/`` once, and parse each ``${...}`` once.
+
+    Hydra still chooses the options and applies the overrides each time. Nothing is shared if a test adds a folder.
+    """
+    parse, load, merge = cache(grammar_parser.parse), ConfigRepository.load_config, getattr(ConfigLoaderImpl, MERGE)
+    files, merged = {}, {}
+
+    def bundled_sources(repo) -> tuple | None:
+        sources = tuple((type(source), source.path) for source in repo.get_sources())
+        return sources if {path for _, path in sources} == {"hydra.conf", str(CONF), ""} else None
+
+    def load_once(repo, config_path):
+        if (sources := bundled_sources(repo)) is None:
+            return load(repo, config_path)
+        if (sources, config_path) not in files:
+            files[sources, config_path] = load(repo, config_path)
+        return files[sources, config_path]
+
+    def merge_once(loader, defaults, repo):
+        copies = copy.copy(repo)  # merging changes the files' configs in place
+        copies.load_config = lambda config_path: copy.deepcopy(repo.load_config(config_path))
+        if (sources := bundled_sources(repo)) is None:  # the primary file may have been read before a folder was added
+            return merge(loader, defaults, copies)
+        if (key := (sources, *((entry.config_path, entry.package, entry.primary) for entry in defaults))) not in merged:
+            merged[key] = merge(loader, defaults, copies)
+        return copy.deepcopy(merged[key])
+
     for module in ("base", "_utils"):
         patch.setattr(f"omegaconf.{module}.parse", parse)
+    patch.setattr(ConfigRepository, "load_config", load_once)
+    patch.setattr(ConfigLoaderImpl, MERGE, merge_once)
 
 
 def share_tracking(patch: pytest.MonkeyPatch) -> None:

@@ -6,12 +6,15 @@ wait to be killed when they run for the first time.
 
 import os
 import time
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
 import hydra
+import pytest
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig
+from shared_work import share_composition
 
 from tempcons.cache import write_json
 from tempcons.errors import ConfigError
@@ -63,4 +66,6 @@ def train(config: DictConfig) -> job.Objectives | None:
 
 
 if __name__ == "__main__":
+    import_module("tempcons.sweep.page").plot_url = lambda *_: ""  # the plots take seconds, and have tests of their own
+    share_composition(pytest.MonkeyPatch())
     train()

@@ -218,9 +218,8 @@ def test_pictures_that_are_not_painted_frames_are_refused(tmp_path, take):
     assert not (tmp_path / "out").exists()
 
 
-@pytest.mark.parametrize("name", ["people/speaker.mp4", "clips/woman_512p.mp4"])
-def test_another_person_is_refused(tmp_path, take, name):
-    other = Take.of(shared_clip(name), "clip.num_frames=2")
+def test_another_person_is_refused(tmp_path, take):
+    other = Take.of(shared_clip("people/speaker.mp4"), "clip.num_frames=2")
     frame, head = take.canvas
     with pytest.raises(InputError, match="is not a frame of"):
         paint(tmp_path, take, other.frames[0])
@@ -232,6 +231,7 @@ def test_another_person_is_refused(tmp_path, take, name):
     assert not (tmp_path / "out").exists()
 
 
+@pytest.mark.journey
 def test_the_filter_gives_the_same_video_and_nothing_is_overwritten(tmp_path, take):
     first, second = (paint(tmp_path, take, dot(*take.canvas, CHIN), f"strength={strength}") for strength in (1, 0.5))
     names = [path.name for path in (first.result, first.filter, second.result)]

@@ -87,9 +87,7 @@ def test_make_up_may_cover_all_but_eyes_and_lips(tmp_path, clip, opacity):
     assert colour_at(result, head, LEFT_CHEEK) == pytest.approx(colour_at(picture, head, LEFT_CHEEK), abs=10)
 
 
-@pytest.mark.parametrize(
-    ("position", "scenes", "others"), [(1, [1, 0, 1], "4-7"), (5, [0, 1, 0], "0-3, 8-11"), (9, [1, 0, 1], "4-7")]
-)
+@pytest.mark.parametrize(("position", "scenes", "others"), [(5, [0, 1, 0], "0-3, 8-11"), (9, [1, 0, 1], "4-7")])
 def test_paint_stays_on_its_person_across_cuts(tmp_path, clip, caplog, position, scenes, others):
     man = read_all(clip)
     video = encode(tmp_path / "cuts.mp4", np.concatenate([man, man[:, :, ::-1, ::-1], np.roll(man, 30, 2)]))

@@ -12,6 +12,7 @@ from small_family import phases_of, small_clip, small_context, small_family
 from tiny import tiny_edited, tiny_recipe
 
 from tempcons.api import compose
+from tempcons.cache import make_key
 from tempcons.editing.editors import Direction, Style
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
@@ -134,7 +135,7 @@ def test_an_own_flow_replaces_the_familys(lab, tmp_path):
 def test_the_source_of_a_loss_is_in_the_key_of_its_phase_only(lab, tmp_path):
     def keys(*settings):
         recipe = tiny_recipe(losses=checked(lab, "losses=l1", *settings).recipe.losses)
-        return [phases_of(tiny_edited(), recipe, tmp_path).key(phase) for phase in ("phase1", "phase2")]
+        return [make_key(name, phases_of(tiny_edited(), recipe, tmp_path).key(name)) for name in ("phase1", "phase2")]
 
     def edit(name, text):
         with (tmp_path / "lab" / name).open("a", encoding="utf-8") as file:

@@ -52,6 +52,7 @@ COMMANDS = """
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", list(map(str.strip, COMMANDS.strip().splitlines())))
 def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, capsys):
     monkeypatch.setattr("tempcons.stages.job.prepare_run", lambda config, folder: torch.device("cpu"))

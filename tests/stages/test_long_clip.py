@@ -24,6 +24,7 @@ def chin_difference(video, source):
     return np.abs(read_all(video) - read_all(source).astype(float))[CHIN].mean((1, 2, 3))
 
 
+@pytest.mark.journey
 def test_all_frames_get_the_edit_of_the_reference_frames_and_the_filter_gives_the_same(tmp_path, frames):
     blank = np.full_like(frames[:4], 90)
     clip = encode(tmp_path / "talk.mp4", np.concatenate([frames[:8], blank, frames[8:]]))

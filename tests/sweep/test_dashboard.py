@@ -7,6 +7,7 @@ import pytest
 from experiments.paper import dashboard
 
 
+@pytest.mark.slow
 def test_the_workspace_shows_a_group_with_all_metrics():
     pytest.importorskip("wandb_workspaces.workspaces", reason="the extra 'dashboard' isn't installed")
     workspace = dashboard.make_workspace("me", "tempcons", "a-sweep")

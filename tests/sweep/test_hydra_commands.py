@@ -12,6 +12,9 @@ from sweep_app import write_results
 
 import tempcons
 from tempcons.config import Config
+from tempcons.settings.cli import expand_arguments
+from tempcons.settings.hydra_internals import expand_jobs
+from tempcons.sweep.names import setting_name, swept_settings
 
 STORED = ROOT.parent / "shared" / "stored"
 
@@ -39,7 +42,6 @@ def run(tmp_path, capsys, monkeypatch) -> Callable[..., list[Config]]:
 @pytest.mark.parametrize(
     ("arguments", "names"),
     [
-        ("edit=glob(nada_sk*) seed=range(0,2)", "edit=nada_sketch,seed=0 edit=nada_sketch,seed=1"),
         ("edit=glob([beard*,smile],exclude=*_off)", "edit=beard edit=smile"),
         ("edit=choice(smile,beard) seed=3", "edit=beard edit=smile"),
         ("alpha=range(0.1,0.3,0.1)", "alpha=0.1 alpha=0.2"),
@@ -48,12 +50,25 @@ def run(tmp_path, capsys, monkeypatch) -> Callable[..., list[Config]]:
         ("lambda_r=float(tag(log,choice(1,2)))", "lambda_r=1.0 lambda_r=2.0"),
         ("edit.stack=[smile,beard],[older]", "edit.stack=[older] edit.stack=[smile,beard]"),
         ("phase2={lr:0.1},{lr:0.2}", "phase2={lr:0.1} phase2={lr:0.2}"),
+    ],
+)
+def test_each_form_of_sweep_gives_its_jobs(arguments, names):
+    _, *overrides = expand_arguments(["-m", *arguments.split()])
+    swept = swept_settings(overrides)
+    values = [value for job in expand_jobs(overrides) for value in job if setting_name(value) in swept]
+    assert sorted(values) == names.split()
+
+
+@pytest.mark.parametrize(
+    ("arguments", "names"),
+    [
+        ("edit=glob(nada_sk*) seed=range(0,2)", "edit=nada_sketch,seed=0 edit=nada_sketch,seed=1"),
         ("+edit.tinted=true,false ~thumbnails", "edit.tinted=False edit.tinted=True"),
         ("edit.target='a,b',c", "edit.target='a,b' edit.target=c"),
         ("experiment=glob(mine*) --config-dir own", "experiment=mine"),
     ],
 )
-def test_each_form_of_sweep_runs_and_can_be_read(run, arguments, names, tmp_path, capsys):
+def test_a_sweep_of_any_form_runs_and_can_be_read(run, arguments, names, tmp_path, capsys):
     (tmp_path / "own" / "experiment").mkdir(parents=True)
     (tmp_path / "own" / "experiment" / "mine.yaml").write_text("seed: 5", encoding="utf-8")
     jobs = run("-m", "sweep.name=s", *arguments.split())

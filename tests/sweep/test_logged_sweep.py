@@ -33,6 +33,7 @@ def metrics_of(folder: Path) -> dict:
     return json.loads((folder / "metrics.json").read_bytes())
 
 
+@pytest.mark.journey
 def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
     # So that the curves begin exactly at the direct edit, whose frames are otherwise clamped before their warp.
     settings = [*quick, "mapper_init=zero", "residual_motion=0"]

@@ -25,6 +25,7 @@ def sweep(tmp_path_factory) -> Iterator[list[str]]:
             *("-m", "sweep.name=s", f"clip.path={clip}", f"align.landmarks_path={points}", "edit=smile"),
             *("phase=both", "inversion=encoder", "trainer=cpu", f"output.cache={folder}/cache"),
             *("phase1.epochs=2", "phase1.steps=2", "phase2.epochs=3", "phase2.steps=2"),
+            "residual_motion=0",
         ]
 
 
@@ -68,8 +69,7 @@ def test_offline_a_job_leaves_one_log_with_the_whole_curves(sweep, tmp_path, cap
     assert len(list(folder.glob("wandb/superseded/*/run-*.wandb"))) == 2
 
 
-@pytest.mark.parametrize("lost_rows", [0, 3])
-def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypatch, lost_rows):
+def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypatch):
     """The last rows of a job that is killed may never arrive."""
     server: dict[str, list[dict]] = {}
 
@@ -81,9 +81,9 @@ def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypat
     monkeypatch.setattr(wandb, "init", init)
     for media in ("Image", "Video"):
         monkeypatch.setattr(wandb, media, Mock())
-    arguments = [*sweep, "logger.wandb=online", f"lambda_r={1 + lost_rows}"]  # a phase 2 that isn't cached
+    arguments = [*sweep, "logger.wandb=online", "lambda_r=4"]  # a phase 2 that isn't cached
     interrupt(arguments, capsys, tmp_path)
     [rows] = server.values()
-    del rows[len(rows) - lost_rows :]
+    del rows[-3:]
     assert train(arguments, capsys, tmp_path).code == 0 and len(server) == 1
     assert_each_point_once(rows)

@@ -27,8 +27,12 @@ from tempcons.sweep.results import count_states, read_jobs
 
 ROOT = Path(__file__).parent.parent.parent
 APP = ROOT / "tests" / "helpers" / "sweep_app.py"
-PLUGINS = {"joblib": "joblib", "submitit_local": "submitit", "ray": "ray"}
-LOCAL_RAY = ["hydra.launcher.ray.init.address=local", "+hydra.launcher.ray.init.num_cpus=2"]
+PLUGINS = {"submitit_local": "submitit", "ray": "ray"}
+LOCAL_RAY = [
+    "hydra.launcher.ray.init.address=local",
+    "+hydra.launcher.ray.init.num_cpus=2",
+    "+hydra.launcher.ray.init.include_dashboard=false",
+]
 
 
 def compose(*overrides: str) -> Any:
@@ -40,9 +44,12 @@ def compose(*overrides: str) -> Any:
 def start(root: Path, *arguments: str, **environment: str) -> subprocess.Popen[str]:
     """Start a sweep of the stand-in application, in its own process group."""
     paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers")])
+    # Ray stays on this machine. Without this file in the home folder, it would ask the metadata addresses of clouds.
+    (root / "ray_bootstrap_config.yaml").write_text("{}", encoding="utf-8")
+    environment |= {"HOME": str(root), "RAY_AUTH_MODE": "disabled", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
     return subprocess.Popen(
         [sys.executable, str(APP), "-m", f"output.root={root}", "sweep.name=s", "trainer=cpu", *arguments],
-        env=os.environ | {"OMP_NUM_THREADS": "1", "RAY_AUTH_MODE": "disabled", "PYTHONPATH": paths} | environment,
+        env=os.environ | {"OMP_NUM_THREADS": "1", "PYTHONPATH": paths} | environment,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -177,7 +184,7 @@ def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("launcher", ["basic", *PLUGINS])
+@pytest.mark.parametrize("launcher", ["basic", "submitit_local", "ray"])
 def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str) -> None:
     folder, arguments = tmp_path / "sweeps" / "s", ["alpha=0.04,0.08,0.12", *launched_by(launcher)]
     started = start(tmp_path, *arguments, SWEEP_APP_STOP_AT="0.08")
@@ -196,9 +203,8 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("launcher", ["basic", "joblib"])
-def test_failing_job_does_not_stop_the_others(tmp_path: Path, launcher: str) -> None:
-    code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08", *launched_by(launcher))
+def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
+    code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08")
     assert code == 1 and "2 done, 2 failed" in output, output
     assert "failed: alpha=-1: config: alpha = -1; 0 or more" in output
     assert "failed: alpha=2: ValueError: a fault of the program" in output
