@@ -1,4 +1,4 @@
-"""Render the README's animation: the demo clip next to two styles, each frame by frame and after the phases.
+"""Render the README's animation: the demo clip next to its sketch, frame by frame and after the phases.
 
 python -m experiments.figures.demo_animation docs/demo.webp
 """
@@ -15,7 +15,7 @@ from tempcons.commands.apply import split_settings
 from tempcons.video.read import probe, read_pyav
 from tempcons.weights import registry
 
-EDITS = "nada_zombie", "nada_sketch"
+EDIT = "nada_sketch"  # as in make demo
 PHASES = {"frame by frame": "direct", "after the phases": "result"}  # captions of the videos in a run's report
 FRAMES = range(10, 34)  # he begins to smile
 COLUMNS = slice(140, 500)  # a square around the head
@@ -38,10 +38,9 @@ def main() -> None:
     [out], settings = split_settings(parser.parse_args().arguments)
     settings += [f"clip.start={FRAMES.start}", f"clip.num_frames={len(FRAMES)}"]
     columns = [read_tiles(registry.require(["demo-clip"])["demo-clip"], FRAMES, "source")]
-    for edit in EDITS:
-        manifest = json.loads(tempcons.edit("demo", edit, *settings).video.with_name("manifest.json").read_bytes())
-        [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
-        columns += [read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption) for caption, name in PHASES.items()]
+    manifest = json.loads(tempcons.edit("demo", EDIT, *settings).video.with_name("manifest.json").read_bytes())
+    [folder] = (Path(step["path"]) for step in manifest["steps"] if step["step"] == "full_frames")
+    columns += [read_tiles(folder / f"{name}.mp4", range(len(FRAMES)), caption) for caption, name in PHASES.items()]
     first, *rest = map(Image.fromarray, np.concatenate(columns, axis=2)[:, :, :-GAP_PX])
     first.save(out, save_all=True, append_images=rest + rest[-2::-1], duration=FRAME_MS, loop=0, quality=70)
 

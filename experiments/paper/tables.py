@@ -8,6 +8,7 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, cell, markdown
+from tempcons.baselines.control_names import TRIVIAL
 from tempcons.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
@@ -134,13 +135,15 @@ def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
     for (number, title), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
         if rows.empty:
             continue
-        ours = with_changes(rows).query("method == 'phase2'")
+        means = with_changes(rows).groupby("method")[["e_warp_change", "e_warp_2_change", "lpips"]].mean()
+        ours, control = means.loc["phase2"], means.loc[list(TRIVIAL)].e_warp_2_change.min()
         change, distance = published_change(number, "average", "ours")
         cells[title] = {
-            "E_warp": f"{100 * ours.e_warp_change.mean():+.0f} %",
-            "the paper's": change,
-            "LPIPS": f"{ours.lpips.mean():.3f}",
-            "the paper's ": distance,
+            "E_warp, our flow": f"{100 * ours.e_warp_change:+.0f} %",
+            "E_warp, independent flow": f"{100 * ours.e_warp_2_change:+.0f} %",
+            "best trivial control, independent flow": f"{100 * control:+.0f} %",
+            "LPIPS": f"{ours.lpips:.3f}",
+            "the paper's E_warp and LPIPS": f"{change}, {distance}",
         }
     return markdown("from the direct edit", cells)
 
