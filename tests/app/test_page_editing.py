@@ -38,6 +38,26 @@ def test_tiles_show_the_users_face_with_each_filter(app):
     assert not app.page.locator("[data-edit=glasses_off]").is_visible(), "he wears none"
 
 
+@pytest.mark.parametrize(("width", "height", "rows"), [(1366, 768, 3), (375, 667, 2)])
+def test_keyframe_buttons_tiles_and_three_edits_show_at_once(app, width, height, rows):
+    """This comes before the tests that start an inversion, whose progress takes room in the panel."""
+    app.toggle("glasses", "goatee", "lipstick")
+    app.page.set_viewport_size({"width": width, "height": height})
+    app.evaluate("document.querySelector('#panel').scrollTop = 0")
+    tiles = [f"[data-edit='{name}'] img" for name in ("narrow_glasses", "stubble", "hair:blue")[:rows]]
+    edits = [f".slider[data-edit={name}] button" for name in app.chosen]
+    assert [part for part in ("#get-canvas", "#put-canvas", *tiles, *edits, "#go") if not app.is_in_window(part)] == []
+    assert app.evaluate(f'document.querySelector("{tiles[-1]}").getBoundingClientRect().bottom') <= app.evaluate(
+        "document.querySelector('#actions').getBoundingClientRect().top"
+    )
+    overflowing = """[...document.querySelectorAll('.tile small:not(:empty)')].filter((badge) => {
+      const inner = badge.getBoundingClientRect(), outer = badge.parentElement.getBoundingClientRect();
+      return inner.left < outer.left || inner.right > outer.right || badge.scrollWidth > badge.clientWidth;
+    }).map((badge) => badge.textContent)"""
+    assert app.page.text_content("[data-edit=surprised] small") == "needs a run" and app.evaluate(overflowing) == []
+    app.page.set_viewport_size(LOW_WINDOW)
+
+
 def test_any_frame_shows_the_filter_at_once(app):
     app.slide("#time", 70)
     plain = app.picture(frame=70)
@@ -323,25 +343,6 @@ def test_picture_timeline_and_save_fit_the_window(app, width, height):
     assert app.evaluate("document.documentElement.scrollWidth") <= width
     ours = "[...document.querySelectorAll('#tiles section:not(:last-child) .tile span')]"
     assert app.evaluate(f"{ours}.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)") == []
-    app.page.set_viewport_size(LOW_WINDOW)
-
-
-@pytest.mark.parametrize(("width", "height", "rows"), [(1366, 768, 3), (375, 667, 2)])
-def test_keyframe_buttons_tiles_and_three_edits_show_at_once(app, width, height, rows):
-    app.toggle("glasses", "goatee", "lipstick")
-    app.page.set_viewport_size({"width": width, "height": height})
-    app.evaluate("document.querySelector('#panel').scrollTop = 0")
-    tiles = [f"[data-edit='{name}'] img" for name in ("narrow_glasses", "stubble", "hair:blue")[:rows]]
-    edits = [f".slider[data-edit={name}] button" for name in app.chosen]
-    assert [part for part in ("#get-canvas", "#put-canvas", *tiles, *edits, "#go") if not app.is_in_window(part)] == []
-    assert app.evaluate(f'document.querySelector("{tiles[-1]}").getBoundingClientRect().bottom') <= app.evaluate(
-        "document.querySelector('#actions').getBoundingClientRect().top"
-    )
-    overflowing = """[...document.querySelectorAll('.tile small:not(:empty)')].filter((badge) => {
-      const inner = badge.getBoundingClientRect(), outer = badge.parentElement.getBoundingClientRect();
-      return inner.left < outer.left || inner.right > outer.right || badge.scrollWidth > badge.clientWidth;
-    }).map((badge) => badge.textContent)"""
-    assert app.page.text_content("[data-edit=surprised] small") == "needs a run" and app.evaluate(overflowing) == []
     app.page.set_viewport_size(LOW_WINDOW)
 
 
