@@ -75,7 +75,7 @@ endif
 
 $(INSTALLED): $(RUNNABLE)
 	$(INSTALL) ".[dev]"
-	$(RUN)/python -m tempcons.weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
+	$(RUN)/python -m tempcons weights fetch alexnet demo-clip eye-landmarks face-detector face-mesh hand-landmarks mobilestylegan-ffhq palm-detector person-segmenter
 	touch $@
 
 $(WITH_EXTRAS): $(INSTALLED)

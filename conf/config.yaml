@@ -101,7 +101,7 @@ sweep:
 hydra:
   callbacks:
     sweep:
-      _target_: tempcons.sweep.callback.SweepCallback
+      _target_: tempcons.run.sweep.callback.SweepCallback
   run:
     dir: ${output.root}/${now:%Y-%m-%d}/${now:%H-%M-%S}_${hydra:runtime.choices.edit}_${run_id:}
   sweep:

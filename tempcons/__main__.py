@@ -6,9 +6,9 @@ import os
 import sys
 
 from tempcons import commands
-from tempcons.runtime.exit_codes import exit_on_error
-from tempcons.runtime.pipes import tolerate_closed_pipes
-from tempcons.settings.help import help_text
+from tempcons.base.runtime.exit_codes import exit_on_error
+from tempcons.base.runtime.pipes import tolerate_closed_pipes
+from tempcons.base.settings.help import help_text
 
 
 def main() -> None:

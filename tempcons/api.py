@@ -2,24 +2,18 @@
 
 from __future__ import annotations
 
-import re
-import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from tempcons.runtime.process_state import preserve_environment, preserve_training_state
+from tempcons.base.runtime.new_files import new_folder
+from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
-    from torch import Tensor, nn
-
-    from tempcons.config import Config
-    from tempcons.consistency.driver import Phases
-    from tempcons.filters.batch import Applied
-    from tempcons.networks.image_generator import Sampler
-    from tempcons.painting.run import Painted
+    from tempcons.run.config import Config
+    from tempcons.tools.filters.batch import Applied
+    from tempcons.tools.keyframes.run import Painted
 
 
 @dataclass(frozen=True)
@@ -59,86 +53,22 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     edit_prefixes = ("edit=", "edit.stack=") if edit else ("edit=", "edit.stack=", "edit.target=")
     if not any(override.startswith(edit_prefixes) for override in settings):
         settings = (f"edit={edit or 'smile'}", *settings)
-    from tempcons import pipeline
-    from tempcons.config import parse
-    from tempcons.settings.cli import compose_overrides, expand_arguments, without_directory_flags
-    from tempcons.settings.folders import folders_in
-    from tempcons.settings.saved_run import save_run
+    from tempcons.base.settings.cli import compose_overrides, without_directory_flags
+    from tempcons.base.settings.folders import folders_in
+    from tempcons.base.settings.saved_run import save_run
+    from tempcons.run import pipeline
+    from tempcons.run.arguments import expand_arguments
+    from tempcons.run.config import parse
 
     overrides = without_directory_flags(expand_arguments([setting("clip.path", clip), *settings]))
     composed = compose_overrides(overrides)
     config = parse(composed, folders_in(overrides))
     output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
-    metrics = pipeline.run(config, output_folder)
+    metrics = pipeline.run_pipeline(config, output_folder)
     if not config.dry_run:
         save_run(output_folder, composed, overrides)
     video = next(output_folder.glob("full.*"), output_folder / "side_by_side.mp4")
     return Result(output_folder, video, output_folder / "report.html", metrics)
-
-
-@dataclass(frozen=True)
-class Consistent:
-    """The result of :func:`make_consistent`, on the device of the codes that it was given.
-
-    Attributes:
-        codes: (T, L, D) after phase 1.
-        generator: a frozen float32 copy of the given module, after phase 2.
-        frames: (T, 3, H, W) in [-1, 1], rendered from these two.
-        metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
-    """
-
-    codes: Tensor
-    generator: nn.Module
-    frames: Tensor
-    metrics: dict[str, float]
-
-
-@preserve_training_state()
-def make_consistent(
-    generator: nn.Module,
-    codes: Tensor,
-    *settings: str,
-    source: Tensor | None = None,
-    sample_codes: Sampler | None = None,
-) -> Consistent:
-    """Remove the flicker from the video that a generator renders from codes, with the paper's two phases.
-
-    Args:
-        generator: any differentiable module that maps codes (B, L, D) to images (B, 3, H, W) in [-1, 1]. It is copied.
-        codes: (T, L, D), one for each frame. The phases run on a GPU if they are on one, or with "trainer=default".
-        settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
-        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
-            "domain=in" the default.
-        sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, L, D), which set the scale of phase
-            1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
-
-    Raises:
-        TempconsError: invalid input or settings, or training diverged.
-    """
-    from tempcons.method import render_images, set_up, unwrapped
-
-    method = set_up(generator, codes, settings, source, sample_codes)
-    result, metrics = method.run(new_folder(method.settings["output"]["root"], "consistent"))
-    tuned, refined = unwrapped(result.generator).to(codes.device), result.codes.to(codes.device)
-    return Consistent(refined, tuned, render_images(tuned, refined), metrics)
-
-
-@preserve_training_state()
-def prepare_phases(
-    generator: nn.Module,
-    codes: Tensor,
-    *settings: str,
-    source: Tensor | None = None,
-    sample_codes: Sampler | None = None,
-) -> Phases:
-    """Return the modules and the data of :func:`make_consistent`, whose arguments it takes, for your own Trainer.
-
-    Raises:
-        TempconsError: invalid input or settings.
-    """
-    from tempcons.method import set_up
-
-    return set_up(generator, codes, settings, source, sample_codes).phases
 
 
 @preserve_training_state()
@@ -161,7 +91,7 @@ def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
         finding = f"{len(original) + 1} videos" if edited else "no video"
         raise ConfigError("steady", f"{finding} given", "give the original and the edit, or only the edit")
     output = compose(*settings).output
-    from tempcons.deflicker.run import run
+    from tempcons.tools.deflicker.run import run
 
     output_folder = Path(folder or new_folder(output.root, "steady"))
     metrics = run(edited, original[0] if original else None, output_folder, output)
@@ -185,10 +115,10 @@ def apply(
     Raises:
         TempconsError: an invalid filter or setting.
     """
-    from tempcons.filters.batch import apply_to_all
-    from tempcons.filters.catalogue import find_filter
-    from tempcons.filters.filter import stack
-    from tempcons.filters.settings import parse_settings
+    from tempcons.compositing.filter import stack
+    from tempcons.tools.filters.batch import apply_to_all
+    from tempcons.tools.filters.catalogue import find_filter
+    from tempcons.tools.filters.settings import parse_settings
 
     names, paths = ([given] if isinstance(given, str | Path) else given for given in (filters, clips))
     stacked = stack([find_filter(str(name)) for name in names])
@@ -205,8 +135,8 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
     Raises:
         TempconsError: invalid input or settings.
     """
-    from tempcons.painting.canvas import write_frames
-    from tempcons.painting.settings import FRAME_SETTINGS, parse_paint_settings
+    from tempcons.tools.keyframes.canvas import write_frames
+    from tempcons.tools.keyframes.settings import FRAME_SETTINGS, parse_paint_settings
 
     return write_frames(Path(clip).expanduser(), parse_paint_settings(settings, FRAME_SETTINGS))
 
@@ -222,18 +152,11 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
     Raises:
         TempconsError: invalid input, such as a picture that is not a frame of the clip.
     """
-    from tempcons.painting import run
-    from tempcons.painting.settings import PAINT_COMMAND_SETTINGS, parse_paint_settings
+    from tempcons.tools.keyframes import run
+    from tempcons.tools.keyframes.settings import PAINT_COMMAND_SETTINGS, parse_paint_settings
 
     paths = [Path(path).expanduser() for path in ([pictures] if isinstance(pictures, str | Path) else pictures)]
     return run.paint(Path(clip).expanduser(), paths, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))
-
-
-def new_folder(root: str, name: str) -> Path:
-    """Return a unique path for a run's folder: ``ROOT/DATE/TIME_NAME_SUFFIX``."""
-    now = datetime.now()
-    name = re.sub(r"[^\w+]+", "_", name)
-    return Path(root) / f"{now:%Y-%m-%d}" / f"{now:%H-%M-%S}_{name}_{secrets.token_hex(3)}"
 
 
 def compose(*settings: str) -> Config:
@@ -242,15 +165,15 @@ def compose(*settings: str) -> Config:
     Raises:
         ConfigError: unknown or invalid settings.
     """
-    from tempcons.config import parse
-    from tempcons.settings import cli
-    from tempcons.settings.folders import folders_in
+    from tempcons.base.settings.folders import folders_in
+    from tempcons.run import arguments
+    from tempcons.run.config import parse
 
-    return parse(cli.compose(settings), folders_in(settings))
+    return parse(arguments.compose(settings), folders_in(settings))
 
 
 def setting(name: str, path: str | Path) -> str:
     """Format the override ``NAME='PATH'``, quoted because Hydra interprets commas, brackets and spaces."""
-    from tempcons.settings.quoting import quoted
+    from tempcons.base.settings.quoting import quoted
 
     return f"{name}={quoted(str(path))}"

@@ -14,22 +14,21 @@ import pytest
 import torch
 from shared_work import share_composition, share_tracking
 
-from tempcons.runtime.allocator import keep_freed_memory, release_freed_memory
+from tempcons.base.runtime.allocator import keep_freed_memory, release_freed_memory
 
 TESTS = Path(__file__).parent
 # Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
 # many frames. They count as marked ``slow``.
 SLOW_FILES = """
-    app/test_app app/test_keyframes app/test_same_pixels app/test_server
-    comparison/test_compare_command deflicker/test_steady_command deflicker/test_what_is_meant editing/test_text
-    experiments/test_experiments experiments/test_memory faces/test_align filters/test_apply filters/test_real_people
-    inversion/test_coarse_passes inversion/test_glasses
-    painting/test_paint painting/test_people_and_files painting/test_portrait painting/test_restyled
-    painting/test_returned_pictures
-    settings/test_cli stages/test_long_clip styles/test_learning
-    sweep/test_hydra_commands sweep/test_logged_sweep sweep/test_repeated_job sweep/test_sweep
-    test_api test_bad_inputs test_callers_process test_doctor test_end_to_end test_photo test_quick_start
-    test_real_face test_several_people
+    app/test_app app/test_keyframes app/test_same_pixels app/test_server commands/test_cli commands/test_doctor
+    editing/inversion/test_coarse_passes editing/inversion/test_glasses editing/styles/test_learning editing/test_text
+    experiments/test_experiments experiments/test_memory faces/test_align run/stages/test_long_clip
+    run/sweep/test_hydra_commands run/sweep/test_logged_sweep run/sweep/test_repeated_job run/sweep/test_sweep test_api
+    test_bad_inputs test_callers_process test_end_to_end test_photo test_quick_start test_real_face test_several_people
+    tools/comparison/test_compare_command tools/deflicker/test_steady_command tools/deflicker/test_what_is_meant
+    tools/filters/test_apply tools/filters/test_real_people tools/keyframes/test_paint
+    tools/keyframes/test_people_and_files tools/keyframes/test_portrait tools/keyframes/test_restyled
+    tools/keyframes/test_returned_pictures
 """.split()  # noqa: SIM905
 
 
@@ -78,4 +77,4 @@ def fork_server(monkeypatch: pytest.MonkeyPatch) -> None:
     """
     if "forkserver" in multiprocessing.get_all_start_methods():
         multiprocessing.set_forkserver_preload(["tempcons.consistency.driver"])
-        monkeypatch.setattr("tempcons.training.processes.START_METHOD", "forkserver")
+        monkeypatch.setattr("tempcons.networks.training.processes.START_METHOD", "forkserver")

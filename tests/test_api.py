@@ -9,8 +9,8 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 
 import tempcons
+from tempcons.base.runtime.latest import point_latest
 from tempcons.errors import ConfigError
-from tempcons.runtime.latest import point_latest
 
 
 def test_edit_returns_paths_and_metrics(tmp_path):
@@ -28,7 +28,7 @@ def test_edit_returns_paths_and_metrics(tmp_path):
 
 def test_several_edits_at_once(monkeypatch, tmp_path):
     run = Mock(return_value={})
-    monkeypatch.setattr("tempcons.pipeline.run", run)
+    monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", run)
     for keywords in ({"edit": "[smile,beard]"}, {}):
         result = tempcons.edit(
             "demo", f"output.root={tmp_path}", *([] if keywords else ["edit.stack=[smile,beard]"]), **keywords
@@ -50,7 +50,7 @@ def test_several_edits_at_once(monkeypatch, tmp_path):
 )
 def test_edit_is_a_name_or_a_text_prompt(settings, edit, name, monkeypatch, tmp_path):
     run = Mock(return_value={})
-    monkeypatch.setattr("tempcons.pipeline.run", run)
+    monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", run)
     tempcons.edit("demo", f"output.root={tmp_path}", *settings, edit=edit)
     assert run.call_args.args[0].edit.name == name
 

@@ -26,7 +26,7 @@ from wandb_files import read_run
 
 import tempcons
 from tempcons.errors import TempconsError
-from tempcons.sweep.repeat import repeat_arguments
+from tempcons.run.sweep.repeat import repeat_arguments
 
 
 @pytest.fixture(scope="module")

@@ -15,15 +15,16 @@ from omegaconf import OmegaConf
 from tiny import ROOT, hydra_config
 
 from tempcons import commands
-from tempcons.config import Config
+from tempcons.base.settings.cli import CONF
+from tempcons.base.settings.components import Component
+from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.typed import settings_of
 from tempcons.consistency.settings import Recipe
 from tempcons.editing import editors
-from tempcons.inversion import methods
-from tempcons.settings.cli import CONF, expand_arguments
-from tempcons.settings.components import Component
-from tempcons.settings.hydra_internals import expand_jobs
-from tempcons.settings.typed import settings_of
-from tempcons.training.logger_settings import WandbConfig
+from tempcons.editing.inversion import methods
+from tempcons.networks.training.logger_settings import WandbConfig
+from tempcons.run.arguments import expand_arguments
+from tempcons.run.config import Config
 
 README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"
 PAGES = [README, *sorted((ROOT / "docs").glob("*.md"))]

@@ -19,12 +19,12 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch.nn.functional import normalize
 
-from tempcons import pipeline
-from tempcons.cache import find_damage
-from tempcons.config import PHASES
+from tempcons.base.cache import find_damage
+from tempcons.consistency.settings import PHASES
 from tempcons.errors import NotCachedError
-from tempcons.stages import reference_frames
-from tempcons.weights import registry
+from tempcons.networks.weights import registry
+from tempcons.run import pipeline
+from tempcons.run.stages import reference_frames
 
 FRAMES = 6
 VIDEOS = {
@@ -65,7 +65,7 @@ class Base:
 
     def run(self, name: str, *overrides: str) -> Path:
         folder = self.folder / "outputs" / name
-        pipeline.run(parsed(*self.settings(*overrides)), folder)
+        pipeline.run_pipeline(parsed(*self.settings(*overrides)), folder)
         return folder
 
 
@@ -117,7 +117,7 @@ def test_half_precision_is_close_to_single_precision(base):
 def test_identity_is_measured_if_asked_for(base, monkeypatch):
     registry.entry("facenet-vggface2").path.touch()
     monkeypatch.setattr(
-        "tempcons.stages.job.load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3)))
+        "tempcons.run.stages.job.load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3)))
     )
     folder = base.run("identity", "phase=direct", "metrics.identity=true")
     assert read(folder, "metrics.json")["direct"].keys() >= {"tl_id", "tg_id"}
@@ -202,7 +202,7 @@ def test_a_setting_invalidates_the_first_stage_that_reads_it(base, setting, step
 @pytest.mark.parametrize("edit", ["older", "surprised", "nada_sketch"])
 def test_the_ablation_is_the_delivered_video_without_the_phases(base, edit, monkeypatch):
     rows = read(base.run(f"{edit}_ablated", f"edit={edit}"), "metrics.json")["full_frames"]
-    monkeypatch.setattr("tempcons.stages.phases.run_phases", lambda *arguments: {})
+    monkeypatch.setattr("tempcons.run.stages.phases.run_phases", lambda *arguments: {})
     skipped = read(base.run(f"{edit}_skipped", f"edit={edit}"), "metrics.json")["full_frames"]
     assert list(rows) == ["source", "direct", "result"]
     assert rows["direct"] == skipped["result"] != rows["result"]

@@ -23,20 +23,20 @@ from tiny_family import face_clip
 from torch import Tensor, nn
 from torchvision.models.optical_flow import raft_small
 
-from tempcons import pipeline
 from tempcons.editing.edit import edit
+from tempcons.editing.inversion.methods import PTI
 from tempcons.errors import WeightsError
-from tempcons.family import load_family
-from tempcons.inversion.methods import PTI
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
-from tempcons.networks.latent_transformer import LatentTransformer
+from tempcons.networks.family import load_family
+from tempcons.networks.latent_transformer import LatentTransformerNetwork
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
-from tempcons.results import Edited
-from tempcons.training.settings import steps_for
-from tempcons.weights import registry
-from tempcons.weights.settings import ENCODERS
-from tempcons.weights.stored import saved_codes
+from tempcons.networks.training.settings import steps_for
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.settings import ENCODERS
+from tempcons.networks.weights.stored import saved_codes
+from tempcons.run import pipeline
 
 SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
 SMALL_NETWORKS = (
@@ -67,10 +67,10 @@ def test_in_domain_edits_accept_every_inversion(inversion, encoder):
 
 def test_all_missing_weights_are_listed_before_any_stage(tmp_path, monkeypatch):
     monkeypatch.setenv(registry.CACHE_VARIABLE, str(tmp_path))
-    monkeypatch.setattr("tempcons.preflight.fetch_packaged", lambda names: None)
+    monkeypatch.setattr("tempcons.run.preflight.fetch_packaged", lambda names: None)
     config = parsed("family=ffhq", "edit=beard", f"output.cache={tmp_path}/cache")
-    with pytest.raises(WeightsError, match=r"python -m tempcons\.weights fetch") as caught:
-        pipeline.run(config, tmp_path / "run")
+    with pytest.raises(WeightsError, match=r"python -m tempcons weights fetch") as caught:
+        pipeline.run_pipeline(config, tmp_path / "run")
     assert all(name in str(caught.value) for name in config.official_weights())
     assert not list((tmp_path / "cache").iterdir())
 
@@ -117,7 +117,7 @@ def write_weights(folder: Path) -> None:
         "opts": {"stylegan_size": SIZE},
     }
     contents |= {"styleclip-eyeglasses": mapper, "nada-elf": {"g_ema": generator(2).state_dict()}}
-    contents |= {"latent-transformer-eyeglasses": LatentTransformer(ROWS, STYLE_DIM).state_dict()}
+    contents |= {"latent-transformer-eyeglasses": LatentTransformerNetwork(ROWS, STYLE_DIM).state_dict()}
     contents |= {
         "interfacegan-smile": torch.ones(1, STYLE_DIM),
         "raft-small": raft_small(weights=None).state_dict(),
@@ -137,7 +137,7 @@ def base(tmp_path_factory) -> Iterator[Path]:
         yield folder
 
 
-def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[str, Path], Edited]:
+def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[str, Path], EditedCrops]:
     """Run the pipeline. Return the metrics, the last cache folder of each stage, and the direct edit."""
     quick = (
         f"clip.path={base}/talk.mp4",
@@ -153,12 +153,12 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
     folder = base / "outputs" / name
     edits = []
 
-    def record_edit(*arguments: Any) -> Edited:
+    def record_edit(*arguments: Any) -> EditedCrops:
         edits.append(edit(*arguments[:-1], with_unedited=True))  # the tests compare with the unedited codes
         return edits[-1]
 
-    with pretended_gpu(), patch("tempcons.stages.reference_frames.edit", record_edit):
-        pipeline.run(parsed("family=ffhq", *quick, *overrides), folder)
+    with pretended_gpu(), patch("tempcons.run.stages.reference_frames.edit", record_edit):
+        pipeline.run_pipeline(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (
         json.loads((folder / "metrics.json").read_text(encoding="utf-8")),

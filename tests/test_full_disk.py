@@ -22,10 +22,10 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
         pytest.param(
             "steady talk.mp4",
             {
-                "tempcons.deflicker.steps.reference_colours": [],
-                "tempcons.deflicker.steps.colour_corrections": [],
-                "tempcons.deflicker.run.write_video": [],
-                "tempcons.deflicker.run.table": ["steady.mp4"],
+                "tempcons.tools.deflicker.steps.reference_colours": [],
+                "tempcons.tools.deflicker.steps.colour_corrections": [],
+                "tempcons.tools.deflicker.run.write_video": [],
+                "tempcons.tools.deflicker.run.table": ["steady.mp4"],
             },
             id="steady",
         ),
@@ -33,7 +33,7 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
             f"{RUN} edit=nada_sketch logger=csv",
             {
                 "tempcons.consistency.driver.fit": ["train.log"],
-                "tempcons.report.report.render_run": ["full.mp4", "train.log"],
+                "tempcons.run.report.report.render_run": ["full.mp4", "train.log"],
             },
             id="run",
             marks=pytest.mark.slow,

@@ -14,10 +14,10 @@ from tiny import ROOT, tiny_codes, tiny_mobile
 from tiny_assets import random_weights
 from tiny_family import face_clip
 
-from tempcons import pipeline
-from tempcons.config import Config
-from tempcons.family import load_family_generator
-from tempcons.video.render import BYTES_PER_PX, render_batch, render_frames
+from tempcons.networks.family import load_family_generator
+from tempcons.networks.render import BYTES_PER_PX, render_batch, render_frames
+from tempcons.run import pipeline
+from tempcons.run.config import Config
 
 EDITS = {"default": [], "sketch": ["edit=nada_sketch"], "zombie": ["edit=nada_zombie"]}
 ONE_STEP = [f"{fit}.steps=1" for fit in ("inversion.codes", "inversion.noise", "phase1", "phase2")] + [
@@ -44,7 +44,7 @@ def in_effect(config: Config, device: torch.device) -> Config:
 def test_the_documented_settings_differ_from_a_gpus_default_only_in_the_device(edit, monkeypatch):
     monkeypatch.setattr(torch.cpu, "_is_avx512_bf16_supported", lambda: True)  # such a CPU has another default
     on_cpu = in_effect(parsed(*EDITS[edit], *documented_settings()), CPU)
-    monkeypatch.setattr("tempcons.training.gpu.gpu_problem", lambda: None)
+    monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
     on_gpu = in_effect(parsed(*EDITS[edit]).on_gpu(), GPU)
     assert on_cpu.composed == on_gpu.composed and on_cpu == on_gpu
     assert (on_gpu.family.size, on_gpu.composed["budget"]["name"]) == (512, "thorough")
@@ -53,7 +53,7 @@ def test_the_documented_settings_differ_from_a_gpus_default_only_in_the_device(e
 def run(folder: Path, *settings: str) -> dict:
     """Run the pipeline with one step in each fit and a cache of its own, and return the metrics."""
     outputs = f"output.root={folder}", f"output.cache={folder}/cache", "logger.wandb=disabled"
-    pipeline.run(parsed(*ONE_STEP, *outputs, *settings), folder)
+    pipeline.run_pipeline(parsed(*ONE_STEP, *outputs, *settings), folder)
     return json.loads((folder / "metrics.json").read_bytes())
 
 

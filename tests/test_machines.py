@@ -14,13 +14,13 @@ from pytorch_lightning.accelerators import CPUAccelerator, MPSAccelerator
 from tiny import CPU, ROOT
 from videos import encode, moving_square
 
+from tempcons.base.frames import Frames, write_frames
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames, write_frames
-from tempcons.preflight import pick_device
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training import gpu
-from tempcons.training.fit import fit
-from tempcons.training.gpu import gpu_problem
+from tempcons.networks.device import pick_device
+from tempcons.networks.training import gpu
+from tempcons.networks.training.fit import fit
+from tempcons.networks.training.gpu import gpu_problem
 from tempcons.video.decord_reader import why_not_decord
 from tempcons.video.read import probe
 

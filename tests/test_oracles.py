@@ -18,15 +18,15 @@ from oracle_state import (
 from torch import Tensor, nn
 from torchvision.models.optical_flow import raft_large, raft_small
 
-from tempcons.frames import to_frames
+from tempcons.base.frames import to_frames
 from tempcons.networks.encoders import E4EEncoder, IRBackbone, ReStyleEncoder
-from tempcons.networks.latent_transformer import EDITED_ROWS, LatentTransformer
+from tempcons.networks.latent_transformer import EDITED_ROWS, LatentTransformerNetwork
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.raft import RaftFlow
 from tempcons.networks.stylegan2 import CHANNELS, Generator
-from tempcons.training.losses import nearby_codes
-from tempcons.weights.layouts import generator_settings, recognise
-from tempcons.weights.load import build_generator, inspect, load_generator
+from tempcons.networks.training.losses import nearby_codes
+from tempcons.networks.weights.layouts import generator_settings, recognise
+from tempcons.networks.weights.load import build_generator, inspect, load_generator
 
 pytestmark = pytest.mark.filterwarnings("ignore::UserWarning")
 
@@ -112,7 +112,7 @@ def test_oracle_styleclip_levels_mapper(path: Path) -> None:
 def test_oracle_latent_transformer(path: Path) -> None:
     case = load_case(path)
     w, coefficient = case.inputs["w"], case.inputs["coeff"]
-    network = filled(LatentTransformer(w.shape[1], w.shape[2]), case.info["state_rule"])
+    network = filled(LatentTransformerNetwork(w.shape[1], w.shape[2]), case.info["state_rule"])
     case.close("w_edited", network(w, coefficient))
     case.close("w_edited_first_11_rows", network(w, coefficient, rows=EDITED_ROWS))
 
@@ -208,7 +208,7 @@ MANIFESTS = {
     "manifest_restyle_psp_encoder_1024": lambda: ReStyleEncoder(18),
     "manifest_restyle_e4e_encoder_1024": lambda: ReStyleEncoder(18, progressive=True),
     "manifest_styleclip_levels_mapper": lambda: LevelsMapper(),
-    "manifest_latent_transformer": lambda: LatentTransformer(),
+    "manifest_latent_transformer": lambda: LatentTransformerNetwork(),
 }
 
 

@@ -9,7 +9,7 @@ from PIL import Image, ImageOps
 from tiny_assets import random_weights
 from tiny_family import face_frames
 
-from tempcons.runtime.latest import leads_to_run
+from tempcons.base.runtime.latest import leads_to_run
 from tempcons.video.encode import COMMENT
 
 PROFILE = b"a colour profile"

@@ -10,20 +10,20 @@ from composed import parsed
 
 from tempcons.api import compose
 from tempcons.app.editor import FrameEditor
-from tempcons.cache import Cache
-from tempcons.context import Context
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.geometry import estimate_geometry
 from tempcons.faces.raster import silhouette
 from tempcons.faces.tracking.survey import survey_clip
-from tempcons.family import load_family
-from tempcons.frames import Frames
-from tempcons.metrics.delivered import FaceScorer
-from tempcons.person import edit_person, invert_person
-from tempcons.pipeline import edit_consistently
-from tempcons.stages import prompt_check
-from tempcons.stages.people import composite_person
+from tempcons.networks.context import Context
+from tempcons.networks.family import load_family
+from tempcons.run.metrics.delivered import FaceScorer
+from tempcons.run.person import edit_person, invert_person
+from tempcons.run.pipeline import edit_consistently
+from tempcons.run.stages import prompt_check
+from tempcons.run.stages.each_person import composite_person
 from tempcons.video.clip import read_clip
 
 SETTINGS = "clip.stride=6", "inversion=encoder", "draft=true", "trainer=cpu"

@@ -16,11 +16,11 @@ from tiny_assets import random_weights
 from tiny_family import face_frames
 from videos import encode
 
-from tempcons import pipeline
-from tempcons.consistency.cached import run_phases
+from tempcons.base.frames import PACKED
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
-from tempcons.frames import PACKED
+from tempcons.run import pipeline
+from tempcons.run.cached_phases import run_phases
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("fork_server")]
 
@@ -28,7 +28,7 @@ FRAMES, STEPS = 14, 3
 
 
 def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, caplog, monkeypatch):
-    monkeypatch.setattr("tempcons.frames.PACKED_LONGER", FRAMES - 4)  # the frames are stored as a long clip's are
+    monkeypatch.setattr("tempcons.base.frames.PACKED_LONGER", FRAMES - 4)  # the frames are stored as a long clip's are
     caplog.set_level(logging.INFO)
     frames, points = face_frames(6)
     order = np.resize([0, 1, 2, 3, 4, 5, 4, 3, 2, 1], FRAMES)
@@ -43,7 +43,7 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
         *("trainer=cpu", "trainer.precision=32-true", "trainer.devices=2", "trainer.workers=1"),
     )
     with random_weights(tmp_path / "weights"), few_open_files():
-        pipeline.run(parsed(*settings), folder := tmp_path / "run")
+        pipeline.run_pipeline(parsed(*settings), folder := tmp_path / "run")
     steps = {step["step"]: Path(step["path"]) for step in json.loads((folder / "manifest.json").read_bytes())["steps"]}
     assert all(any(steps[name].glob(f"*{PACKED}")) for name in ("align", "edit", "target")), "workers had to decode"
     epochs = pd.read_csv(folder / "epochs.csv")

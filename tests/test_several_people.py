@@ -11,8 +11,8 @@ from PIL import Image
 from tiny_assets import random_weights
 from videos import demo_clip, encode, read_all
 
-from tempcons import pipeline
 from tempcons.errors import ConfigError
+from tempcons.run import pipeline
 from tempcons.video.read import probe, read_pyav
 
 WIDTH = 180
@@ -47,7 +47,7 @@ def run(folder: Path, *settings: str) -> Path:
         *settings,
     )
     output = folder / "outputs" / str(len(list(folder.glob("outputs/*"))))
-    pipeline.run(config, output)
+    pipeline.run_pipeline(config, output)
     return output
 
 

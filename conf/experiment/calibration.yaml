@@ -1,7 +1,7 @@
 # @package _global_
 # Why recipe=paper has other values on the default family: phase 2 alone, with one change in each job (conf/ablation).
 #   python train.py -m experiment=calibration
-#   python -m tempcons.sweep table outputs/sweeps/calibration
+#   tempcons sweep table outputs/sweeps/calibration
 defaults:
   - override /recipe: paper
   - override /edit: surprised

@@ -1,7 +1,7 @@
 # @package _global_
 # Every edit of the default family on one clip, with the paper's recipe and the controls:
 #   python train.py -m experiment=edits
-#   python -m tempcons.sweep paper outputs/sweeps/edits
+#   tempcons sweep paper outputs/sweeps/edits
 defaults:
   - override /compare: paper
 phase: both

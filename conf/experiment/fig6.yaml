@@ -1,7 +1,7 @@
 # @package _global_
 # The paper's Fig. 6: codes moved by one MLP (phase 1), and codes optimised one by one under the same losses:
 #   python train.py -m experiment=fig6
-#   python -m tempcons.sweep paper outputs/sweeps/fig6
+#   tempcons sweep paper outputs/sweeps/fig6
 # The x-t slices are in every run's slices.png and report.html.
 defaults:
   - override /recipe: paper

@@ -3,7 +3,7 @@
 # drew twenty at random and names none; these are one of each of the actors 1 to 20, through all emotions, both intensities,
 # statements and repetitions. Combined with another experiment, which comes first:
 #   python train.py -m 'experiment=[table2,ravdess]'
-#   python -m tempcons.sweep paper outputs/sweeps/ravdess --table 2
+#   tempcons sweep paper outputs/sweeps/ravdess --table 2
 defaults:
   - override /family: ffhq
   - override /clip: ravdess

@@ -1,7 +1,7 @@
 # @package _global_
 # The paper's Table 1, out-of-domain edits: Deep Video Prior, this method, the paper's recipe and the controls:
 #   python train.py -m experiment=table1
-#   python -m tempcons.sweep paper outputs/sweeps/table1 --table 1
+#   tempcons sweep paper outputs/sweeps/table1 --table 1
 # Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks:
 #   python train.py -m 'experiment=[table1,ravdess]'
 defaults:

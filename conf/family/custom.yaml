@@ -6,7 +6,7 @@ name: custom
 generator:
   _target_: ???
 size: null  # the generator's own
-flow: {_target_: tempcons.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
+flow: {_target_: tempcons.networks.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
 measuring_flow: {_target_: tempcons.networks.flow.DISFlow}
 second_flow: null
 recipes:

@@ -3,7 +3,7 @@
 name: mobile
 generator: mobilestylegan-ffhq
 size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU
-flow: {_target_: tempcons.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
+flow: {_target_: tempcons.networks.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
 measuring_flow: {_target_: tempcons.networks.flow.DISFlow}  # of the target and the tables
 second_flow: null  # {_target_: tempcons.networks.flow.FarnebackFlow} measures along a second flow too
 # What recipe=paper takes in place of the paper's values (docs/method.md says why); null: the paper's.

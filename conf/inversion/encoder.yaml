@@ -1,2 +1,2 @@
 # Codes from the encoder alone.
-_target_: tempcons.inversion.methods.Encoder
+_target_: tempcons.editing.inversion.methods.Encoder

@@ -1,7 +1,7 @@
 # The codes of all frames are optimised jointly, to reproduce the person and each frame's expression. Per-channel noise
 # maps, which vary slightly as the face moves, then fit the detail that codes can't. The finest map is fitted last, on
 # its own.
-_target_: tempcons.inversion.methods.Joint
+_target_: tempcons.editing.inversion.methods.Joint
 pivot: encoder
 codes:
   steps: ${oc.select:budget.inversion.codes_steps,26}  # up to twice as many for a face with varied motion

@@ -1,5 +1,5 @@
 # PTI on e4e's codes (Section 4.1), with PTI's published settings and the passes of the paper's released code.
-_target_: tempcons.inversion.methods.PTI
+_target_: tempcons.editing.inversion.methods.PTI
 pivot: e4e  # or restyle_psp, restyle_e4e, optimization
 pivotal:
   steps: 6400  # 200 passes over 32 frames; longer clips take as many passes

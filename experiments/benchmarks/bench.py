@@ -29,8 +29,8 @@ import cv2
 import pandas as pd
 
 from experiments.folders import ROOT
+from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError, check_number
-from tempcons.settings.cli import report_errors
 from tempcons.video.encode import H264, VideoSettings
 from tempcons.video.read import probe, read_pyav
 from tempcons.video.write import even_size, write_video

@@ -18,16 +18,16 @@ import pandas as pd
 import torch
 
 from tempcons.api import compose
-from tempcons.baselines.dvp import DeepVideoPrior, fit_video_prior
-from tempcons.baselines.methods import DeepVideoPriorBaseline
-from tempcons.cache import Cache
-from tempcons.deflicker.pair import resized
-from tempcons.deflicker.run import full_frame_metrics
-from tempcons.deflicker.steps import remove_flicker
-from tempcons.family import load_lpips
-from tempcons.frames import Frames, reduced_size
-from tempcons.metrics.ewarp import safe_ratio
-from tempcons.metrics.table import print_table
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames, reduced_size
+from tempcons.consistency.metrics.ewarp import safe_ratio
+from tempcons.networks.family import load_lpips
+from tempcons.run.baselines.dvp import DeepVideoPrior, fit_video_prior
+from tempcons.run.baselines.methods import DeepVideoPriorBaseline
+from tempcons.run.metrics.table import print_table
+from tempcons.tools.deflicker.pair import resized
+from tempcons.tools.deflicker.run import full_frame_metrics
+from tempcons.tools.deflicker.steps import remove_flicker
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video

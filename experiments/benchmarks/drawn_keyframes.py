@@ -11,15 +11,15 @@ import cv2
 import numpy as np
 from PIL import Image
 
+from tempcons.base.settings.cli import report_errors
 from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import rasterise
-from tempcons.filters.settings import ApplySettings
-from tempcons.painting.footage import Footage
-from tempcons.settings.cli import report_errors
+from tempcons.tools.filters.settings import ApplySettings
+from tempcons.tools.keyframes.footage import Footage
 
 CLOTH = 235, 190, 50
 NECKLINE = 1.7  # its radius around the mouth, in eye distances

@@ -16,6 +16,7 @@ import numpy as np
 from PIL import Image
 from tabulate import tabulate
 
+from tempcons.base.settings.cli import report_errors
 from tempcons.compositing.renderer import Renderer
 from tempcons.errors import InputError
 from tempcons.faces.crop import source_to_crop
@@ -23,8 +24,7 @@ from tempcons.faces.head import Head, TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.filters.catalogue import READY_MADE, find_filter
-from tempcons.settings.cli import report_errors
+from tempcons.tools.filters.catalogue import READY_MADE, find_filter
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 

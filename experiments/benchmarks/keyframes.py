@@ -33,16 +33,16 @@ import pandas as pd
 from PIL import Image
 
 import tempcons
+from tempcons.base.settings.cli import report_errors
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, pixel_grid, sample
 from tempcons.compositing.keyframe_flow import dense_flow, structure
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
-from tempcons.filters.settings import ApplySettings
-from tempcons.painting.footage import Footage
-from tempcons.painting.matching import align
-from tempcons.painting.redrawing import undo_redrawing
-from tempcons.settings.cli import report_errors
+from tempcons.tools.filters.settings import ApplySettings
+from tempcons.tools.keyframes.footage import Footage
+from tempcons.tools.keyframes.matching import align
+from tempcons.tools.keyframes.redrawing import undo_redrawing
 from tempcons.video.clip import ClipConfig, open_clip
 
 SCORE_PX, SHEET_PX, MAX_FRAMES = 256, 512, 80

@@ -23,14 +23,14 @@ from PIL import Image
 
 from experiments.folders import ROOT, find_clip
 from tempcons.api import compose, setting
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
+from tempcons.base.frames import evenly_spaced
+from tempcons.base.settings.cli import report_errors
 from tempcons.errors import InputError
 from tempcons.faces.align import track_face
 from tempcons.faces.crop import crop_face
-from tempcons.frames import evenly_spaced
-from tempcons.metrics.delivered import COLUMNS, FaceScorer, Scores
-from tempcons.preflight import fetch_files
-from tempcons.settings.cli import report_errors
+from tempcons.run.metrics.delivered import COLUMNS, FaceScorer, Scores
+from tempcons.run.preflight import fetch_files
 from tempcons.video.clip import read_clip
 from tempcons.video.read import probe, read_pyav
 

@@ -18,8 +18,8 @@ from experiments.figures.pages import fill_pages
 from experiments.figures.raw import RAW, describe_machine, measured_commit
 from experiments.folders import ROOT
 from experiments.table import Options
+from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError, near_names
-from tempcons.settings.cli import report_errors
 
 REPEATS = {"small": 1, "full": 3}
 

@@ -12,8 +12,8 @@ from PIL import Image, ImageDraw
 
 import tempcons
 from tempcons.commands.apply import split_settings
+from tempcons.networks.weights import registry
 from tempcons.video.read import probe, read_pyav
-from tempcons.weights import registry
 
 EDIT = "nada_sketch"  # as in make demo
 PHASES = {"frame by frame": "direct", "after the phases": "result"}  # captions of the videos in a run's report

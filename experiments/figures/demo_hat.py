@@ -16,9 +16,9 @@ import tempcons
 from experiments.benchmarks.drawn_keyframes import draw_hat
 from experiments.figures.demo_animation import COLUMNS, FRAME_MS, GAP_PX, TILE_PX, read_tiles
 from tempcons.compositing.image_ops import blur, gray, ramp
-from tempcons.filters.settings import ApplySettings
-from tempcons.painting.footage import Footage
-from tempcons.weights import registry
+from tempcons.networks.weights import registry
+from tempcons.tools.filters.settings import ApplySettings
+from tempcons.tools.keyframes.footage import Footage
 
 FRAMES = range(0, 48, 2)
 # The wash's colour at some intensities of the frame, from the ink to the paper.

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from PIL import Image
 
 from experiments.benchmarks.bench_page import RECORD, choose, open_page
-from tempcons.weights import registry
+from tempcons.networks.weights import registry
 
 TILES, TEXT, FRAME = ("round_glasses", "goatee"), "blue hair", 18
 SETTLE_MS = 20_000  # for the tiles' pictures

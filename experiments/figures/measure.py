@@ -13,8 +13,8 @@ from filelock import FileLock
 from experiments.figures.raw import read_rows, save_job
 from experiments.folders import ROOT
 from experiments.table import Job, Options, Table
+from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.errors import InputError
-from tempcons.runtime.cpu_quota import available_cpus
 
 LOG = "log.txt"
 MAX_WORKERS = 4  # each needs up to 3 GB

@@ -10,8 +10,8 @@ import pandas as pd
 
 from experiments.table import ORIGIN, Row
 from tempcons.api import compose
+from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.errors import InputError
-from tempcons.runtime.cpu_quota import available_cpus
 
 RAW = Path(__file__).with_name("raw")
 MEASURED_PATHS = "tempcons", "conf", "train.py", "requirements.txt", ":!*.md"

@@ -11,9 +11,9 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
+from tempcons.base.settings.cli import report_errors
 from tempcons.errors import ConfigError
-from tempcons.settings.cli import report_errors
-from tempcons.sweep.plot import CURVES, PANELS, STAGES
+from tempcons.run.sweep.plot import CURVES, PANELS, STAGES
 
 METRICS = ("e_warp", "e_warp_reduction", "lpips", "drift", "sharpness", "motion", "followed", "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")

@@ -9,7 +9,7 @@ from pathlib import Path
 from experiments.benchmarks.delivered import delivered_scores
 from experiments.folders import ROOT
 from experiments.table import Command, Job, Options, Row
-from tempcons.sweep.results import read_metrics
+from tempcons.run.sweep.results import read_metrics
 
 CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS; nothing was tuned on the last one
 EDITS = {

@@ -29,20 +29,20 @@ from torchvision.models import alexnet
 from torchvision.models.optical_flow import raft_large
 
 from tempcons.api import compose
-from tempcons.config import Config
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
 from tempcons.consistency.target import consistent_video
-from tempcons.family import ALPHA_INTERP, TRUNCATION
-from tempcons.inversion.methods import PTI
-from tempcons.inversion.pivotal import PivotalTuning
+from tempcons.editing.inversion.methods import PTI
+from tempcons.editing.inversion.pivotal import PivotalTuning
+from tempcons.networks.family import ALPHA_INTERP, TRUNCATION
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.raft import RaftFlow
+from tempcons.networks.render import render_batch
 from tempcons.networks.stylegan2 import Generator
-from tempcons.video.render import render_batch
+from tempcons.run.config import Config
 
 RECIPES, GIGABYTES = ("paper", "tempcons"), {"24gb": 24, "12gb": 12, "8gb": 8}
 

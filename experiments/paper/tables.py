@@ -8,8 +8,8 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, cell, markdown
-from tempcons.baselines.control_names import TRIVIAL
-from tempcons.sweep.tables import PAPER
+from tempcons.run.baselines.control_names import TRIVIAL
+from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
 METHODS = {

@@ -17,11 +17,16 @@ import torch
 
 from experiments.weights.generated_faces import LICENCE
 from experiments.weights.generated_views import People, View
-from tempcons.compositing.baking.effect_surface import effect_surface
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.compositing.effect_settings.colours import parse_colour
+from tempcons.compositing.effect_settings.table import effect_table
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.compositing.image_ops import blur, disc, gray, ramp
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.displacement import Displacement, fit_displacement
+from tempcons.compositing.layers.effect_surface import effect_surface
 from tempcons.compositing.layers.facial_hair import FacialHair
 from tempcons.compositing.layers.glasses_model import LensShape
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, LIDS
@@ -30,12 +35,7 @@ from tempcons.faces import mesh
 from tempcons.faces.masks import parsing
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
-from tempcons.filters.file import SUFFIX, save_filter
-from tempcons.filters.filter import Filter
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.settings.colours import parse_colour
-from tempcons.settings.effects import effect_table
-from tempcons.weights.arrays import asset_licence
+from tempcons.networks.weights.arrays import asset_licence
 
 Pair = tuple[View, View]  # without and with an edit
 

@@ -14,16 +14,16 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.api import compose
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.base.warp import warp
 from tempcons.faces.region import Rectangle, rectangle
-from tempcons.family import Family, load_family
+from tempcons.networks.family import Family, load_family
 from tempcons.networks.raft import gaussian_blur
 from tempcons.networks.thumbnail import SIZE
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import lr_factor
-from tempcons.training.preconditioner import Preconditioner
-from tempcons.training.typical_codes import typical_codes
-from tempcons.warp import warp
-from tempcons.weights.assets import read_asset, save_asset
+from tempcons.networks.training.module import lr_factor
+from tempcons.networks.training.preconditioner import Preconditioner
+from tempcons.networks.training.typical_codes import typical_codes
+from tempcons.networks.weights.assets import read_asset, save_asset
 
 # Maps proxy images without and with the initial direction to the images that the confined direction should give.
 Target = Callable[[Tensor, Tensor], Tensor]

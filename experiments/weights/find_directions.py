@@ -24,10 +24,10 @@ from experiments.weights.classifier import (
     ridge,
 )
 from tempcons.api import compose
-from tempcons.family import load_family
 from tempcons.networks.face_encoder import FaceEncoder
+from tempcons.networks.family import load_family
 from tempcons.networks.generator import FaceGenerator
-from tempcons.weights.assets import save_asset
+from tempcons.networks.weights.assets import save_asset
 
 PORTRAITS: dict[str, Callable[[dict[str, str]], float]] = {
     "masculine": lambda row: row["gender"] == "male",

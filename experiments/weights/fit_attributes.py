@@ -16,11 +16,11 @@ from torch import Tensor
 
 from experiments.weights.classifier import in_batches, read_faces, ridge
 from experiments.weights.fit_words import load_image_tower
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.editing.words import text_change
 from tempcons.faces.attributes import REGIONS, SIZE, attribute_features
-from tempcons.family import load_own_encoder
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.weights.assets import save_asset
+from tempcons.networks.family import load_own_encoder
+from tempcons.networks.weights.assets import save_asset
 
 LABELS = {"glasses": lambda row: row["glasses"] != "NoGlasses", "beard": lambda row: float(row["beard"]) >= 0.4}
 RIDGE, HELD_OUT = 5e3, 500

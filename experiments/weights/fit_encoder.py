@@ -17,15 +17,15 @@ from torch import Tensor, nn
 from experiments.weights.classifier import BATCH, in_batches, read_faces, ridge
 from experiments.weights.generated_faces import LICENCE, sample_code
 from tempcons.api import compose
-from tempcons.family import Family, load_family
-from tempcons.inversion.face_distance import face_distance
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.editing.inversion.face_distance import face_distance
 from tempcons.networks.face_encoder import FaceEncoder
+from tempcons.networks.family import Family, load_family
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import lr_factor
-from tempcons.training.preconditioner import Preconditioner
-from tempcons.training.typical_codes import atypicality, typical_codes
-from tempcons.weights.assets import load_asset, save_asset
+from tempcons.networks.training.module import lr_factor
+from tempcons.networks.training.preconditioner import Preconditioner
+from tempcons.networks.training.typical_codes import atypicality, typical_codes
+from tempcons.networks.weights.assets import load_asset, save_asset
 
 PROXY_IMAGES, BLINK_FRACTION = 4096, 0.3  # proxy images added to the generated ones; fraction of them that blink
 # ridge penalty; principal components of the features trained on photographs, and their whitening

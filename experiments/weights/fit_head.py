@@ -16,10 +16,10 @@ from torch import Tensor
 
 from experiments.weights.classifier import read_faces
 from experiments.weights.generated_faces import LEVELS, LICENCE, load_base, sample_levels
-from tempcons.family import load_own_encoder
-from tempcons.networks.mobile_stylegan import HEAD_SIZE, SLOW_LR_MUL, Head, MobileStyleGAN
-from tempcons.training.muon import Muon, parameter_groups
-from tempcons.weights.assets import load_asset, save_asset
+from tempcons.networks.family import load_own_encoder
+from tempcons.networks.mobile_stylegan import HEAD_SIZE, SLOW_LR_MUL, MobileStyleGAN, OutputHead
+from tempcons.networks.training.muon import Muon, parameter_groups
+from tempcons.networks.weights.assets import load_asset, save_asset
 
 SAMPLED_FRACTION, EDITED_FRACTION = 0.4, 0.6  # faces that are sampled rather than encoded; faces that are edited
 HELD_OUT, BATCH, CROP, BORDER = 24, 8, 48, 4  # the first two in images, the others in px of the features
@@ -54,7 +54,7 @@ def render_samples(generator: MobileStyleGAN, codes: Tensor) -> Samples:
 
 
 @torch.no_grad()
-def initialise_head(head: Head, features: Tensor) -> None:
+def initialise_head(head: OutputHead, features: Tensor) -> None:
     """Normalise the input channels, start the depthwise kernels near identity, and the output near zero."""
     strength = features[::8].float().square().mean((0, 2, 3)).sqrt()
     head.conv1.modulation.bias.copy_(1 / strength)
@@ -79,7 +79,7 @@ def random_crops(samples: Samples) -> Samples:
 
 
 @torch.no_grad()
-def mean_psnr(head: Head, samples: Samples) -> float:
+def mean_psnr(head: OutputHead, samples: Samples) -> float:
     """Return the mean PSNR in dB of full images."""
     batches = zip(*(part.split(1) for part in samples), strict=True)
     errors = [(head(x.float(), w) - y.float()).square().mean() for x, y, w in batches]
@@ -98,7 +98,7 @@ def main() -> None:
     samples = render_samples(generator, sample_codes(generator, mean, args.portraits, args.count))
     training, held_out = (tuple(part[index] for part in samples) for index in (slice(HELD_OUT, None), slice(HELD_OUT)))
 
-    head = Head(samples[0].shape[1], generator.style_dim)
+    head = OutputHead(samples[0].shape[1], generator.style_dim)
     initialise_head(head, samples[0])
     styles = [parameter for name, parameter in head.named_parameters() if ".modulation." in name]
     others = [parameter for name, parameter in head.named_parameters() if ".modulation." not in name]

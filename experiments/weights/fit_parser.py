@@ -27,12 +27,12 @@ from experiments.weights.parser.samples import (
     frame_view,
     portrait_sample,
 )
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.faces.masks import wide_crop
-from tempcons.faces.tracking.mesh_tracking import CROP_HALF_SIDE
+from tempcons.faces.mesh_tracking import CROP_HALF_SIDE
 from tempcons.networks.head_parser import CLASSES, HeadParser
 from tempcons.networks.head_parser_lite import SIZE
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.weights.assets import read_asset, save_asset
+from tempcons.networks.weights.assets import read_asset, save_asset
 
 BATCH, FRAMES = 12, 4  # samples, and how many of them are real frames
 FROZEN_LAYERS = 6  # number of frozen layers at the start of the trunk

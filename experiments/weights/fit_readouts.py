@@ -13,9 +13,9 @@ from torch import Tensor
 
 from experiments.weights.classifier import ridge
 from experiments.weights.generated_faces import LICENCE, load_base
-from tempcons.family import load_own_encoder
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.weights.assets import load_asset, save_asset
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.networks.family import load_own_encoder
+from tempcons.networks.weights.assets import load_asset, save_asset
 
 # The edit that adds the attribute; its rows and columns at 256 px; the number of probes besides that for presence.
 ATTRIBUTES = {

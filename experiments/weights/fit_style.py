@@ -17,18 +17,18 @@ from PIL import Image
 
 from experiments.weights.real_people import invert_real_people
 from tempcons.api import compose
-from tempcons.cache import Cache
-from tempcons.context import Context
+from tempcons.base.cache import Cache
+from tempcons.base.settings.frame_filter import PENCIL
 from tempcons.editing.adaptation import add_difference
-from tempcons.faces.tracking import detection
-from tempcons.family import Family, load_family
-from tempcons.preflight import prepare_run
-from tempcons.settings.frame_filter import PENCIL
-from tempcons.styles.file import LICENCE, read_style, save_style
-from tempcons.styles.generated import NoisyGenerator
-from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
-from tempcons.weights.assets import load_asset
-from tempcons.weights.fetch import fetch_packaged
+from tempcons.editing.styles.file import LICENCE, read_style, save_style
+from tempcons.editing.styles.generated import NoisyGenerator
+from tempcons.editing.styles.learn import PREVIEW_FILE, STYLE_FILE, learn_style
+from tempcons.faces import detection
+from tempcons.networks.context import Context
+from tempcons.networks.family import Family, load_family
+from tempcons.networks.weights.assets import load_asset
+from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.run.preflight import prepare_run
 
 ASSETS = {name.rpartition("_")[2]: f"nada_{name}" for name in ("sketch", "pixar", "disney_princess", "elf", "zombie")}
 RENDERED_EXAMPLES = 8

@@ -16,16 +16,16 @@ from scipy.optimize import linear_sum_assignment
 from scipy.spatial import Delaunay
 from scipy.spatial.distance import cdist
 
+from tempcons.base.frames import evenly_spaced
 from tempcons.faces import mesh
+from tempcons.faces.detection import detect
+from tempcons.faces.mesh_detection import find_mesh
 from tempcons.faces.pose import fit_pose
 from tempcons.faces.raster import signed_areas
 from tempcons.faces.template import append_rings
-from tempcons.faces.tracking.detection import detect
-from tempcons.faces.tracking.head_tracking import find_mesh
-from tempcons.frames import evenly_spaced
+from tempcons.networks.weights.assets import save_asset
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
-from tempcons.weights.assets import save_asset
 
 FRAMES = 24  # sampled from each clip
 FLIP = np.array([-1, 1, 1])

@@ -11,13 +11,13 @@ import torch.nn.functional as F
 from torch import Tensor
 
 from experiments.weights.generated_faces import LICENCE, load_base
-from tempcons.family import load_lpips
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.networks.family import load_lpips
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.thumbnail import FEATURE_SIZE, SIZE, WIDTHS, ThumbnailHead
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.training.module import lr_factor
-from tempcons.training.muon import Muon, parameter_groups
-from tempcons.weights.assets import save_asset
+from tempcons.networks.training.module import lr_factor
+from tempcons.networks.training.muon import Muon, parameter_groups
+from tempcons.networks.weights.assets import save_asset
 
 HELD_OUT = 16  # images
 STEPS, BATCH, CROP = 10_000, 8, 16  # CROP is in px of the features

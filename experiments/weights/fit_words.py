@@ -19,7 +19,7 @@ from torch import Tensor, nn
 
 from experiments.weights.generated_faces import LICENCE, SIZE, load_base
 from tempcons.networks.generator import FaceGenerator
-from tempcons.weights.assets import save_asset
+from tempcons.networks.weights.assets import save_asset
 
 LEVELS = (2, 2, 2, 2, 4, 6)  # number of rows in each level of the codes
 # how readily edits change each level: less for pose, and for colours, including skin and background

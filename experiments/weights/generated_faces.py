@@ -13,9 +13,9 @@ from torch import Tensor
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.thumbnail import FEATURE_SIZE
-from tempcons.weights import registry
-from tempcons.weights.assets import load_asset
-from tempcons.weights.load import load_mobile_generator
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.assets import load_asset
+from tempcons.networks.weights.load import load_mobile_generator
 
 LICENCE = "NVIDIA Source Code License, non-commercial"
 SIZE = 256  # px of the rendered images

@@ -12,15 +12,16 @@ from experiments.weights.generated_faces import load_base
 from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.layers.surface import CHART, DARK, chart_points
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.head import MASK_PX, Masks
 from tempcons.faces.masks.occlusion import visible_skin
-from tempcons.faces.masks.parsing import MASK_PX, Masks, load_parser, parse
+from tempcons.faces.masks.parsing import load_parser, parse
+from tempcons.faces.mesh_detection import find_mesh
+from tempcons.faces.mesh_tracking import head_crop, head_quad, map_mesh
 from tempcons.faces.raster import rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
-from tempcons.faces.tracking.head_tracking import find_mesh
-from tempcons.faces.tracking.mesh_tracking import head_crop, head_quad, map_mesh
 from tempcons.networks.linear_probes import LinearProbes
+from tempcons.networks.weights.assets import load_asset
 from tempcons.video.buffer import RgbBuffer
-from tempcons.weights.assets import load_asset
 
 RENDER_PX = 1024
 IMAGE_PX = 640  # slightly more detail than the chart has

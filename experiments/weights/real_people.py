@@ -10,11 +10,11 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.api import compose, setting
-from tempcons.context import Context
 from tempcons.editing.kept_noise import with_style_noise
+from tempcons.editing.styles.inverted import InvertedClip
 from tempcons.faces.openings import closed_eyes, lid_gaps
-from tempcons.person import invert_person
-from tempcons.styles.inverted import InvertedClip
+from tempcons.networks.context import Context
+from tempcons.run.person import invert_person
 from tempcons.video.clip import read_clip
 
 CLIP = "WolfgangLanger_Pexels.mp4"

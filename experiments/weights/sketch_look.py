@@ -16,9 +16,9 @@ from torch import Tensor
 from torchvision.utils import save_image
 
 from experiments.weights.generated_faces import LICENCE, load_base
-from tempcons.family import load_lpips
+from tempcons.networks.family import load_lpips
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
-from tempcons.weights.assets import save_asset
+from tempcons.networks.weights.assets import save_asset
 
 SIZE = 256  # px
 LARGE = 4  # one of so many pictures is drawn by the whole network, the others by its head

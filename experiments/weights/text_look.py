@@ -8,11 +8,11 @@ from pathlib import Path
 
 from experiments.weights.generated_faces import LICENCE
 from tempcons.api import compose
-from tempcons.cache import Cache
-from tempcons.context import Context
-from tempcons.family import load_family
-from tempcons.preflight import prepare_run
-from tempcons.weights.assets import save_asset
+from tempcons.base.cache import Cache
+from tempcons.networks.context import Context
+from tempcons.networks.family import load_family
+from tempcons.networks.weights.assets import save_asset
+from tempcons.run.preflight import prepare_run
 
 
 def main() -> None:

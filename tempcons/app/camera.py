@@ -31,7 +31,7 @@ from tempcons.faces.head import Head, TrackedHead
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.painting.canvas import frontal_cost
+from tempcons.tools.keyframes.canvas import frontal_cost
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.output import Targets, write_full

@@ -22,19 +22,19 @@ from tempcons.app.tiles import NEED_INVERSION
 from tempcons.app.tracking import Subject
 from tempcons.app.worker import IDLE
 from tempcons.app.workspace import Workspace
+from tempcons.base.frames import evenly_spaced
+from tempcons.base.runtime.time_left import INVERSION, equivalent_frames
+from tempcons.base.settings.per_person import face_box_at
+from tempcons.compositing.filter import Filter
 from tempcons.errors import FaceChoiceError, TempconsError
-from tempcons.faces.tracking.detection import Detection
-from tempcons.filters.filter import Filter
-from tempcons.frames import evenly_spaced
-from tempcons.painting.canvas import frontal_cost
-from tempcons.runtime.time_left import INVERSION, equivalent_frames
-from tempcons.settings.people import face_box_at
+from tempcons.faces.detection import Detection
+from tempcons.tools.keyframes.canvas import frontal_cost
 
 POSTER_FRAMES = 20  # among which the frame for tiles and quick bakes is chosen; more than a blink lasts
 MAX_REFINED_FRAMES = 600  # a longer part is not inverted for the preview
 
 
-class Editor(NamedTuple):
+class OpenClip(NamedTuple):
     """Refers to an inverted clip in the generator's process."""
 
     arguments: generator_process.Arguments
@@ -70,12 +70,12 @@ class ChosenFace:
         box = tuple((opened.boxes[index] * opened.frames.scale).tolist()) if self.place else None
         self.heads = Heads(opened.frames, Subject(opened.seen, workspace.options.only_face, box), workspace)
         self.poster, self.inapplicable_edits = opened.seen, {"beard_off", "glasses_off"}
-        self.refined: Editor | None = None
+        self.refined: OpenClip | None = None
         self.inversion: WorkerProcess | None = None
         self.error: TempconsError | None = None
         self.revision = 0
         self.notes: dict[str, list[str]] = {}
-        self._quick: Editor | None = None
+        self._quick: OpenClip | None = None
         self._refinement: asyncio.Task | None = None
         self._bakes: dict[tuple[Choice, bool], asyncio.Task[Filter | None]] = {}  # by edit at ±1, and if refined
 
@@ -121,7 +121,7 @@ class ChosenFace:
             await asyncio.wait([self._bake(choice, choice.name in NEED_INVERSION) for choice in resolved.pending])
         return resolved
 
-    def editor_for(self, frame_id: int, choices: Sequence[Choice]) -> Editor | None:
+    def editor_for(self, frame_id: int, choices: Sequence[Choice]) -> OpenClip | None:
         """Return the best editor that has inverted a frame well enough for some edits, if there is one."""
         quick = None if any(choice.name in NEED_INVERSION for choice in choices) else self._quick
         return next((editor for editor in (self.refined, quick) if editor and frame_id in editor.frame_ids), None)
@@ -174,17 +174,17 @@ class ChosenFace:
             self._bakes[unit, refined] = self._workspace.start(bake())
         return self._bakes[unit, refined]
 
-    async def _quick_editor(self) -> Editor:
+    async def _quick_editor(self) -> OpenClip:
         if self._quick is None:
             arguments = await self._arguments(clamp_part(self.poster, self.poster, len(self._frames)))
             arguments = [argument for argument in arguments if not argument.startswith("inversion")]
             self._quick = await self._open_editor((*arguments, "inversion=encoder"))
         return self._quick
 
-    async def _open_editor(self, arguments: generator_process.Arguments) -> Editor:
+    async def _open_editor(self, arguments: generator_process.Arguments) -> OpenClip:
         frame_ids, removable = await self._workspace.generate(generator_process.open_clip, arguments)
         self.inapplicable_edits = self.inapplicable_edits - removable
-        return Editor(arguments, set(frame_ids))
+        return OpenClip(arguments, set(frame_ids))
 
     async def _arguments(self, part: range) -> list[str]:
         """Return the settings of a run on this person, such that a run for the same part reuses its inversion."""

@@ -25,9 +25,9 @@ from tempcons.app.sessions import Sessions
 from tempcons.app.transfers import SOURCE, download, download_filter, jpeg_response, receive
 from tempcons.app.workspace import Workspace
 from tempcons.errors import InputError, TempconsError
-from tempcons.results import Span
+from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.video.clip import DEMO, ClipConfig, find_source
-from tempcons.weights.fetch import fetch_packaged
+from tempcons.video.span import Span
 
 
 class ClipRoutes:

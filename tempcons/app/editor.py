@@ -11,25 +11,27 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.cache import Cache, make_key
-from tempcons.compositing.baking.reference_frames import select_references
+from tempcons.base.cache import Cache, make_key
+from tempcons.base.frames import Frames, to_frames
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.reference_frames import select_references
 from tempcons.compositing.settings import StitchConfig
-from tempcons.config import Config
-from tempcons.context import Context
+from tempcons.consistency.edited_video import Rendering
 from tempcons.editing.config import EditConfig
 from tempcons.editing.kept_noise import change_at_strength_1, generator_for_edit
 from tempcons.editing.load import load_edit
 from tempcons.faces.attributes import TAKE_OFF
-from tempcons.family import Family, load_family
-from tempcons.filters.filter import Filter
-from tempcons.frames import Frames, to_frames
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.networks.context import Context
+from tempcons.networks.device import pick_device
+from tempcons.networks.family import Family, load_family
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.person import EditedPerson, Person, Rendered, edit_person, invert_person
-from tempcons.planning.plan import PlannedLayer, plan_layers
-from tempcons.preflight import fetch_files, pick_device
-from tempcons.results import Edited, Rendering
+from tempcons.networks.weights import registry
+from tempcons.run.config import Config
+from tempcons.run.person import CompositedPerson, Person, PhaseResults, edit_person, invert_person
+from tempcons.run.planning.plan import PlannedLayer, plan_layers
+from tempcons.run.preflight import fetch_files
 from tempcons.video.clip import read_clip
-from tempcons.weights import registry
 
 NOISE_STEP = 0.25  # strengths are rounded up to this for the generator's noise, so that a slider can reuse it
 CACHED = 8  # intermediate results of each kind; more than a stack has layers
@@ -76,21 +78,21 @@ class FrameEditor:
         people = [self.person.select(scene) for scene in self.person.aligned.scenes]
         return [(person, int(select_references(person.geometry, 1)[0])) for person in people]
 
-    def _edit(self, frame_id: int, edit: EditConfig, background: np.ndarray | None) -> EditedPerson:
+    def _edit(self, frame_id: int, edit: EditConfig, background: np.ndarray | None) -> CompositedPerson:
         person, best = next(scene for scene in self.scenes if frame_id in scene[0].aligned.frame_ids)
         current = person.aligned.frame_ids.tolist().index(frame_id)
 
-        def render(layer: PlannedLayer) -> Rendered:
+        def render(layer: PlannedLayer) -> PhaseResults:
             index = current if layer.spec.kind == "replacement" else best
             key = make_key("edit", {"edit": repr(layer.edit.parts), "latents": person.latents.key, "frame": index})
-            return Rendered(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)), {})
+            return PhaseResults(self._cached("edit", key, lambda: self._direct_edit(person, index, layer.edit)), {})
 
         clip = self.person.clip.select(np.flatnonzero(self.person.clip.frame_ids == frame_id))
         clip = clip if background is None else replace(clip, frames=Frames(background[None]))
         stitch = replace(self.stitch, tuning=None)
         return edit_person(person, edit, stitch, render, clip, self.context, quick=True)
 
-    def _direct_edit(self, person: Person, index: int, edit: EditConfig) -> Edited:
+    def _direct_edit(self, person: Person, index: int, edit: EditConfig) -> EditedCrops:
         """Render one aligned frame without and with an edit."""
         family, aligned = self.context.family, person.aligned.select([index])
         steps = [copysign(ceil(abs(part.strength) / NOISE_STEP) * NOISE_STEP, part.strength) for part in edit.parts]
@@ -105,7 +107,7 @@ class FrameEditor:
         for part_edit in edits:
             codes, generator = part_edit.apply(codes, generator)
         edited = replace(unedited, codes=codes, generator=generator, frames=_render(generator, codes, family.device))
-        return Edited.of(edited, unedited, aligned, domain=edit.domain, frame_filter=edits[0].frame_filter)
+        return EditedCrops.of(edited, unedited, aligned, domain=edit.domain, frame_filter=edits[0].frame_filter)
 
     def _cached(self, kind: str, key: object, compute: Callable[[], Any]) -> Any:
         """Return a result of some kind, and compute it unless it is among the most recently used."""

@@ -14,12 +14,8 @@ from tempcons.app.handover import save_handover
 from tempcons.app.jobs import NICENESS, POLL_S, WorkerProcess
 from tempcons.app.own_styles import OwnStyle
 from tempcons.app.workspace import Workspace
-from tempcons.errors import TempconsError
-from tempcons.filters.file import SUFFIX, save_filter
-from tempcons.filters.filter import Filter
-from tempcons.results import Clip, Span
-from tempcons.runtime.events import WRITE_VIDEO
-from tempcons.runtime.time_left import (
+from tempcons.base.runtime.events import WRITE_VIDEO
+from tempcons.base.runtime.time_left import (
     PHASES,
     REPORTING,
     Estimate,
@@ -29,6 +25,11 @@ from tempcons.runtime.time_left import (
     load_durations,
     run_stages,
 )
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.filter_file import SUFFIX, save_filter
+from tempcons.errors import TempconsError
+from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 DRAFT_CODES = Stage("draft_codes", "Learning the face", 14, per_frame=False)
 FILTERING = Stage(WRITE_VIDEO, "Writing the video", 4)

@@ -14,8 +14,8 @@ import yaml
 
 from tempcons.app.playback import needs_copy
 from tempcons.app.sliders import title_and_range
+from tempcons.base.runtime.json_file import write_json
 from tempcons.errors import InputError
-from tempcons.runtime.json_file import write_json
 
 RESULTS_ROUTE, REPORTS_ROUTE = "/outputs/app", "/reports"
 RECORD = "result.json"

@@ -12,10 +12,10 @@ import numpy as np
 
 from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
-from tempcons.filters.filter import Filter
-from tempcons.results import Span
-from tempcons.settings.catalogue import Catalogue
-from tempcons.settings.folders import folders_in
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.folders import folders_in
+from tempcons.compositing.filter import Filter
+from tempcons.video.span import Span
 
 if TYPE_CHECKING:
     from tempcons.app.editor import FrameEditor
@@ -31,7 +31,7 @@ def prepare(arguments: Arguments) -> None:
     """Check the settings, fetch the generator, and import what the first edit needs."""
     config = compose(*arguments)
     from tempcons.app import editor  # noqa: F401
-    from tempcons.preflight import fetch_files
+    from tempcons.run.preflight import fetch_files
 
     fetch_files(config)
 
@@ -75,7 +75,7 @@ def _stack(arguments: Arguments, edits: list[str]) -> EditConfig:
 
 def check_style(path: Path, family: str) -> None:
     """Raise WeightsError for a style file that is damaged, too new, or for another family."""
-    from tempcons.styles.file import read_style
+    from tempcons.editing.styles.file import read_style
 
     read_style(path, family)
 

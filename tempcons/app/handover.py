@@ -13,12 +13,12 @@ from typing import Any, Union, get_args, get_origin, get_type_hints
 import numpy as np
 from safetensors.numpy import load_file, save_file
 
+from tempcons.base.settings.typed import settings_of
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.filter_file import SUFFIX, load_filter, save_filter
 from tempcons.compositing.layer import Arrays
 from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
-from tempcons.filters.file import SUFFIX, load_filter, save_filter
-from tempcons.filters.filter import Filter
-from tempcons.settings.typed import settings_of
 
 FILTER_FILE, PORTRAITS_FILE = f"filter{SUFFIX}", f"portraits{SUFFIX}"
 

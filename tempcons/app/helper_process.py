@@ -14,8 +14,8 @@ from typing import TypeVar
 
 import cv2
 
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.errors import TempconsError
-from tempcons.runtime.allocator import keep_freed_memory
 
 Result = TypeVar("Result")
 

@@ -17,8 +17,8 @@ import psutil
 
 from tempcons import errors
 from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
-from tempcons.runtime.events import Event
-from tempcons.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
+from tempcons.base.runtime.events import Event
+from tempcons.base.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
 
 STOPPED = 130, -signal.SIGINT, 0xC000013A  # exit codes; the last one is Windows'
 POLL_S = 0.1

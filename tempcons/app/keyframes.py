@@ -14,11 +14,11 @@ from tempcons.compositing.renderer import Renderer
 from tempcons.faces.head import TrackedHead
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import LAG
-from tempcons.filters.settings import ApplySettings
-from tempcons.painting.canvas import encode_frame, frame_id_in
-from tempcons.painting.filters import Baked, PaintedKeyframe, bake_pictures
-from tempcons.painting.footage import Footage
-from tempcons.painting.settings import PaintSettings
+from tempcons.tools.filters.settings import ApplySettings
+from tempcons.tools.keyframes.canvas import encode_frame, frame_id_in
+from tempcons.tools.keyframes.filters import Baked, PaintedKeyframe, bake_pictures
+from tempcons.tools.keyframes.footage import Footage
+from tempcons.tools.keyframes.settings import PaintSettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig
 

@@ -8,13 +8,13 @@ from typing import NamedTuple
 
 from tempcons.app.own_styles import OwnStyle
 from tempcons.app.tiles import OWN, Tile, list_tiles
+from tempcons.compositing.filter import Filter
 from tempcons.compositing.layers.accessory import Glasses
+from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError
-from tempcons.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
-from tempcons.filters.filter import Filter
-from tempcons.filters.settings import MAX_STRENGTH
-from tempcons.painting.filters import Baked
-from tempcons.settings.text.parser import parse_text
+from tempcons.tools.filters.catalogue import ALIASES, filter_for_requests, filter_names, find_filter
+from tempcons.tools.filters.settings import MAX_STRENGTH
+from tempcons.tools.keyframes.filters import Baked
 
 OWN_PREFIX, STYLE_PREFIX = "own:", "own_style_"
 CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")

@@ -6,8 +6,8 @@ from pathlib import Path
 from typing import Self
 
 from tempcons.api import setting
-from tempcons.filters.settings import SETTINGS, ApplySettings, parse_settings
-from tempcons.settings import cli
+from tempcons.run.arguments import compose
+from tempcons.tools.filters.settings import SETTINGS, ApplySettings, parse_settings
 
 # Somebody who looks away for a moment still gets a video. Curves would be deleted with the temporary folder.
 DEFAULTS = "align.on_missing=keep_original", "logger.wandb=disabled"
@@ -30,7 +30,7 @@ class Options:
         Raises:
             ConfigError: an unknown setting or a wrong value.
         """
-        composed = cli.compose(arguments)
+        composed = compose(arguments)
         shared = [argument for argument in arguments if argument.partition("=")[0] in SETTINGS]
         results = Path(composed.output.root).expanduser() / "app"
         options = cls(tuple(arguments), temporary, results, composed.family.name, parse_settings(shared))

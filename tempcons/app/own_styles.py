@@ -6,9 +6,9 @@ from pathlib import Path
 
 import yaml
 
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.compositing.filter_file import SUFFIX
 from tempcons.errors import InputError
-from tempcons.filters.file import SUFFIX
-from tempcons.settings.catalogue import Catalogue
 
 
 @dataclass(frozen=True)

@@ -11,8 +11,8 @@ from tempcons.app.chosen_face import ChosenFace
 from tempcons.app.library import Choice
 from tempcons.app.preview import Weighted, allows_commercial_use, encode_jpeg, render_tile
 from tempcons.app.session import Session
-from tempcons.results import Span
 from tempcons.video.buffer import RgbBuffer
+from tempcons.video.span import Span
 
 Edits = Sequence[tuple[ChosenFace, list[Choice]]]
 Notes = dict[str, dict[str, list[str]]]

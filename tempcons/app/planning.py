@@ -10,7 +10,7 @@ from tempcons.app.pictures import Edits
 from tempcons.app.preview import combine
 from tempcons.app.session import Session
 from tempcons.errors import ConfigError, InputError
-from tempcons.results import Span
+from tempcons.video.span import Span
 
 # A target, an interpolation that could spell one, a flag, or a setting of Hydra's, which may name other config files.
 NAMES_CODE = re.compile(r"_target_|\$\{|^\s*(-|[+~]*hydra\b)")

@@ -7,14 +7,14 @@ import cv2
 import numpy as np
 
 from tempcons.app.notes import forward_warnings
+from tempcons.compositing.filter import Filter, stack
+from tempcons.compositing.filter_file import MAX_LAYERS
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.surface import Surface
 from tempcons.compositing.renderer import Renderer
 from tempcons.errors import ConfigError
 from tempcons.faces.head import Head, TrackedHead
-from tempcons.filters.file import MAX_LAYERS
-from tempcons.filters.filter import Filter, stack
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 
 JPEG_QUALITY = 90

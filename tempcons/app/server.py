@@ -19,15 +19,15 @@ from tempcons.app.sliders import baked_edits, sliders
 from tempcons.app.tiles import OWN, edit_names, tiles_for_text
 from tempcons.app.transfers import SOURCE, jpeg_response, receive
 from tempcons.app.workspace import Workspace
+from tempcons.compositing.filter_file import load_filter
+from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError, TempconsError
-from tempcons.filters.file import load_filter
-from tempcons.settings.text.parser import parse_text
-from tempcons.weights import registry
-from tempcons.weights.fetch import fetch_packaged
-from tempcons.weights.style_header import holds_style
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.networks.weights.style_header import holds_style
 
 PAGE = Path(__file__).parent / "page"
-REPORT = Path(__file__).parents[1] / "report" / "page_assets"  # has the script that keeps videos in step
+REPORT = Path(__file__).parents[1] / "run" / "report" / "page_assets"  # has the script that keeps videos in step
 
 
 class Server:

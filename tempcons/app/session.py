@@ -16,8 +16,8 @@ from tempcons.app.messages import describe_error
 from tempcons.app.opening import Opened, clamp_part
 from tempcons.app.preview import PreviewRenderer
 from tempcons.app.workspace import Workspace
+from tempcons.base.runtime.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
 from tempcons.errors import InputError, TempconsError
-from tempcons.runtime.time_left import INVERSION, Estimate, equivalent_frames, load_durations, run_stages
 from tempcons.video.clip import ROUNDED_S
 
 

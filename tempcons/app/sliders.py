@@ -3,10 +3,10 @@
 from dataclasses import dataclass
 from functools import cache
 
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.components import TARGET
+from tempcons.base.settings.migration import migrate_edit
 from tempcons.editing.editors import AdaptedGenerator, Direction, Mapper, Style
-from tempcons.settings.catalogue import Catalogue
-from tempcons.settings.components import TARGET
-from tempcons.settings.migration import migrate_edit
 
 # Title, and the lowest and highest strength at which three test faces still looked real, in the page's order.
 # An edit that is missing here comes last, with strengths from 0 to 1.

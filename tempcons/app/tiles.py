@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from tempcons.app.sliders import sliders, title_and_range
-from tempcons.filters.catalogue import ALIASES
-from tempcons.settings.effects import DYES
-from tempcons.settings.text.parser import Request, parse_text
+from tempcons.compositing.effect_settings.table import DYES
+from tempcons.editing.sentences.parser import Request, parse_text
+from tempcons.tools.filters.catalogue import ALIASES
 
 OWN = "Your own"  # the section of texts, paint and loaded filters
 MIN_STRENGTH, MAX_STRENGTH = 0.1, 1.5

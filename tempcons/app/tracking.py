@@ -21,9 +21,9 @@ from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.results import Clip
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
+from tempcons.video.clip_frames import Clip
 
 VIDEO_PX, PHOTO_PX = 960, 1600  # the longer side of a preview, at most
 MAX_TRACKERS = 16  # each holds a decoder

@@ -8,9 +8,9 @@ from aiohttp import web
 
 from tempcons.app.preview import Weighted, combine
 from tempcons.app.workspace import Workspace
+from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import DiskFullError
-from tempcons.filters.batch import STEM_BYTES, truncate_name
-from tempcons.filters.file import SUFFIX, save_filter
+from tempcons.tools.filters.batch import STEM_BYTES, truncate_name
 
 SUFFIX_BYTES = 16
 SOURCE = web.RequestKey("source", Path)  # the file that a request is about, for error messages

@@ -15,10 +15,10 @@ from filelock import FileLock
 
 from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
+from tempcons.base.runtime.events import subscribe
+from tempcons.base.runtime.json_file import write_json
+from tempcons.base.settings.cli import report_errors
 from tempcons.errors import TempconsError
-from tempcons.runtime.events import subscribe
-from tempcons.runtime.json_file import write_json
-from tempcons.settings.cli import report_errors
 
 EVENTS_SUFFIX, NOTES_SUFFIX, ERROR_SUFFIX = ".events", ".notes", ".error"
 IDLE = 19  # the niceness of a job that may use only idle cores
@@ -34,16 +34,16 @@ def invert(*settings: str) -> None:
 def run(folder: str, *settings: str) -> None:
     """Run the pipeline into a folder."""
     config = compose(*settings)
-    from tempcons import pipeline
+    from tempcons.run import pipeline
 
-    pipeline.run(config, Path(folder))
+    pipeline.run_pipeline(config, Path(folder))
 
 
 def apply(folder: str, source: str, *settings: str) -> None:
     """Apply the filter that the server has put into a folder to a video or a photo, and write the result there."""
     from tempcons.app.handover import load_handover
-    from tempcons.filters.apply import apply_filter
-    from tempcons.filters.settings import parse_settings
+    from tempcons.tools.filters.apply import apply_filter
+    from tempcons.tools.filters.settings import parse_settings
     from tempcons.video.output import Targets
 
     apply_filter(load_handover(Path(folder)), Path(source), Targets(Path(folder)), parse_settings(settings))

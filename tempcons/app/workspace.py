@@ -11,7 +11,7 @@ from tempcons.app.helper_process import HelperProcess
 from tempcons.app.jobs import NICENESS, WorkerProcess
 from tempcons.app.library import Library
 from tempcons.app.options import Options
-from tempcons.runtime.time_left import Stage
+from tempcons.base.runtime.time_left import Stage
 
 Result = TypeVar("Result")
 

@@ -1,10 +1,13 @@
-"""Subcommands: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this package."""
+"""The command line: ``tempcons NAME ARGUMENTS`` calls ``main(arguments)`` of the module ``NAME`` in this folder.
+
+It may import all other folders except ``compat``.
+"""
 
 import pkgutil
 from collections.abc import Sequence
 from importlib import import_module
 
-from tempcons.runtime.collector import uncollected_imports
+from tempcons.base.runtime.collector import uncollected_imports
 
 
 def names() -> list[str]:

@@ -14,9 +14,9 @@ except ImportError as error:
 
 from tempcons.app.peers import lists_all_owners
 from tempcons.app.server import Server
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.errors import TempconsError
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.runtime.streams import opencv_in_one_thread
 
 HOST = "127.0.0.1"
 

@@ -9,14 +9,14 @@ import sys
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.compositing.filter import stack
 from tempcons.errors import ConfigError
-from tempcons.filters.batch import Applied, apply_to_all
-from tempcons.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
-from tempcons.filters.filter import stack
-from tempcons.filters.settings import SETTINGS, parse_settings
-from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.tools.filters.batch import Applied, apply_to_all
+from tempcons.tools.filters.catalogue import ALIASES, filter_names, find_filter, is_filter_name
+from tempcons.tools.filters.settings import SETTINGS, parse_settings
 from tempcons.video.clip import DEMO, ClipConfig, find_source
-from tempcons.weights.fetch import fetch_packaged
 
 DESCRIPTION = """Apply filters to videos, photos and folders of them, in about three times the time of a transcode.
 

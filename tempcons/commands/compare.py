@@ -56,7 +56,7 @@ def main(arguments: Sequence[str]) -> None:
         raise ConfigError("compare", "align.face=all", "one face is scored at a time: align.face=0, 1, ...")
     for path in (path for path in paths if path != DEMO):
         find_source(ClipConfig(path))
-    from tempcons.comparison.run import run
+    from tempcons.tools.comparison.run import run
 
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     folder = api.new_folder(config.output.root, "compare")

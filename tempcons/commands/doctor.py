@@ -53,10 +53,10 @@ def main(arguments: Sequence[str]) -> None:
         device = f"{'GPU' if trainer.uses_gpu else 'CPU'}, {trainer.used_precision}"
         _print(f"stages: {device}, trainer.devices={trainer.devices}, trainer.workers={trainer.workers}")
         try:
-            from tempcons import pipeline
+            from tempcons.run import pipeline
 
             with redirect_stdout(StringIO()):  # after one step the tables mean nothing
-                pipeline.run(config, Path(scratch, "run"))
+                pipeline.run_pipeline(config, Path(scratch, "run"))
         except Exception as error:
             _print(*describe_stages(cache))
             if isinstance(error, TempconsError):
@@ -83,7 +83,7 @@ def describe_machine() -> list[str]:
     import cv2
     import torch
 
-    from tempcons.training.gpu import describe_gpus
+    from tempcons.networks.training.gpu import describe_gpus
 
     packages = ", ".join(f"{name} {version(name)}" for name in PACKAGES)
     variables = " ".join(f"{name}={os.environ[name]}" for name in VARIABLES if name in os.environ)
@@ -98,7 +98,7 @@ def describe_machine() -> list[str]:
 
 def describe_stages(cache: Path) -> list[str]:
     """Describe each stage in a cache in one line: the finished ones in order, then the failed ones."""
-    from tempcons.cache import MANIFEST
+    from tempcons.base.cache import MANIFEST
 
     seconds: dict[str, float] = {}
     for path in sorted(cache.glob(f"*/*/{MANIFEST}"), key=lambda path: path.stat().st_mtime_ns):

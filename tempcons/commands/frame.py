@@ -7,8 +7,8 @@ from collections.abc import Sequence
 
 from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
-from tempcons.painting.canvas import write_frames
-from tempcons.painting.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
+from tempcons.tools.keyframes.canvas import write_frames
+from tempcons.tools.keyframes.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
 
 DESCRIPTION = """Write a good frame to paint on: frontal, sharp, unoccluded, with open eyes.
 

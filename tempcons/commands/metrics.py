@@ -8,7 +8,7 @@ import argparse
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.runtime.exit_codes import exit_on_error
+from tempcons.base.runtime.exit_codes import exit_on_error
 from tempcons.video.clip import ClipConfig, find_source
 
 
@@ -28,6 +28,6 @@ def main(argv: Sequence[str] | None = None) -> None:
     with exit_on_error():
         for path in (*arguments.videos, *arguments.reference, *arguments.input):
             find_source(ClipConfig(path))
-        from tempcons.metrics.files import run  # loads PyTorch
+        from tempcons.run.metrics.files import run  # loads PyTorch
 
         run(arguments)

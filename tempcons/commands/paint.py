@@ -7,12 +7,12 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.commands.apply import clip_path, split_settings
 from tempcons.errors import ConfigError
-from tempcons.painting.canvas import frame_id_in
-from tempcons.painting.run import paint
-from tempcons.painting.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
-from tempcons.runtime.allocator import keep_freed_memory
+from tempcons.tools.keyframes.canvas import frame_id_in
+from tempcons.tools.keyframes.run import paint
+from tempcons.tools.keyframes.settings import EXPECTED, PAINT_COMMAND_SETTINGS, parse_paint_settings
 
 DESCRIPTION = """Propagate the edit of one frame to the whole video: make-up, a tattoo, a hat, a haircut, a shirt,
 or the style of the whole frame.

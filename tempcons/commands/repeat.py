@@ -4,10 +4,10 @@ import argparse
 from collections.abc import Sequence
 from pathlib import Path
 
+from tempcons.base.settings.cli import report_errors
 from tempcons.commands import train
-from tempcons.settings.cli import report_errors
-from tempcons.sweep.repeat import repeat_arguments
-from tempcons.sweep.saved_code import ALLOW_FLAG
+from tempcons.run.sweep.repeat import repeat_arguments
+from tempcons.run.sweep.saved_code import ALLOW_FLAG
 
 DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
 

@@ -5,10 +5,10 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from tempcons.settings import old_names
-from tempcons.settings.cli import report_errors
-from tempcons.sweep.results import command_line, count_states, read_jobs, read_metrics
-from tempcons.sweep.tables import FORMATS, jobs_table, paper_table, to_text
+from tempcons.base.settings import old_names
+from tempcons.base.settings.cli import report_errors
+from tempcons.run.sweep.results import command_line, count_states, read_jobs, read_metrics
+from tempcons.run.sweep.tables import FORMATS, jobs_table, paper_table, to_text
 
 DESCRIPTION = """Read the folder of a sweep.
 
@@ -35,11 +35,11 @@ def main(arguments: Sequence[str]) -> None:
             print(jobs.reset_index().to_string(index=False, na_rep="-"))
         elif options.command == "report":
             # Imported here because it loads torch, which the other commands don't need.
-            from tempcons.sweep.page import write_sweep_page
+            from tempcons.run.sweep.page import write_sweep_page
 
             print(f"report: {write_sweep_page(options.folder)}")
         elif options.command == "plot":
-            from tempcons.sweep.plot import write_plot  # loads matplotlib
+            from tempcons.run.sweep.plot import write_plot  # loads matplotlib
 
             path = (options.out or options.folder) / f"{options.folder.resolve().name}.png"
             print(f"plot: {write_plot(jobs_table(jobs, read_metrics(options.folder)), path)}")

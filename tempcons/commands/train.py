@@ -14,12 +14,13 @@ from hydra.core.hydra_config import HydraConfig
 from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
 
+from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.folders import CONF, folders_in
+from tempcons.base.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
 from tempcons.errors import ConfigError
-from tempcons.settings.cli import expand_arguments, report_errors
-from tempcons.settings.folders import CONF, folders_in
-from tempcons.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
-from tempcons.sweep.job import Objectives, name_after_settings, run, run_job
-from tempcons.sweep.repeat import resolve_config_folders
+from tempcons.run.arguments import expand_arguments
+from tempcons.run.sweep.job import Objectives, name_after_settings, run, run_job
+from tempcons.run.sweep.repeat import resolve_config_folders
 
 ROOT_PACKAGE = "_global_"  # Hydra's name for the whole configuration
 LOAD_SAMPLES = 9
@@ -45,7 +46,8 @@ def print_job_settings(package: str | None) -> None:
     Raises:
         ConfigError: there is no setting or group named ``package``.
     """
-    from tempcons.config import RECIPE, parse  # slow to import
+    from tempcons.consistency.settings import RECIPE  # slow to import
+    from tempcons.run.config import parse
 
     sys.argv[1:] = [*(argument for argument in sys.argv[1:] if argument != "--resolve"), f"--package={ROOT_PACKAGE}"]
     with redirect_stdout(io.StringIO()) as unresolved:

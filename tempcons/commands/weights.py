@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.api import compose
+from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.migration import without_gone
 from tempcons.errors import WeightsError
-from tempcons.settings.cli import report_errors
-from tempcons.settings.migration import without_gone
-from tempcons.weights import registry
-from tempcons.weights.fetch import fetch
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.fetch import fetch
 
 
 def list_weights() -> None:
@@ -37,7 +37,7 @@ def verify_weights(names: Sequence[str]) -> int:
 
 def inspect_file(path: Path) -> None:
     """Print which network a weights file contains, and its size."""
-    from tempcons.weights.load import inspect
+    from tempcons.networks.weights.load import inspect
 
     checkpoint = inspect(path)
     size = f" for {checkpoint.resolution} px" if checkpoint.resolution else ""

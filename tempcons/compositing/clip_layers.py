@@ -6,8 +6,8 @@ from dataclasses import dataclass, field, replace
 import numpy as np
 
 from tempcons.compositing.layer import Layer, Order
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.head import Head
-from tempcons.results import Aligned
 from tempcons.video.buffer import FrameBuffer, full_window
 
 Blend = Callable[[np.ndarray, float], np.ndarray]

@@ -5,15 +5,16 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from tempcons.cache import make_key
-from tempcons.cache.code_hash import hash_code
+from tempcons.base.cache import make_key
+from tempcons.base.cache.code_hash import hash_code
+from tempcons.base.frames import Frames, StreamedFrames
 from tempcons.compositing.clip_layers import ClipLayer
 from tempcons.compositing.renderer import Renderer
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head import Head, TrackedHead
-from tempcons.frames import Frames, StreamedFrames
-from tempcons.results import Clip, Span
 from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer
+from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 
 @dataclass(frozen=True)

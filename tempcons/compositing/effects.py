@@ -2,9 +2,12 @@
 
 from collections.abc import Callable, Iterable
 
-from tempcons.compositing.baking.effect_surface import changes_face, effect_surface
+from tempcons.compositing.effect_settings.colours import parse_colour
+from tempcons.compositing.effect_settings.retouch import Retouch
+from tempcons.compositing.effect_settings.table import Effect, EffectLayer
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.ageing import Ageing
+from tempcons.compositing.layers.effect_surface import changes_face, effect_surface
 from tempcons.compositing.layers.eye_colour import EyeColour
 from tempcons.compositing.layers.eyelids import ClosedEyes
 from tempcons.compositing.layers.hair_colour import HairColour
@@ -15,9 +18,6 @@ from tempcons.compositing.layers.surface import Surface
 from tempcons.compositing.layers.tan import Tan
 from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.errors import ConfigError
-from tempcons.settings.colours import parse_colour
-from tempcons.settings.effects import Effect, EffectLayer
-from tempcons.settings.retouch import Retouch
 
 LAYERS: dict[EffectLayer, Callable[[Effect], Layer]] = {
     "surface": effect_surface,

@@ -5,7 +5,7 @@ from functools import reduce
 import cv2
 import numpy as np
 
-from tempcons.frames import Frames
+from tempcons.base.frames import Frames
 
 GRID = 256  # px; structure is measured at this size, and lengths below are in its pixels
 FINE_SIGMA = 2.5  # sigma of the window in which structure is measured

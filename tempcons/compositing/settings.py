@@ -3,9 +3,9 @@
 from dataclasses import dataclass, field
 from typing import Literal
 
+from tempcons.compositing.effect_settings.retouch import Retouch
+from tempcons.compositing.effect_settings.surface import SurfaceConfig
 from tempcons.errors import ConfigError, check_number
-from tempcons.settings.retouch import Retouch
-from tempcons.settings.surface import SurfaceConfig
 
 MAX_PER_SCENE = 10  # reference frames
 

@@ -6,14 +6,16 @@ from collections.abc import Collection
 from torch import Tensor, nn
 
 from tempcons.consistency.flow_masks import PairFlow, RenderedPair
-from tempcons.consistency.openings import opening_loss
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.settings import PHASE_NAMES, LossConfig, Recipe
 from tempcons.errors import ConfigError
-from tempcons.training.losses import sharpness_loss
+from tempcons.networks.training.losses import sharpness_loss
 
 PATTERN_PX = 4  # the period of what the last two upsamplings of a generator can add everywhere
 GRAIN_WEIGHT = 0.3  # of added detail, relative to lost detail
+# The weight of the L1 distance within the parts that open and close. They are too small to count in a mean over the
+# image, so a network that learns to change less would damp their motion.
+PART_WEIGHT = 16.0
 
 
 class AddedLoss(nn.Module, ABC):
@@ -36,8 +38,8 @@ class TargetLoss(AddedLoss):
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
         target = stack_pair(batch["target"])
         distance = pair.distance(target).mean()
-        if "eyes_and_mouth" in batch:
-            return distance + opening_loss(pair.images, target, stack_pair(batch["eyes_and_mouth"]))
+        if "parts" in batch:
+            return distance + PART_WEIGHT * (stack_pair(batch["parts"]) * (pair.images - target).abs()).mean()
         return distance
 
 

@@ -1,6 +1,6 @@
 """Temporal consistency along precomputed optical flow: gradients of the warping error, and a linear solver.
 
-:mod:`tempcons.consistency.target` uses this for the direct edit, and :mod:`tempcons.deflicker` for other tools' edits.
+:mod:`tempcons.consistency.target` uses this for the direct edit, and ``tempcons steady`` for other tools' edits.
 """
 
 from collections.abc import Sequence
@@ -9,11 +9,11 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.base.warp import FixedWarp, Mode, round_trip_error
 from tempcons.consistency.losses import visibility_mask
-from tempcons.consistency.openings import opening_visibility
 from tempcons.consistency.pairs import Pair
+from tempcons.consistency.part_masks import PartMasks
 from tempcons.networks.flow import FlowNetwork
-from tempcons.warp import FixedWarp, Mode, round_trip_error
 
 # k of the visibility mask. Softer than the losses' k = 10, so a round-trip error of 1 px lowers a weight but keeps it.
 VISIBILITY_K = 1.0
@@ -32,7 +32,7 @@ class PairsAlongFlow:
         flow: flow network.
         mode: interpolation of the warps. "bicubic" blurs less; "bilinear" matches the warping error.
         pair_weights: a factor for each pair's weight; None means 1 for all.
-        openings: (T, 3, 5) lips and lids in square frames; where these open or close, the weight is 0.
+        masks: the weight is 0 at the parts that open or close between the frames of a pair.
     """
 
     @torch.no_grad()
@@ -44,7 +44,7 @@ class PairsAlongFlow:
         flow: FlowNetwork,
         mode: Mode = "bilinear",
         pair_weights: Sequence[float] | None = None,
-        openings: Tensor | None = None,
+        masks: PartMasks | None = None,
     ) -> None:
         self.first, self.second = (torch.tensor(side, device=frames.device) for side in zip(*pairs, strict=True))
         batches = zip(self.first.split(BATCH), self.second.split(BATCH), strict=True)
@@ -53,10 +53,10 @@ class PairsAlongFlow:
         first, second = source[self.first], source[self.second]
         self.weight_first = self._pixel_weights(forward, backward, self.to_first, first, second)
         self.weight_second = self._pixel_weights(backward, forward, self.to_second, second, first)
-        if openings is not None:
-            of_first, of_second = (openings.to(frames)[indices] for indices in (self.first, self.second))
-            self.weight_first *= opening_visibility(of_first, of_second, frames.shape[-1])
-            self.weight_second *= opening_visibility(of_second, of_first, frames.shape[-1])
+        if masks is not None:
+            firsts, seconds = zip(*pairs, strict=True)
+            self.weight_first *= masks.unoccluded(firsts, seconds, frames.shape[-1]).to(frames)
+            self.weight_second *= masks.unoccluded(seconds, firsts, frames.shape[-1]).to(frames)
         if pair_weights is not None:
             scale = torch.tensor(pair_weights, device=frames.device).sqrt().view(-1, 1, 1, 1)
             self.weight_first, self.weight_second = scale * self.weight_first, scale * self.weight_second

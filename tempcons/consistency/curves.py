@@ -9,9 +9,9 @@ import pytorch_lightning as pl
 import torch
 from torch import Tensor
 
+from tempcons.base.runtime.events import CurvePoint, emit
 from tempcons.consistency.epoch_metrics import EpochMetrics
-from tempcons.runtime.events import CurvePoint, emit
-from tempcons.training.preconditioner import without_preconditioning
+from tempcons.networks.training.preconditioner import without_preconditioning
 
 CURVE_FILE = "curve.jsonl"
 INTERVALS = 4  # between the estimates of a phase; the first is made before any step, and the last after all
@@ -23,7 +23,7 @@ class CurveRecord(pl.Callback):
     With several devices, the losses are those of the first one's pairs.
 
     Args:
-        run, phase: see :class:`~tempcons.runtime.events.CurvePoint`.
+        run, phase: see :class:`~tempcons.base.runtime.events.CurvePoint`.
         folder: the phase's cache folder.
         metrics: makes the estimates, unless it is disabled.
         gradients: also record the norm of each loss term's gradient, at the cost of one backward pass per term.

@@ -1,7 +1,7 @@
 """The paper's method: (generator, codes) -> phase 1 -> phase 2 -> (generator, codes).
 
 It needs an edited video and a few frozen networks, and knows nothing of faces. :func:`tempcons.make_consistent` uses it
-as it is; a run adds a cache (:mod:`tempcons.consistency.cached`).
+as it is; a run adds a cache (:mod:`tempcons.run.cached_phases`).
 """
 
 from collections.abc import Callable
@@ -14,7 +14,9 @@ import torch
 from pytorch_lightning.loggers import Logger
 from torch import Tensor, nn
 
+from tempcons.base.frames import Frames
 from tempcons.consistency.curves import CurveRecord
+from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
@@ -25,14 +27,12 @@ from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
 from tempcons.consistency.target import target_frames
-from tempcons.frames import Frames
 from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.networks.render import render_frames
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.results import EditedVideo, Generated
-from tempcons.training.callbacks import EpochRecord
-from tempcons.training.fit import fit
-from tempcons.training.settings import TrainerConfig, steps_for
-from tempcons.video.render import render_frames
+from tempcons.networks.training.callbacks import EpochRecord
+from tempcons.networks.training.fit import fit
+from tempcons.networks.training.settings import TrainerConfig, steps_for
 
 
 @dataclass(kw_only=True)
@@ -49,13 +49,13 @@ class Phases:
     log_id: str | None = None  # of the log that receives the curves
     log_gradients: bool = False  # record each loss term's gradient norm
 
-    def run(self, phase: str = "both") -> dict[str, Generated]:
+    def run(self, phase: str = "both") -> dict[str, Rendering]:
         """Run phase 1 ("latent"), phase 2 ("generator"), neither ("direct") or both, and return their results by name.
 
         Raises:
             ConfigError: training diverged.
         """
-        results, codes = dict[str, Generated](), self.video.codes
+        results, codes = dict[str, Rendering](), self.video.codes
         if phase not in ("direct", "generator"):
             results["phase1"] = self.refine_codes()
             codes = results["phase1"].codes
@@ -63,22 +63,22 @@ class Phases:
             results["phase2"] = self.tune_generator(codes)
         return results
 
-    def refine_codes(self) -> Generated:
+    def refine_codes(self) -> Rendering:
         """Phase 1: refine the direct edit's codes, so that the frames are consistent along their flow."""
         module, generator = self.latent_phase(), self.video.generator
         with TemporaryDirectory(prefix="tempcons-") as folder:
             self.fit(module, self.video.codes, Path(folder))
         codes = module.refine(self.video.codes)
         frames = render_frames(generator, codes, None, self.networks.device)
-        return Generated(codes=codes, generator=generator, frames=frames)
+        return Rendering(codes=codes, generator=generator, frames=frames)
 
-    def tune_generator(self, codes: Tensor) -> Generated:
+    def tune_generator(self, codes: Tensor) -> Rendering:
         """Phase 2: tune a copy of the generator likewise, for the codes (T, L, D) of phase 1 or of the direct edit."""
         module = self.generator_phase()
         with TemporaryDirectory(prefix="tempcons-") as folder:
             self.fit(module, codes, Path(folder))
         frames = render_frames(module.generator, codes, None, self.networks.device)
-        return Generated(codes=codes, generator=module.generator.requires_grad_(False), frames=frames)
+        return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames)
 
     @cached_property
     def target(self) -> Frames | None:

@@ -6,12 +6,12 @@ import pytorch_lightning as pl
 import torch
 from torch import Tensor
 
+from tempcons.base.warp import downscale, visible_xu
+from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.metrics.ewarp import WarpError
+from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.pairs import neighbour_pairs
-from tempcons.metrics.ewarp import WarpError
-from tempcons.metrics.quality import sharpness
 from tempcons.networks.phase_networks import PhaseNetworks
-from tempcons.results import EditedVideo
-from tempcons.warp import downscale, visible_xu
 
 MEASURED_PAIRS = 2  # frame pairs measured after an epoch; the final table covers all pairs
 

@@ -7,11 +7,11 @@ import pytorch_lightning as pl
 import torch
 from torch import Tensor, nn
 
+from tempcons.base.warp import downscale, round_trip_error, warp
 from tempcons.consistency.losses import difference_mask, fuse_masks, visibility_mask
 from tempcons.consistency.settings import Recipe
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.perceptual import FeatureDistance, Features
-from tempcons.warp import downscale, round_trip_error, warp
 
 
 class RenderedPair:
@@ -89,13 +89,13 @@ class FlowMaskCallback(pl.Callback):
         if isinstance(self.flow, nn.Module):
             self.flow.to(pl_module.device)
 
-    def __call__(self, pair: RenderedPair, inputs: Tensor | None, openings: Tensor | None = None) -> PairFlow:
+    def __call__(self, pair: RenderedPair, inputs: Tensor | None, unoccluded: Tensor | None = None) -> PairFlow:
         """Compute the flow and masks of rendered pairs.
 
         Args:
             pair: rendered images.
             inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
-            openings: (2B, 1, H, W) a mask that is 0 where their lips or lids open or close; nothing is visible there.
+            unoccluded: (2B, 1, H, W) a mask that is 0 at parts that open or close; nothing is visible there.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
@@ -108,10 +108,10 @@ class FlowMaskCallback(pl.Callback):
             difference = self._maybe_detach(difference_mask(input_distance))
             small_difference = downscale(difference, pair.size)
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
-        if openings is not None:
-            openings = downscale(openings, pair.size)
-            # LPIPS looks far beyond a pixel, so the mask alone would still pull a closed eye towards the open one.
-            visible, warped = visible * openings, openings * warped + (1 - openings) * pair.small
+        if unoccluded is not None:
+            unoccluded = downscale(unoccluded, pair.size)
+            # LPIPS looks far beyond a pixel, so the mask alone would still pull a closed part towards the open one.
+            visible, warped = visible * unoccluded, unoccluded * warped + (1 - unoccluded) * pair.small
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)
 

@@ -15,10 +15,9 @@ from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
 from tempcons.errors import ConfigError
-from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
-from tempcons.training.losses import nearby_codes
+from tempcons.networks.training.losses import nearby_codes
 
 
 class GeneratorTunePhase(ConsistencyPhase):
@@ -50,10 +49,8 @@ class GeneratorTunePhase(ConsistencyPhase):
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
-        # Weights serve all frames and places alike. These maps let a blink stay while the rest is steadied.
-        self.noises = []
-        if recipe.phase2.noise_lr and isinstance(self.generator, FaceGenerator):
-            self.noises = self.generator.unfreeze_moving_noises()
+        # Weights serve all frames and places alike. These maps let one part move while the rest is steadied.
+        self.noises = self.generator.unfreeze_moving_noises() if recipe.phase2.noise_lr else []
         self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed
 
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:

@@ -3,21 +3,20 @@
 import torch
 from torch import Tensor, nn
 
+from tempcons.base.warp import downscale
+from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
-from tempcons.consistency.motion_mapper import UPDATED_ROWS, WARM_UP, MotionMapper
+from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
 from tempcons.consistency.pairs import Batch, stack_pair
 from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
-from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.results import EditedVideo
-from tempcons.training.module import scheduled
-from tempcons.training.typical_codes import typical_codes
-from tempcons.warp import downscale
+from tempcons.networks.training.module import scheduled
+from tempcons.networks.training.typical_codes import typical_codes
 
 
 class LatentMLPPhase(ConsistencyPhase):
@@ -117,7 +116,7 @@ def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = Non
     """Create the untrained MLP that the recipe selects; see :class:`MotionMapper` for ``start``."""
     generator = edited.generator
     if recipe.mapper == "motion":
-        rows = UPDATED_ROWS if isinstance(generator, FaceGenerator) else generator.n_latent
+        rows = generator.motion_rows
         return MotionMapper(edited.codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start)
     rows = generator.n_latent - generator.spare_row
     return LevelsMapper(generator.style_dim, rows, init="random" if recipe.mapper_init == "random" else "zero")

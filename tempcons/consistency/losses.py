@@ -10,7 +10,7 @@ brightness, which would drift with a small generator (:class:`tempcons.consisten
 import torch
 from torch import Tensor
 
-from tempcons.training.losses import local_regularisation_loss as local_regularisation_loss
+from tempcons.networks.training.losses import local_regularisation_loss as local_regularisation_loss
 
 
 def masked_mean(values: Tensor, mask: Tensor) -> Tensor:

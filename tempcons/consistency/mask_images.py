@@ -7,11 +7,11 @@ import pytorch_lightning as pl
 import torch
 from torch import Tensor
 
+from tempcons.base.frames import evenly_spaced
+from tempcons.base.warp import downscale
+from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.pairs import PairDataset
-from tempcons.frames import evenly_spaced
-from tempcons.results import EditedVideo
-from tempcons.warp import downscale
-from tempcons.weights.assets import load_state, save_state
+from tempcons.networks.weights.assets import load_state, save_state
 
 MASKS_FILE = "masks.safetensors"
 SAVED_PAIRS = 2

@@ -11,17 +11,17 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.frames import evenly_spaced
-from tempcons.training.preconditioner import Preconditioner
-from tempcons.training.typical_codes import WhitenedLatentSpace
+from tempcons.base.frames import evenly_spaced
+from tempcons.networks.training.preconditioner import Preconditioner
+from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 
 COMPONENTS = 16  # principal components in the input
 HIDDEN_UNITS = 64
-UPDATED_ROWS = 8  # leading rows of a StyleGAN's W+ that are updated; the later rows control colour
 GRADIENT_HISTORY = 128  # gradients that the preconditioner stores
 WARM_UP = 8  # steps until the preconditioner has seen enough gradients
 STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
-STEP_VALUES = UPDATED_ROWS * 512  # if the residuals have this many values; fewer move further
+TUNED_ROWS = 8
+STEP_VALUES = TUNED_ROWS * 512  # if the residuals have this many values; fewer move further
 TUNED_ALPHA = 0.04  # the alpha at which that holds; with any other, a step moves the codes just as far
 # Of the units that give the start: principal components in and out, units for each frame, and in all.
 START_COMPONENTS, UNITS_PER_FRAME, MAX_START_UNITS = 256, 3, 3072
@@ -45,7 +45,7 @@ class MotionMapper(nn.Module):
         codes: Tensor,
         typical: WhitenedLatentSpace,
         init: str = "zero",
-        rows: int = UPDATED_ROWS,
+        rows: int = TUNED_ROWS,
         alpha: float = TUNED_ALPHA,
         start: Tensor | None = None,
     ) -> None:

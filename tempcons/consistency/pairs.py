@@ -8,11 +8,10 @@ import torch
 from torch import Tensor
 from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
-from tempcons.consistency.openings import opening_mask, opening_visibility
-from tempcons.consistency.patches import is_face_step
-from tempcons.frames import Frames
-from tempcons.results import AnchorWindow, EditedVideo
-from tempcons.training.gpu import gpu_problem
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
+from tempcons.consistency.patches import is_centre_step
+from tempcons.networks.training.gpu import gpu_problem
 
 Batch = dict[str, Tensor]
 Pair = tuple[int, int]
@@ -42,7 +41,7 @@ class PairDataset(Dataset):
     def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
         self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
-        self.codes, self.frame_ids, self.openings = codes, edited.frame_ids, edited.openings
+        self.codes, self.frame_ids, self.masks = codes, edited.frame_ids, edited.masks
         self.videos = {"direct": edited.frames}
         if edited.domain == "in":
             self.videos["input"] = edited.aligned
@@ -58,15 +57,15 @@ class PairDataset(Dataset):
     def load(self, pair: list[int]) -> Batch:
         """Return the sample of the two frames at these indices."""
         images = {name: video.images(pair) for name, video in self.videos.items()}
-        if self.openings is not None:
-            openings = self.openings[pair]
-            images["openings"] = opening_visibility(openings, openings.flip(0), images["direct"].shape[-1])
-            images["eyes_and_mouth"] = opening_mask(openings, images["direct"].shape[-1])
+        if self.masks is not None:
+            size = images["direct"].shape[-1]
+            images["unoccluded"] = self.masks.unoccluded(pair, pair[::-1], size)
+            images["parts"] = self.masks.parts(pair, size)
         return {"frame_ids": torch.from_numpy(self.frame_ids[pair]), "codes": self.codes[pair], **images}
 
 
 class RaritySampler(DistributedSampler):
-    """Shuffles the N pairs, except in the steps that see the face: these draw theirs by ``weights`` (N,)."""
+    """Shuffles the N pairs. The steps whose patch lies at the centre draw theirs by ``weights`` (N,) instead."""
 
     def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
         super().__init__(dataset, world_size, rank, seed=seed)
@@ -76,7 +75,7 @@ class RaritySampler(DistributedSampler):
         random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
         fraction = torch.rand((), generator=random).item()
         for position, index in enumerate(super().__iter__()):
-            if is_face_step(position // self.batch):
+            if is_centre_step(position // self.batch):
                 fraction = (fraction + GOLDEN_RATIO) % 1  # unlike independent draws, these miss no kind of frame
                 yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
             else:
@@ -88,8 +87,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
     A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
     ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. If the
-    edit has ``openings``, there also are the masks ``openings`` and ``eyes_and_mouth`` (B, 2, 1, H, W), see
-    :mod:`.openings`.
+    edit has ``masks``, there also are ``unoccluded`` and ``parts`` (B, 2, 1, H, W); see :mod:`.part_masks`.
 
     Args:
         edited: the direct edit.

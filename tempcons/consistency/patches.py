@@ -10,21 +10,21 @@ from torch import Tensor
 
 CELLS = 16  # patches lie on a grid with this many cells on a side, so that they have whole pixels at each resolution
 MIN_FLOW_PX = 64  # a smaller patch leaves too little context for the flow and for LPIPS
-# Where patches lie: rows and columns as fractions of the room that a patch has. The corners tile the crop, because a
-# part that goes unseen for many steps drifts. Eyes and mouth, whose motion is the hardest to keep, are where the tiles
-# meet, so they get every third step.
-CORNERS, FACE = ((0, 0), (1, 1), (0, 1), (1, 0)), (0.75, 0.5)
-FACE_EVERY = 3
+# Where patches lie: rows and columns as fractions of the room that a patch has. The corners tile the frame, because a
+# part that goes unseen for many steps drifts. The tiles' borders cut through the subject, whose motion is the hardest
+# to keep, so every third step takes a patch a little below the centre.
+CORNERS, CENTRE = ((0, 0), (1, 1), (0, 1), (1, 0)), (0.75, 0.5)
+CENTRE_EVERY = 3
 
 
-def is_face_step(step: int) -> bool:
-    """Return whether the patch of this step of an epoch shows eyes and mouth."""
-    return step % FACE_EVERY == FACE_EVERY - 1
+def is_centre_step(step: int) -> bool:
+    """Return whether the patch of this step of an epoch lies at the centre, and not in a corner."""
+    return step % CENTRE_EVERY == CENTRE_EVERY - 1
 
 
 @dataclass(frozen=True)
 class TrainingPatch:
-    """A square of the face crop, in cells. The default is the entire crop."""
+    """A square of a frame, in cells. The default is the entire frame."""
 
     top: int = 0
     left: int = 0
@@ -34,8 +34,8 @@ class TrainingPatch:
     def at_step(cls, step: int, fraction: float, flow_size: int, epoch: int = 0) -> "TrainingPatch":
         """Return the patch of an epoch's step: a fraction of the side, but at least MIN_FLOW_PX at the flow's size."""
         side = min(CELLS, round(max(fraction, MIN_FLOW_PX / flow_size) * CELLS))
-        corner = CORNERS[(epoch + step - step // FACE_EVERY) % len(CORNERS)]
-        top, left = (round(position * (CELLS - side)) for position in (FACE if is_face_step(step) else corner))
+        corner = CORNERS[(epoch + step - step // CENTRE_EVERY) % len(CORNERS)]
+        top, left = (round(position * (CELLS - side)) for position in (CENTRE if is_centre_step(step) else corner))
         return cls(top, left, side)
 
     def window(self, size: int) -> tuple[slice, slice]:

@@ -8,6 +8,7 @@ from pytorch_lightning import Callback
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
+from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
 from tempcons.consistency.pairs import Batch, stack_pair
@@ -16,9 +17,8 @@ from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
-from tempcons.runtime.threads import in_threads
-from tempcons.training.module import PartialCheckpointModule, scheduled
-from tempcons.training.muon import Muon, parameter_groups
+from tempcons.networks.training.module import PartialCheckpointModule, scheduled
+from tempcons.networks.training.muon import Muon, parameter_groups
 
 
 class ConsistencyPhase(PartialCheckpointModule):
@@ -73,8 +73,8 @@ class ConsistencyPhase(PartialCheckpointModule):
     ) -> tuple[RenderedPair, PairFlow]:
         """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
         pair = RenderedPair(images, patch.pixels(self.flow_masks.size), self.lpips)
-        inputs, openings = (stack_pair(batch[name]) if name in batch else None for name in ("input", "openings"))
-        return pair, self.flow_masks(pair, inputs, openings)
+        inputs, unoccluded = (stack_pair(batch[name]) if name in batch else None for name in ("input", "unoccluded"))
+        return pair, self.flow_masks(pair, inputs, unoccluded)
 
     def added_losses(self, pair: RenderedPair, batch: Batch, flow: PairFlow | None = None) -> dict[str, Tensor]:
         """Return the weighted losses that are not in the paper; ConfigError if one gives no scalar."""

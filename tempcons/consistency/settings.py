@@ -3,13 +3,14 @@
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
+from tempcons.base.settings.components import TARGET, Component
+from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
 from tempcons.errors import ConfigError, check_number
-from tempcons.settings.components import TARGET, Component
-from tempcons.settings.typed import convert_value
-from tempcons.training.settings import Schedule
+from tempcons.networks.training.settings import Schedule
 
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
+PHASES = ("direct", "latent", "generator", "both", "full")
 
 
 @dataclass(frozen=True)
@@ -69,8 +70,8 @@ class Recipe:
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
     # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
     fixed_anchor: bool = False
-    typical_anchor: bool = False  # a run's anchor is a typical, sharp frame with open eyes; otherwise the middle one
-    rare_frames: bool = False  # every third step takes frames by the rarity of their lids and lips
+    typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
+    rare_frames: bool = False  # every third step prefers the frames that few others resemble
     refit_motion: bool = False  # after phase 2, a run fits a style's residual motion again
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
@@ -111,3 +112,27 @@ class Recipe:
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")
+
+
+@dataclass(frozen=True)
+class MetricsConfig:
+    """Settings of the evaluation."""
+
+    every_epochs: int  # epochs between measurements during training; 0 disables them
+    controls: bool  # also measure trivial methods that lower the warping error
+    slice_row: float  # row of the x-t slices, as a fraction of the height
+    identity: bool = False  # measure whether the face stays the same person (run/metrics/identity.py)
+    gradients: bool = False  # measure each loss term's part of the gradient
+
+    def __post_init__(self) -> None:
+        check_number("metrics.every_epochs", self.every_epochs, 0)
+        if not 0 <= self.slice_row <= 1:
+            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a fraction from 0 to 1")
+
+
+RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings
+
+
+def build_recipe(values: dict[str, Any]) -> Recipe:
+    """Build the recipe from the settings that it has among these."""
+    return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")

@@ -7,12 +7,12 @@ correction, the target minus the direct edit, as a mix of those frames. The same
 import torch
 from torch import Tensor
 
-from tempcons.consistency.openings import opening_mask
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.part_masks import PartMasks
 from tempcons.consistency.target import downscale_video, window_weights
-from tempcons.frames import Frames
-from tempcons.results import EditedVideo
 
-OPENING_WEIGHT = 8.0  # of the squared errors at eyes and mouth; too small otherwise to keep a blink from being averaged
+PART_WEIGHT = 8.0  # of the squared errors at parts that open and close, whose motion would otherwise be averaged
 RIDGE_SCALE = 0.04  # from lambda_rf / alpha to the ridge
 # The part of a mix's displacement that the warp undoes. All of it overshoots, as the warp has some already.
 RESTORED = 0.35
@@ -32,7 +32,7 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
             continue
         span = slice(window.frames.start, window.frames.stop)
         direct, wanted = (downscale_video(frames, span, size) for frames in (edited.frames, target))
-        weights = _pixel_weights(edited.openings, span, direct.shape[-1])
+        weights = _pixel_weights(edited.masks, window.frames, direct.shape[-1])
         corrections = wanted.sub_(direct).mul_(weights).flatten(1)
         samples = direct.sub_(direct.mean(0)).mul_(weights).flatten(1)
         gram = (samples @ samples.T).double()
@@ -40,13 +40,15 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
         damped = gram + (MIN_RIDGE + ridge) * step * torch.eye(len(gram))
         mix = torch.linalg.solve(damped, (samples @ corrections.T).double()).T.float()
         codes = edited.codes[span].clone()
-        if edited.displacement is not None:  # a mix also averages where the face is; the generator's warp undoes that
+        if (
+            edited.displacement is not None
+        ):  # a mix also averages where the subject is; the generator's warp undoes that
             codes[:, -1, -edited.displacement.shape[1] :] += RESTORED * edited.displacement[span]
         residuals[span] += torch.tensordot(fade[:, None] * mix, codes - codes.mean(0), dims=1)
     return residuals
 
 
-def _pixel_weights(openings: Tensor | None, span: slice, size: int) -> Tensor:
-    if openings is None:
+def _pixel_weights(masks: PartMasks | None, frames: range, size: int) -> Tensor:
+    if masks is None:
         return torch.ones(())
-    return (1 + (OPENING_WEIGHT - 1) * opening_mask(openings[span].mean(0, keepdim=True), size)).sqrt()
+    return (1 + (PART_WEIGHT - 1) * masks.select(frames).mean_parts(size)).sqrt()

@@ -12,22 +12,21 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.base.frames import Frames, store_frames
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.threads import in_threads
+from tempcons.base.warp import downscale
 from tempcons.consistency.along_flow import PairsAlongFlow
-from tempcons.consistency.openings import opening_visibility
+from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.pairs import neighbour_pairs
+from tempcons.consistency.part_masks import PartMasks
 from tempcons.consistency.settings import Recipe
-from tempcons.frames import Frames, store_frames
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.phase_networks import PhaseNetworks
-from tempcons.results import EditedVideo
-from tempcons.runtime.progress import track
-from tempcons.runtime.threads import in_threads
-from tempcons.warp import downscale
 
 STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
 WARP_ERROR_WEIGHT = 10.0
 BATCH = 8
-FACE_RADII = 0.27, 0.38  # around eyes and mouth, horizontal and vertical, as fractions of the crop's side
 
 
 def target_frames(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks, path: Path | None = None) -> Frames:
@@ -51,11 +50,11 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
         )
         anchor = window.anchor - span.start
         loss_weights = recipe.target_anchor, recipe.target_data
-        openings = None if edited.openings is None else edited.openings[span]
-        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, openings, is_style)
+        masks = None if edited.masks is None else edited.masks.select(window.frames)
+        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, masks, is_style)
         correction = (video - direct).cpu()
-        if openings is not None:  # the frames of a blink or a syllable are alike enough to be averaged with each other
-            correction *= opening_visibility(openings, openings[[anchor]].expand_as(openings), size)
+        if masks is not None:  # the frames in which a part is closed are alike enough to be averaged with each other
+            correction *= masks.unoccluded(range(len(direct)), [anchor] * len(direct), size)
         change[span] += (fade.view(-1, 1, 1, 1) * correction).half()
     return change
 
@@ -82,15 +81,13 @@ def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
         yield direct + F.interpolate(batch_change, direct.shape[-2:], mode="bilinear", align_corners=False)
 
 
-def flow_guide(direct: Tensor, source: Tensor, openings: Tensor) -> Tensor:
-    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's face within the direct edit.
+def flow_guide(direct: Tensor, source: Tensor, masks: PartMasks) -> Tensor:
+    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's subject within the direct edit.
 
-    A style's features wobble on the face, which their own flow takes for motion. Next to the face, a style may have
-    parts that the source lacks, such as long ears.
+    A style's features wobble on the subject, which their own flow takes for motion. Around the subject, a style may
+    add things that the source lacks, so the direct edit's flow is used there.
     """
-    axis, centres = torch.linspace(0, 1, direct.shape[-1]).to(direct), openings[..., :2].mean(1).to(direct)
-    x, y = ((axis - centres[..., None]) / direct.new_tensor(FACE_RADII)[:, None]).square().unbind(1)
-    return torch.lerp(direct, source, (3 * (1.15 - x[:, None] - y[..., None])).clamp(0, 1)[:, None])
+    return torch.lerp(direct, source, masks.subject(direct.shape[-1]).to(direct))
 
 
 def consistent_video(
@@ -100,7 +97,7 @@ def consistent_video(
     flow: FlowNetwork,
     weight_anchor: float,
     weight_data: float,
-    openings: Tensor | None = None,
+    masks: PartMasks | None = None,
     is_style: bool = True,
 ) -> Tensor:
     """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
@@ -115,19 +112,17 @@ def consistent_video(
         anchor: index of the anchor frame.
         flow: flow network.
         weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
-        openings: (T, 3, 5) the source's lips and lids, whose motion is kept.
-        is_style: with ``openings``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
+        masks: of the parts that open and close, whose motion is kept.
+        is_style: with ``masks``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
     """
     count = len(direct)
     if count == 1:
         return direct
-    guide = flow_guide(direct, source, openings) if is_style and openings is not None else direct
+    guide = flow_guide(direct, source, masks) if is_style and masks is not None else direct
     terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
     batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
     warps = list(
-        in_threads(
-            lambda batch: PairsAlongFlow(guide, source, batch[0], flow, openings=openings), batches, direct.device
-        )
+        in_threads(lambda batch: PairsAlongFlow(guide, source, batch[0], flow, masks=masks), batches, direct.device)
     )
     video, scale = direct.clone(), WARP_ERROR_WEIGHT / direct[1:].numel()  # each term is a mean over its pairs
     optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)

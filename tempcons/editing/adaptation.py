@@ -4,30 +4,30 @@ import copy
 from typing import TypeVar
 
 from tempcons.editing.editor import Edit
+from tempcons.editing.styles.file import StyleFile, decode_style
 from tempcons.errors import WeightsError
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.styles.file import Style, decode_style
-from tempcons.weights.assets import Asset
+from tempcons.networks.weights.assets import Asset
 
 Generator = TypeVar("Generator", bound=ImageGenerator)
 
 
-def style_edit(style: Style, strength: float) -> Edit:
+def style_edit(style: StyleFile, strength: float) -> Edit:
     """Return the edit that adds a style to the clip's generator."""
     return Edit(
         lambda codes, generator: (codes, add_difference(generator, style, strength)), [style.record], style.frame_filter
     )
 
 
-def add_difference(generator: Generator, asset: Asset | Style, strength: float) -> Generator:
+def add_difference(generator: Generator, asset: Asset | StyleFile, strength: float) -> Generator:
     """Return a copy of the clip's generator, plus the weight differences between an adapted generator and the base.
 
     This keeps what the clip's generator has learned about the person. Source: Wu et al., "StyleAlign", ICLR 2022.
     """
     edited = copy.deepcopy(generator)
     state = edited.state_dict()
-    changes = (asset if isinstance(asset, Style) else decode_style(asset)).differences
+    changes = (asset if isinstance(asset, StyleFile) else decode_style(asset)).differences
     if unknown := sorted(name for name in changes if name not in state or state[name].shape != changes[name].shape):
         raise WeightsError(
             "edit",

@@ -6,11 +6,11 @@ import torch
 from torch import Tensor
 
 from tempcons.editing.editor import Edit
-from tempcons.family import Records
+from tempcons.networks.family import Records
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.linear_probes import LinearProbes
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
-from tempcons.weights.assets import load_asset
+from tempcons.networks.weights.assets import load_asset
 
 # Bundled directions that add an attribute, and the asset with that attribute's linear probes.
 PROBE_ASSETS = {"eyeglasses": "glasses", "sunglasses": "glasses", "beard": "beard"}

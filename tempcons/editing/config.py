@@ -5,13 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from tempcons.cache import component_key
+from tempcons.base.cache import component_key
+from tempcons.compositing.effect_settings.retouch import Retouch
+from tempcons.compositing.effect_settings.surface import SurfaceConfig
+from tempcons.consistency.edited_video import Domain
 from tempcons.editing.editor import Editor
+from tempcons.editing.sentences.parser import retouches_for_prompt
 from tempcons.errors import ConfigError
-from tempcons.results import Domain, Part, Span
-from tempcons.settings.retouch import Retouch
-from tempcons.settings.surface import SurfaceConfig
-from tempcons.settings.text.parser import retouches_for_prompt
+from tempcons.faces.region import Part
+from tempcons.video.span import Span
 
 MAX_STRENGTH = 100  # far beyond any value that still gives a face
 TIMES = ("from", "to", "fade")  # the settings that make up the span
@@ -41,7 +43,7 @@ class EditConfig:
     target: str = ""
     stack: list[EditConfig] = field(default_factory=list)  # if set, these edits are applied in order instead
     recipes: dict[str, dict[str, Any]] = field(default_factory=dict)  # values that each recipe takes for this edit
-    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.settings.text.scope`). None is an
+    # How the edit is composited. "auto" depends on ``target`` (:mod:`tempcons.editing.sentences.scope`). None is an
     # accessory if the edit adds glasses, and otherwise a replacement.
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     # Overrides ``layer`` when the strength is negative.

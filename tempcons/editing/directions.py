@@ -14,8 +14,8 @@ from torch import Tensor
 from tempcons.errors import WeightsError, near_names
 from tempcons.networks.generator import require_stylegan
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.weights.assets import load_asset
-from tempcons.weights.load import load_state_dict
+from tempcons.networks.weights.assets import load_asset
+from tempcons.networks.weights.load import load_state_dict
 
 
 def to_w_plus(direction: Tensor, generator: ImageGenerator, rows: Sequence[int] | None = None) -> Tensor:

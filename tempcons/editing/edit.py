@@ -8,16 +8,19 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.context import Context
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import Rendering, anchor_windows
 from tempcons.editing import kept_noise
 from tempcons.editing.config import EditConfig
+from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.networks.context import Context
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.results import Aligned, Edited, Latents, Rendering, anchor_windows
-from tempcons.video.render import render_frames
-from tempcons.weights.assets import load_state, save_state
+from tempcons.networks.render import render_frames
+from tempcons.networks.weights.assets import load_state, save_state
 
 NOISE_WEIGHT_FILE = "kept_noise.safetensors"
 STYLE_STRIDE = 4  # a style needs the unedited frames only for a mask that is averaged over many more
@@ -31,7 +34,7 @@ def edit(
     anchor: int | None = None,
     anchor_window: int | None = None,
     with_unedited: bool = True,
-) -> Edited:
+) -> EditedCrops:
     """Apply the direct edit to an inverted clip; return the codes, generator and frames that the phases start from.
 
     Args:
@@ -83,7 +86,7 @@ def edit(
     stride = 1 if edits[0].frame_filter is None else STYLE_STRIDE
     held = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
     unedited = _render_unedited(base, latents.codes, held, context) if with_unedited else None
-    return Edited.of(
+    return EditedCrops.of(
         edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )
 

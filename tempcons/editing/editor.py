@@ -8,15 +8,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
-from tempcons.results import Domain, Latents
-from tempcons.settings.frame_filter import FrameFilter
+from tempcons.base.settings.frame_filter import FrameFilter
+from tempcons.consistency.edited_video import Domain
+from tempcons.editing.inversion.latents import Latents
 
 if TYPE_CHECKING:
     from torch import Tensor
 
-    from tempcons.context import Context
     from tempcons.faces.geometry import Geometry
-    from tempcons.family import Family
+    from tempcons.networks.context import Context
+    from tempcons.networks.family import Family
     from tempcons.networks.image_generator import ImageGenerator
 
 

@@ -13,13 +13,13 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from tempcons.base.frames import evenly_spaced
 from tempcons.editing.config import EditConfig
+from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.load import load_edit
-from tempcons.family import Family
-from tempcons.frames import evenly_spaced
+from tempcons.networks.family import Family
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.results import Latents
 
 SAMPLED_FRAMES, GRID = 4, 64  # number of frames that are compared; side in px at which they are compared
 REMOVAL_DILATION = 4  # px at GRID; what an edit removes is larger in the clip than in a render of the codes

@@ -8,9 +8,9 @@ from torch import Tensor
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editor import Edit
 from tempcons.errors import ConfigError
-from tempcons.family import Family
+from tempcons.networks.family import Family
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.weights.assets import Asset
+from tempcons.networks.weights.assets import Asset
 
 
 def load_edit(config: EditConfig, family: Family, trained: Asset | None = None) -> Edit:

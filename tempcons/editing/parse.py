@@ -6,17 +6,17 @@ from typing import Any
 from omegaconf import OmegaConf
 from omegaconf.errors import OmegaConfBaseException
 
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.components import TARGET, Component, components_in, is_component
+from tempcons.base.settings.folders import make_importable
+from tempcons.base.settings.migration import migrate_edit
+from tempcons.base.settings.old_names import EDITOR_SETTINGS
+from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.editing.config import TIMES, EditConfig, EditSource
 from tempcons.editing.editor import Editor
+from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError, near_names
-from tempcons.results import Span
-from tempcons.settings.catalogue import Catalogue
-from tempcons.settings.components import TARGET, Component, components_in, is_component
-from tempcons.settings.folders import make_importable
-from tempcons.settings.migration import migrate_edit
-from tempcons.settings.old_names import EDITOR_SETTINGS
-from tempcons.settings.text.parser import parse_text
-from tempcons.settings.typed import build_dataclass, settings_of
+from tempcons.video.span import Span
 
 BUNDLED = Catalogue()
 OF_EDIT = settings_of(EditConfig).keys() - {"definition"}

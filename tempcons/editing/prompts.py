@@ -4,14 +4,14 @@ import logging
 import shlex
 
 from tempcons.editing.config import EditConfig
+from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS
 from tempcons.editing.editors import Prompt
-from tempcons.editing.editors.inputs import TEXT_MODEL_WEIGHTS
+from tempcons.editing.sentences.clauses import has_negation
+from tempcons.editing.sentences.limits import check_characters, check_length, unknown_to_tokenizer
+from tempcons.editing.sentences.scope import scope_of
 from tempcons.editing.words import LinearTextModel, text_change, vocabulary
 from tempcons.networks.siglip import LENGTH, UNKNOWN, segment
-from tempcons.settings.prompts import check_characters, check_length, unknown_to_tokenizer
-from tempcons.settings.text.clauses import has_negation
-from tempcons.settings.text.scope import scope_of
-from tempcons.weights.fetch import fetch_packaged
+from tempcons.networks.weights.fetch import fetch_packaged
 
 log = logging.getLogger(__name__)
 

@@ -25,16 +25,18 @@ import torch
 from scipy.linalg import solveh_banded
 from torch import Tensor
 
-from tempcons.cache import Cache
-from tempcons.frames import Frames, evenly_spaced, write_frames
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames, evenly_spaced, write_frames
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import opencv_in_one_thread
+from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.edited_video import Rendering
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.residual_motion import warp_images
-from tempcons.results import Aligned, Edited, Rendering
-from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread
-from tempcons.runtime.threads import in_threads
-from tempcons.weights.assets import load_state, save_state
+from tempcons.networks.weights.assets import load_state, save_state
 
 SIZE, GRID = 256, 64  # px at which flow is estimated, and at which it is stored
 FLOW_SIGMA = 1.5  # px at SIZE
@@ -64,7 +66,7 @@ class SourceMotion:
     components: int  # flow fields to add, if the codes have room for as many
     cache: Cache
 
-    def for_direct_edit(self, edited: Edited) -> Edited:
+    def for_direct_edit(self, edited: EditedCrops) -> EditedCrops:
         """Return the direct edit with the source's motion.
 
         An in-domain edit may change the motion on purpose, as glasses don't blink. Its flow is therefore measured on

@@ -17,18 +17,18 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 from torch.utils.data import DataLoader, TensorDataset
 
-from tempcons.cache.installation import library_versions
-from tempcons.context import Context
-from tempcons.editing.editors.inputs import TrainedEditor
-from tempcons.family import Family
+from tempcons.base.cache.installation import library_versions
+from tempcons.editing.editor_settings import TrainedEditor
 from tempcons.networks.clip import TextImageModel
+from tempcons.networks.context import Context
+from tempcons.networks.family import Family
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mapper import LevelsMapper
-from tempcons.training.fit import fit
-from tempcons.training.module import PartialCheckpointModule, scheduled
-from tempcons.weights import registry
-from tempcons.weights.assets import Asset, read_asset, save_asset
-from tempcons.weights.load import load_clip
+from tempcons.networks.training.fit import fit
+from tempcons.networks.training.module import PartialCheckpointModule, scheduled
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.assets import Asset, read_asset, save_asset
+from tempcons.networks.weights.load import load_clip
 
 EPOCH_STEPS = 50  # between two checkpoints
 # A shorter change of the CLIP features has no meaningful direction. Without this floor, the gradients of the first

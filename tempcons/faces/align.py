@@ -7,19 +7,20 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.cache import Cache, make_key
-from tempcons.cache.code_hash import hash_code
-from tempcons.context import Context
+from tempcons.base.cache import Cache, make_key
+from tempcons.base.cache.code_hash import hash_code
+from tempcons.base.frames import Frames, StreamedFrames, write_frames
+from tempcons.base.runtime.progress import track
 from tempcons.errors import InputError, NoFaceError, id_ranges
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import centre_and_axis, corners, crop_face, outside_fraction, side_px
 from tempcons.faces.geometry import Geometry, estimate_geometry
 from tempcons.faces.settings import AlignConfig
 from tempcons.faces.steady import smooth, steady_quads
 from tempcons.faces.template import FIVE_POINTS
 from tempcons.faces.tracking.survey import survey_clip
-from tempcons.frames import Frames, StreamedFrames, write_frames
-from tempcons.results import Aligned, Clip
-from tempcons.runtime.progress import track
+from tempcons.networks.context import Context
+from tempcons.video.clip_frames import Clip
 from tempcons.video.cuts import find_cuts
 
 log = logging.getLogger(__name__)

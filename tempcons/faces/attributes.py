@@ -6,10 +6,10 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.family import load_own_encoder
-from tempcons.frames import Frames, evenly_spaced
+from tempcons.base.frames import Frames, evenly_spaced
 from tempcons.networks.face_encoder import FaceEncoder
-from tempcons.weights.assets import load_asset
+from tempcons.networks.family import load_own_encoder
+from tempcons.networks.weights.assets import load_asset
 
 SIZE = 128  # px of the photographs that the classifiers were fitted on
 NUM_FRAMES = 7  # frames of a clip that are classified

@@ -14,24 +14,25 @@ import cv2
 import numpy as np
 from safetensors.numpy import load_file, save
 
-from tempcons.cache import Cache, make_key
+from tempcons.base.cache import Cache, make_key
+from tempcons.base.frames import Positions
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.errors import id_ranges
 from tempcons.faces import attributes
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import crop_to_source, source_to_crop
-from tempcons.faces.head import Head
+from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.masks.choice import choose_parser
-from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.mesh_detection import Parser, detect_mesh, find_mesh
+from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.settings import LOOKAHEAD
-from tempcons.faces.tracking.head_tracking import HeadTracker, Parser, detect_mesh, find_mesh
-from tempcons.faces.tracking.mesh_tracking import map_mesh
+from tempcons.faces.tracking.head_tracking import HeadTracker
 from tempcons.faces.tracking.survey import Survey, tracker_records
-from tempcons.frames import Positions
-from tempcons.results import Aligned, Clip
-from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.networks.weights.assets import load_asset
 from tempcons.video.buffer import RgbBuffer
-from tempcons.weights.assets import load_asset
+from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 

@@ -7,13 +7,31 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.faces.crop import source_to_crop
-from tempcons.faces.masks.parsing import MASK_PX, Masks
 from tempcons.faces.mesh import OUTER_LIPS
+from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import map_mesh
+from tempcons.networks.head_parser_lite import SIZE
 
 MIN_VISIBLE_LIPS = 0.1
+MASK_PX = SIZE
+# Minimum fraction of the crop that is covered by rims. In 21 clips, thin rims covered 0.006, and faces without
+# glasses scored at most 0.0035.
+MIN_GLASSES_FRACTION = 0.004
+
+
+class Masks(NamedTuple):
+    """Probabilities (MASK_PX, MASK_PX) float32 of the parser's first classes, which are tracked over time."""
+
+    face: np.ndarray  # its visible part
+    hair: np.ndarray
+    occluder: np.ndarray  # a hand or an object; known only on the face and next to it
+    glasses: np.ndarray  # rims and arms of the person's own glasses
+
+    @property
+    def shows_glasses(self) -> bool:
+        """Whether the person wears glasses."""
+        return bool(self.glasses.mean() > MIN_GLASSES_FRACTION)
 
 
 @dataclass(frozen=True)

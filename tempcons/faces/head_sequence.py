@@ -8,13 +8,12 @@ from typing import Self
 import cv2
 import numpy as np
 
+from tempcons.base.frames import Positions
 from tempcons.faces.crop import source_to_crop
-from tempcons.faces.head import Head
-from tempcons.faces.masks.parsing import MASK_PX, Masks
+from tempcons.faces.head import MASK_PX, Head, Masks
+from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import map_mesh
-from tempcons.frames import Positions
 
 
 @dataclass(frozen=True)

@@ -10,7 +10,7 @@ import cv2
 import numpy as np
 
 from tempcons.networks.lite import LiteNetwork
-from tempcons.weights.lite import load_lite
+from tempcons.networks.weights.lite import load_lite
 
 WEIGHTS = "face-mesh"
 POINTS = 468

@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.pose import Pose, PoseFitter, fit_pose
-from tempcons.weights.arrays import asset_path, load_arrays
+from tempcons.networks.weights.arrays import asset_path, load_arrays
 
 # sizes relative to the outline: a beard extends to the first, displacements end at the second
 RINGS = 1.12, 1.4

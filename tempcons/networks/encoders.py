@@ -160,7 +160,7 @@ class ReStyleEncoder(IRBackbone):
         return rows
 
 
-class Inversion(nn.Module):
+class PretrainedEncoder(nn.Module):
     """Inverts images (B, 3, S, S) in [-1, 1] of any size to codes (B, L, D) with an encoder and its mean code.
 
     ReStyle's first step compares the images with the average image and starts from the mean code; each later

@@ -1,6 +1,6 @@
 """Optical flow: the interface of all networks, and OpenCV's estimators, which need no weights.
 
-Flow F_{a->b} is (B, 2, H, W) in pixels, x first, on a's grid (see :mod:`tempcons.warp`). Metrics that depend
+Flow F_{a->b} is (B, 2, H, W) in pixels, x first, on a's grid (see :mod:`tempcons.base.warp`). Metrics that depend
 on flow are reported with the network's ``name``: another preset of DIS alone changes the warping error by a
 factor of two.
 """
@@ -13,9 +13,9 @@ import numpy as np
 import torch
 from torch import Tensor
 
+from tempcons.base.frames import to_frames
+from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.errors import check_images
-from tempcons.frames import to_frames
-from tempcons.runtime.streams import opencv_in_one_thread
 
 
 class FlowNetwork(ABC):

@@ -19,6 +19,7 @@ from tempcons.errors import ConfigError, check_shape
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise
 from tempcons.networks.residual_motion import warp_images
 
+MOTION_ROWS = 8  # leading rows of W+ that control shape and motion; the later rows control colour
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
 
 MAX_MOTION_NOISE_SIZE = 32  # px; motion components in finer noise maps gain too little for their cost
@@ -189,6 +190,10 @@ class FaceGenerator(ImageGenerator):
                 setattr(self.noises, f"noise_{index}", maps)
                 learned.append(maps)
         return learned
+
+    @property
+    def motion_rows(self) -> int:
+        return MOTION_ROWS
 
     def unfreeze_moving_noises(self) -> list[nn.Parameter]:
         """Make the noise maps trainable that have motion components, and return them."""

@@ -69,6 +69,15 @@ class ImageGenerator(nn.Module, ABC):
         for parameter in [] if last is None else self.layer_parameters(last + 1):
             parameter.requires_grad_(False)
 
+    def unfreeze_moving_noises(self) -> list[nn.Parameter]:
+        """Let the noise maps that change from frame to frame have gradients, and return them. Most have none."""
+        return []
+
+    @property
+    def motion_rows(self) -> int:
+        """The number of leading rows of a code that control shape and motion, and that phase 1 therefore updates."""
+        return self.n_latent
+
     def lr_scale(self, parameter: Tensor) -> float:
         """Return the factor of a parameter's learning rate. Recipes assume StyleGAN's weights, whose variance is 1."""
         return 1.0

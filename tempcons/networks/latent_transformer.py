@@ -12,7 +12,7 @@ from tempcons.networks.generator import EqualLinear
 EDITED_ROWS = 11
 
 
-class LatentTransformer(nn.Module):
+class LatentTransformerNetwork(nn.Module):
     """Shifts one attribute of codes (B, L, D) by a coefficient."""
 
     def __init__(self, n_latent: int = 18, style_dim: int = 512) -> None:

@@ -150,7 +150,7 @@ class ToBands(nn.Module):
         return F.conv2d(x, self.weight[:bands] * (self.scale / 2), self.bias[:bands] / 2)
 
 
-class Head(nn.Module):
+class OutputHead(nn.Module):
     """Renders ``HEAD_SIZE`` px from features of half that size; it is distilled from the blocks that it replaces."""
 
     def __init__(self, in_channel: int, style_dim: int) -> None:
@@ -194,7 +194,7 @@ class MobileStyleGAN(FaceGenerator):
         self.conv1 = FirstConv(first, style_dim)
         self.blocks = nn.ModuleList(Block(a, b, style_dim) for a, b in pairwise(self.channels.values()))
         self.output = ToBands(last, style_dim)
-        self.head = Head(self.channels[BEFORE_HEAD], style_dim) if BEFORE_HEAD in self.channels else None
+        self.head = OutputHead(self.channels[BEFORE_HEAD], style_dim) if BEFORE_HEAD in self.channels else None
         self.add_noises()
 
     @property

@@ -14,9 +14,9 @@ from torch import Tensor, nn
 from torchvision.models.optical_flow import RAFT
 from torchvision.models.optical_flow._utils import upsample_flow
 
+from tempcons.base.warp import pixel_grid, warp
 from tempcons.errors import check_images
 from tempcons.networks.flow import FlowNetwork
-from tempcons.warp import pixel_grid, warp
 
 # The network computes flow for cells of 8 x 8 px; its correlation pyramid needs 16 cells on a side.
 CELL, MIN_SIDE = 8, 128

@@ -12,7 +12,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from tempcons.cache import Cache, hash_file
+from tempcons.base.cache import Cache, hash_file
+from tempcons.base.frames import PACKED_ABOVE, PACKED_SIZE_RATIO, Frames, StreamedFrames, write_frames
+from tempcons.base.runtime.progress import track
 from tempcons.errors import (
     ConfigError,
     DiskFullError,
@@ -22,10 +24,9 @@ from tempcons.errors import (
     check_number,
     id_ranges,
 )
-from tempcons.frames import PACKED_ABOVE, PACKED_SIZE_RATIO, Frames, StreamedFrames, write_frames
-from tempcons.results import Clip, parse_seconds
-from tempcons.runtime.progress import track
+from tempcons.networks.weights.registry import require
 from tempcons.video.animation import is_animation
+from tempcons.video.clip_frames import Clip
 from tempcons.video.companions import check_subtitles
 from tempcons.video.decord_reader import read_decord, why_not_decord
 from tempcons.video.display import VideoInfo, frame_converter
@@ -34,9 +35,9 @@ from tempcons.video.images import check_format, check_sequence, is_photo, list_i
 from tempcons.video.read import check_source, decode_frames, open_video, probe, read_pyav
 from tempcons.video.sound import check_sound
 from tempcons.video.source_checks import warn_about_conversions
+from tempcons.video.span import parse_seconds
 from tempcons.video.tracks import check_video_tracks
 from tempcons.video.transparency import composite_on_grey, is_transparent
-from tempcons.weights.registry import require
 
 log = logging.getLogger(__name__)
 

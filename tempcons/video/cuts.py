@@ -8,7 +8,7 @@ from itertools import islice, pairwise
 import cv2
 import numpy as np
 
-from tempcons.runtime.streams import with_lookahead
+from tempcons.base.runtime.streams import with_lookahead
 from tempcons.video.bars import picture_area
 from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer, full_window
 

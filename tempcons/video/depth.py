@@ -5,7 +5,7 @@ from pathlib import Path
 
 import numpy as np
 
-from tempcons.results import Clip
+from tempcons.video.clip_frames import Clip
 from tempcons.video.image_file import image_depth
 from tempcons.video.images import image_paths, is_photo, read_images
 from tempcons.video.read import probe, read_pyav

@@ -10,7 +10,7 @@ from av.container import OutputContainer
 from av.video.reformatter import ColorRange
 from av.video.stream import VideoStream
 
-from tempcons.runtime.cpu_quota import available_cpus
+from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.video.buffer import YuvBuffer
 from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
 from tempcons.video.companions import Part

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import numpy as np
 
+from tempcons.base.frames import evenly_spaced
 from tempcons.errors import InputError
-from tempcons.frames import evenly_spaced
 from tempcons.video.animation import is_animation
 from tempcons.video.cuts import LIKELY, THUMBNAIL, thumbnail, unmatched_fraction
 from tempcons.video.image_file import DECODER_ERRORS, image_profile, image_size, open_header, open_image, read_image

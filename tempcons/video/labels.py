@@ -6,7 +6,7 @@ from pathlib import Path
 import numpy as np
 from PIL import Image, ImageDraw, ImageFont
 
-from tempcons.frames import Frames
+from tempcons.base.frames import Frames
 
 SLICE_ZOOM = 3  # magnification of the x-t slices
 

@@ -9,13 +9,13 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from tempcons.base.frames import Frames, StreamedFrames
+from tempcons.base.runtime.events import WRITE_VIDEO, running
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames, StreamedFrames
-from tempcons.results import Clip
-from tempcons.runtime.events import WRITE_VIDEO, running
-from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.video.buffer import RgbBuffer, YuvBuffer, is_planar
+from tempcons.video.clip_frames import Clip
 from tempcons.video.depth import add_change, restore_depth, source_depth, with_channels
 from tempcons.video.encode import COMMENT, VideoSettings
 from tempcons.video.image_file import read_image

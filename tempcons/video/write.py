@@ -10,8 +10,8 @@ from pathlib import Path
 import av
 import numpy as np
 
+from tempcons.base.frames import Frames
 from tempcons.errors import InputError
-from tempcons.frames import Frames
 from tempcons.video.colour import HD
 from tempcons.video.companions import Part, clipped_chapters, container_metadata, copy_track_metadata, subtitle_packets
 from tempcons.video.encode import Pixels, VideoSettings, add_video, video_packets

@@ -14,7 +14,7 @@ from tempcons.app.finished import Results
 from tempcons.app.library import Choice, Library, parse_person
 from tempcons.app.sliders import sliders
 from tempcons.app.tiles import list_tiles, tiles_for_text
-from tempcons.results import Span
+from tempcons.video.span import Span
 
 
 def test_every_edit_without_further_settings_has_a_slider():
@@ -30,7 +30,7 @@ def test_a_new_edit_gets_a_tile(tmp_path, monkeypatch):
     (tmp_path / "edit" / "wink.yaml").write_text(
         "name: wink\nmobile: {kind: direction, weights: x}\n", encoding="utf-8"
     )
-    monkeypatch.setattr("tempcons.settings.catalogue.CONF", tmp_path)
+    monkeypatch.setattr("tempcons.base.settings.catalogue.CONF", tmp_path)
     tile = list_tiles("mobile")[-1]
     assert (tile.title, tile.section, tile.high, tile.is_filter) == ("Wink", "Face", 1, False)
 

@@ -10,10 +10,13 @@ from tiny import tiny_codes
 from tiny_family import direction, face_frames, quad_from_landmarks, tiny_family
 
 from tempcons.app.editor import FrameEditor
+from tempcons.base.frames import Frames, to_frames
+from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.parse import parse_stack
-from tempcons.frames import Frames, to_frames
-from tempcons.person import Person
-from tempcons.results import Aligned, Clip, Latents, Span
+from tempcons.faces.aligned import Aligned
+from tempcons.run.person import Person
+from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 TOTAL = 3
 

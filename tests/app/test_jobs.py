@@ -12,8 +12,8 @@ from tempcons import errors
 from tempcons.app import jobs
 from tempcons.app.jobs import WorkerProcess
 from tempcons.app.messages import describe_error
-from tempcons.runtime.events import StageFinished, StageStarted
-from tempcons.runtime.time_left import INVERSION, load_durations
+from tempcons.base.runtime.events import StageFinished, StageStarted
+from tempcons.base.runtime.time_left import INVERSION, load_durations
 
 
 def start(folder: Path, *task: str) -> WorkerProcess:

@@ -11,7 +11,7 @@ pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
 from aiohttp.test_utils import TestClient, TestServer
 
 from tempcons.app.server import Server
-from tempcons.filters.file import load_filter
+from tempcons.compositing.filter_file import load_filter
 
 
 async def paint_and_save(server, clip, png):

@@ -11,7 +11,7 @@ from safetensors.numpy import save_file
 from videos import demo_clip, encode, read_all
 
 from tempcons.api import compose
-from tempcons.weights.arrays import asset_path
+from tempcons.networks.weights.arrays import asset_path
 
 pytestmark = pytest.mark.slow
 FRAMES = 3

@@ -7,11 +7,12 @@ import torch
 from template_face import geometry_of
 from tiny import tiny_codes, tiny_generator
 
+from tempcons.base.frames import Frames, to_frames
 from tempcons.compositing.baking.close_up import SIZE, render_close_up
 from tempcons.compositing.replacement.regions import region_mask
-from tempcons.frames import Frames, to_frames
+from tempcons.consistency.edited_video import Rendering
+from tempcons.faces.aligned import Aligned
 from tempcons.networks.mobile_stylegan import CHANNELS, MobileStyleGAN
-from tempcons.results import Aligned, Rendering
 
 
 def aligned_of(frames: Frames, side: int):

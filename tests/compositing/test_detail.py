@@ -7,13 +7,13 @@ import numpy as np
 import pytest
 from template_face import geometry_of
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.replacement.detail import detail_patches, preserves_eyes, removed_stubble_mask
 from tempcons.compositing.replacement.paste import paste
 from tempcons.compositing.replacement.regions import soften
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import corners
-from tempcons.frames import Frames
-from tempcons.results import Aligned
 
 TOTAL, SIDE, SMALL = 4, 400, 64
 QUAD = corners(np.array([SIDE / 2 - 0.5, SIDE / 2 - 0.5]), np.array([SIDE / 2, 0.0]))

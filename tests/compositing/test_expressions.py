@@ -4,11 +4,11 @@ import numpy as np
 import pytest
 
 from tempcons.compositing.baking.bake import _region_weights
+from tempcons.compositing.effect_settings.retouch import Retouch
 from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.image_ops import fill_holes
 from tempcons.faces import mesh
 from tempcons.faces.template import load_template
-from tempcons.settings.retouch import Retouch
 
 INNER_BROWS = [107, 336]
 

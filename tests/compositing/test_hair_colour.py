@@ -7,6 +7,7 @@ import cv2
 import numpy as np
 import pytest
 
+from tempcons.compositing.effect_settings.colours import find_colour, parse_colour
 from tempcons.compositing.image_ops import guided_filter
 from tempcons.compositing.layers.hair_colour import HairColour
 from tempcons.compositing.layers.strands import straightness
@@ -16,10 +17,9 @@ from tempcons.faces.masks.hair import HairCrop
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.raster import silhouette
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.settings.colours import find_colour, parse_colour
+from tempcons.networks.weights import registry
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
-from tempcons.weights import registry
 
 BLUE = HairColour(parse_colour("blue", "hair"))
 

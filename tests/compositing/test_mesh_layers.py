@@ -7,17 +7,17 @@ import pytest
 from scipy.spatial.transform import Rotation
 from template_face import geometry_of
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.baking.glasses_fit import X, Y, fit_lens
-from tempcons.compositing.baking.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.layers.accessory import NOSE, Glasses
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
 from tempcons.compositing.layers.surface import CHART, Surface
+from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.faces import mesh
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
-from tempcons.frames import Frames
-from tempcons.results import Aligned
 from tempcons.video.buffer import RgbBuffer
 
 GREY, SHAPE = np.full((320, 320, 3), 150, np.uint8), load_template().shape.astype(float)

@@ -4,11 +4,11 @@ import cv2
 import numpy as np
 import pytest
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.replacement.paste import Patch
 from tempcons.compositing.replacement.propagation import dense_references, propagate
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.region import MOUTH, rectangle
-from tempcons.frames import Frames
-from tempcons.results import Aligned
 
 SIDE, TOTAL = 256, 13
 

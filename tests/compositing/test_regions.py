@@ -7,10 +7,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from template_face import geometry_of
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.replacement.regions import dilated, region_mask, snap_to_edges, soften
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import corners, source_to_crop, transform
-from tempcons.frames import Frames
-from tempcons.results import Aligned
 
 FIVE = np.array([[40.0, 40], [60, 40], [50, 52], [43, 61], [57, 61]])
 QUAD = corners(np.array([50.0, 50]), np.array([40.0, 0]))

@@ -11,7 +11,7 @@ from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.compositing.renderer import Renderer
 from tempcons.compositing.stack import KINDS, decode_layer, encode_layer
 from tempcons.faces.head import TrackedHead
-from tempcons.filters.catalogue import find_filter
+from tempcons.tools.filters.catalogue import find_filter
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 

@@ -13,14 +13,17 @@ from tiny import tiny_edited
 from tiny_family import FACE, quad_from_landmarks
 from videos import moving_square
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.baking.build import LayerSource, make_layer
 from tempcons.compositing.composite import Composite
 from tempcons.compositing.replacement.mask import blend_mask, jaw_reference_frames, recolours_long_hair
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.errors import ConfigError
-from tempcons.frames import Frames
-from tempcons.results import Aligned, Clip, Edited, Span
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 TOTAL, SIZE = 6, 32
 WITH_FACE = np.array([0, 1, 3, 4])
@@ -43,7 +46,7 @@ def aligned() -> Aligned:
     return Aligned(Frames(gray), WITH_FACE + 40, points, quads, detected, (43,), "aligned")
 
 
-def edit_of(aligned: Aligned, shades: list[int], domain: str = "in") -> Edited:
+def edit_of(aligned: Aligned, shades: list[int], domain: str = "in") -> EditedCrops:
     """Return an edit whose frames are gray before it, and have one given shade each after it."""
     edited = tiny_edited(domain)  # type: ignore[arg-type]
     after = Frames(np.stack([np.full((SIZE, SIZE, 3), shade, np.uint8) for shade in shades]))

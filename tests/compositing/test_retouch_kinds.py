@@ -8,6 +8,8 @@ import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, SIZE, face, near, noisy, painted
 from videos import demo_clip
 
+from tempcons.compositing.effect_settings.retouch import Retouch
+from tempcons.compositing.effect_settings.table import effect_table
 from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.layers.eyelids import ClosedEyes
 from tempcons.compositing.layers.scalp import ScalpBackground
@@ -15,12 +17,10 @@ from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.choice import choose_parser
-from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.tracking.tracker import PersonChoice, Tracker
-from tempcons.settings.effects import effect_table
-from tempcons.settings.retouch import Retouch
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.read import probe, read_pyav
 

@@ -10,9 +10,9 @@ from tempcons.compositing.image_ops import blur
 from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.smooth_skin import BROWS, SmoothSkin
 from tempcons.compositing.stack import decode_layer, encode_layer
+from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import head_quad
 
 BLUE = Lipstick(np.array([0.1, 0.2, 0.8]))
 LAYERS = [BLUE, SmoothSkin()]

@@ -13,6 +13,7 @@ from small_family import small_context
 from template_face import geometry_of
 from tiny import CPU, SIZE, tiny_codes, tiny_edited, tiny_generator
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.replacement.stitch_tuning import (
     Batch,
     border_masks,
@@ -22,9 +23,9 @@ from tempcons.compositing.replacement.stitch_tuning import (
 )
 from tempcons.compositing.settings import TuningConfig
 from tempcons.errors import ConfigError
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import corners
-from tempcons.frames import Frames
-from tempcons.results import Aligned, Clip
+from tempcons.video.clip_frames import Clip
 
 TOTAL = 6
 TUNED = parsed("stitch=tuned").stitch

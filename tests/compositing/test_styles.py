@@ -13,17 +13,19 @@ from template_face import geometry_of
 from tiny import tiny_edited
 from tiny_family import quad_from_landmarks
 
+from tempcons.base.frames import Frames
+from tempcons.base.settings.frame_filter import PENCIL, FrameFilter
 from tempcons.compositing.baking.build import LayerSource, make_layer
 from tempcons.compositing.composite import Composite
 from tempcons.compositing.settings import LayerSpec
-from tempcons.compositing.styles.frame_filter import apply_filter
-from tempcons.compositing.styles.hatching import hatch, track_cells
-from tempcons.compositing.styles.layer import grow_mask
+from tempcons.compositing.style_layer.frame_filter import apply_filter
+from tempcons.compositing.style_layer.hatching import hatch, track_cells
+from tempcons.compositing.style_layer.layer import grow_mask
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import FIVE_POINTS, load_template
-from tempcons.frames import Frames
-from tempcons.results import Aligned, Clip, Span
-from tempcons.settings.frame_filter import PENCIL, FrameFilter
+from tempcons.video.clip_frames import Clip
+from tempcons.video.span import Span
 
 SIDE, SCALE = 240, 36  # px of a frame, and per eye distance
 FILTERS = [PENCIL, FrameFilter(smoothing=0.2, saturation=0.6, lines=0.8)]

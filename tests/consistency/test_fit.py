@@ -13,17 +13,17 @@ from small_family import phases_of, small_context
 from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, tiny_generator, tiny_recipe
 from torch import Tensor
 
-from tempcons.cache import make_key
-from tempcons.consistency import cached
-from tempcons.consistency.cached import CachedPhases, run_phases
+from tempcons.base.cache import make_key
 from tempcons.consistency.curves import gradient_norms, load_curve
+from tempcons.consistency.edited_video import Domain, Rendering
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.mask_images import load_masks
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
-from tempcons.results import Domain, Rendering
-from tempcons.training.callbacks import load_epochs
-from tempcons.training.settings import TrainerConfig
+from tempcons.networks.training.callbacks import load_epochs
+from tempcons.networks.training.settings import TrainerConfig
+from tempcons.run import cached_phases as cached
+from tempcons.run.cached_phases import CachedPhases, run_phases
 
 PHASES = pytest.mark.parametrize("phase", ["phase1", "phase2"])
 
@@ -173,7 +173,7 @@ def test_checkpointing_saves_memory():
 
 def test_more_devices_than_gpus_are_refused(tmp_path, monkeypatch):
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 2)
-    monkeypatch.setattr("tempcons.training.gpu.gpu_problem", lambda: None)
+    monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
     with pytest.raises(ConfigError, match=r"trainer\.devices = 3, but 2 GPUs"):
         run_phase("phase1", tmp_path, replace(CPU, accelerator="auto", devices=3))
 

@@ -4,7 +4,7 @@ import torch
 from tiny import tiny_codes, tiny_generator
 
 from tempcons.consistency.motion_mapper import STEP_VALUES, MotionMapper
-from tempcons.training.typical_codes import typical_codes
+from tempcons.networks.training.typical_codes import typical_codes
 
 
 def test_mapper_starts_at_zero_and_separates_similar_codes():

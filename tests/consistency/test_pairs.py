@@ -8,8 +8,8 @@ import torch
 from tiny import FIRST_ID, FRAMES, STRIDE, tiny_edited
 from torch.utils.data import DistributedSampler
 
+from tempcons.consistency.edited_video import AnchorWindow, anchor_windows
 from tempcons.consistency.pairs import AnchorPairDataModule, anchor_pairs, neighbour_pairs, stack_pair
-from tempcons.results import AnchorWindow, anchor_windows
 
 IDS = [FIRST_ID + STRIDE * k for k in range(FRAMES)]
 ANCHOR = IDS[FRAMES // 2]

@@ -20,6 +20,8 @@ from tiny import (
 )
 from torch import Tensor, nn
 
+from tempcons.base.warp import round_trip_error, warp
+from tempcons.consistency.edited_video import Domain
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
 from tempcons.consistency.generator_phase import GeneratorTunePhase, last_tuned_layer
 from tempcons.consistency.latent_phase import LatentMLPPhase
@@ -28,10 +30,8 @@ from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
-from tempcons.results import Domain
-from tempcons.training.fit import fit
-from tempcons.training.module import lr_factor
-from tempcons.warp import round_trip_error, warp
+from tempcons.networks.training.fit import fit
+from tempcons.networks.training.module import lr_factor
 
 LPIPS = tiny_lpips()
 

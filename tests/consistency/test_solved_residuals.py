@@ -7,11 +7,11 @@ import pytest
 import torch
 from tiny import SIZE, tiny_codes, tiny_edited, tiny_generator
 
+from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.motion_mapper import MotionMapper
 from tempcons.consistency.solved_residuals import solve_residuals
-from tempcons.results import anchor_windows
-from tempcons.training.typical_codes import typical_codes
-from tempcons.video.render import render_frames
+from tempcons.networks.render import render_frames
+from tempcons.networks.training.typical_codes import typical_codes
 
 COUNT = 40
 

@@ -7,9 +7,9 @@ import torch
 from small_family import phases_of
 from tiny import FRAMES, SIZE, ZeroFlow, tiny_edited, tiny_recipe
 
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.target import consistent_video
-from tempcons.frames import Frames
-from tempcons.results import AnchorWindow
 
 
 def test_flicker_is_removed_and_content_is_kept():

@@ -14,7 +14,7 @@ from tempcons.editing.directions import (
 )
 from tempcons.errors import WeightsError
 from tempcons.networks.stylegan2 import Generator
-from tempcons.weights.load import load_tensor
+from tempcons.networks.weights.load import load_tensor
 
 ROWS = 8
 

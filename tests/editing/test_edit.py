@@ -11,16 +11,16 @@ import torch
 from small_family import colour_model, one_edit, small_clip, small_context, small_family, stand_in_for_clip
 from tiny import STYLE_DIM, tiny_generator, tiny_mobile
 
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
+from tempcons.base.frames import to_frames
 from tempcons.editing.config import EditConfig
 from tempcons.editing.directions import sefa_direction, style_std
 from tempcons.editing.edit import edit
 from tempcons.errors import ConfigError, WeightsError
-from tempcons.frames import to_frames
-from tempcons.networks.latent_transformer import LatentTransformer
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.networks.latent_transformer import LatentTransformerNetwork
 from tempcons.networks.mapper import LevelsMapper
-from tempcons.results import Edited
-from tempcons.weights import assets
+from tempcons.networks.weights import assets
 
 CODES = small_clip(small_family())[0].codes
 BIAS = "conv1.conv.modulation.bias"
@@ -39,7 +39,7 @@ def own_assets(tmp_path, monkeypatch) -> None:
     monkeypatch.setattr(assets, "ASSETS", tmp_path)
 
 
-def run(config: EditConfig, cache: Cache, family: str = "ffhq", anchor: int | None = None) -> Edited:
+def run(config: EditConfig, cache: Cache, family: str = "ffhq", anchor: int | None = None) -> EditedCrops:
     networks = small_family(family)
     return edit(*small_clip(networks), config, small_context(cache, networks), anchor)
 
@@ -79,7 +79,7 @@ def test_sefa_and_ganspace_take_the_component_asked_for(cache, tmp_path):
 
 @torch.no_grad()
 def test_a_latent_transformer_moves_codes_by_its_coefficient(cache, tmp_path):
-    network = LatentTransformer(8, STYLE_DIM)
+    network = LatentTransformerNetwork(8, STYLE_DIM)
     file = saved(tmp_path / "net.pt", network.state_dict())
     result = run(one_edit("transformer", file=file, strength=0.5), cache)
     torch.testing.assert_close(result.codes, network(CODES, torch.full((5,), 0.5)))

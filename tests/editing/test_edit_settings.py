@@ -7,7 +7,7 @@ import pytest
 from composed import parsed
 
 from tempcons.errors import ConfigError, WeightsError
-from tempcons.results import Span
+from tempcons.video.span import Span
 
 
 def test_strength_multiplies_the_default_strength():

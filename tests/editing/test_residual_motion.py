@@ -10,15 +10,15 @@ import pytest
 import torch
 from tiny import CHANNELS, SIZE, STYLE_DIM, tiny_codes, tiny_edited, tiny_generator, tiny_mobile
 
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames, to_frames, to_images
+from tempcons.consistency.metrics.quality import sharpness
 from tempcons.editing.residual_motion import GRID, SourceMotion, fit_motion, free_entries
-from tempcons.frames import Frames, to_frames, to_images
-from tempcons.metrics.quality import sharpness
 from tempcons.networks.flow import FarnebackFlow
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.render import render_frames
 from tempcons.networks.residual_motion import warp_images
-from tempcons.video.render import render_frames
-from tempcons.weights.stored import save_generator, saved_generator
+from tempcons.networks.weights.stored import save_generator, saved_generator
 
 SWAY = 2.0 * np.sin(np.arange(16))  # px
 

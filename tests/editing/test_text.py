@@ -9,15 +9,15 @@ import torch
 from small_family import one_edit, small_clip, small_context, small_family, stand_in_for_clip
 from tiny import sample_codes, tiny_generator, tiny_mobile
 
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
-from tempcons.editing.editors.inputs import TextTrainingConfig
+from tempcons.editing.editor_settings import TextTrainingConfig
 from tempcons.editing.text import MIN_CHANGE_NORM, directional_loss, global_loss
 from tempcons.errors import ConfigError, WeightsError
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator
-from tempcons.results import Edited
 
 
 def unit(*values: float) -> torch.Tensor:
@@ -54,7 +54,7 @@ def with_editor(config: EditConfig, editor) -> EditConfig:
     return replace(config, definition=replace(config.single, editor=editor))
 
 
-def run(config: EditConfig, cache: Cache, seed: int = 0, generator: FaceGenerator | None = None) -> Edited:
+def run(config: EditConfig, cache: Cache, seed: int = 0, generator: FaceGenerator | None = None) -> EditedCrops:
     family = small_family()
     if generator is not None:
         family = replace(family, generator=generator)

@@ -6,8 +6,8 @@ from composed import parsed
 
 from tempcons.editing import prompts, words
 from tempcons.editing.words import MAX_CHANGE_NORM, MIN_SCORE_GAIN, TARGET_SCORE, LinearTextModel, load_change
-from tempcons.weights import assets, registry
-from tempcons.weights.assets import save_asset
+from tempcons.networks.weights import assets, registry
+from tempcons.networks.weights.assets import save_asset
 
 LEVELS, WIDTH = (2, 6), 4  # rows of the codes, and their width
 MUSTACHE, HAT = torch.eye(4)[:2]  # features; no face varies along the last one

@@ -9,10 +9,10 @@ from pathlib import Path
 import hydra
 import pytest
 
+from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.commands.sweep import main
-from tempcons.config import parse
-from tempcons.settings.hydra_internals import expand_jobs
-from tempcons.sweep.names import sweep_arguments
+from tempcons.run.config import parse
+from tempcons.run.sweep.names import sweep_arguments
 
 ROOT = Path(__file__).parents[2]
 NAMES = sorted(path.stem for path in (ROOT / "conf" / "experiment").glob("*.yaml"))

@@ -16,8 +16,8 @@ from experiments.paper import jobs
 from experiments.paper.tables import error_cell, with_changes
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
+from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.errors import InputError
-from tempcons.settings.hydra_internals import expand_jobs
 
 PAGE = "before\n<!-- figures: speed -->\n{}\n<!-- end -->\nafter\n"
 

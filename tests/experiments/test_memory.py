@@ -4,7 +4,7 @@ import torch
 from composed import parsed
 
 from experiments.paper.memory import calculate, without_numbers
-from tempcons.weights.settings import SIZES
+from tempcons.networks.weights.settings import SIZES
 
 
 def test_tensors_count_once_and_until_they_are_gone():

@@ -13,14 +13,15 @@ from composed import parsed
 from small_family import small_context, small_family
 from tiny_family import quad_from_landmarks
 
-from tempcons.cache import Cache
-from tempcons.context import Context
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces.align import align, id_ranges, track_face
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.crop import source_to_crop, transform
-from tempcons.frames import Frames
-from tempcons.results import Aligned, Clip
+from tempcons.networks.context import Context
 from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.clip_frames import Clip
 
 ALIGN = parsed().align
 FACE = np.array([[43.5, 48], [56.5, 48], [50, 56], [45.5, 63.6], [54.5, 63.6]])

@@ -4,9 +4,9 @@ import numpy as np
 import pytest
 
 from tempcons.faces.mesh import POINTS
+from tempcons.faces.mesh_tracking import LEAST_WEIGHT, Measurement, MeshSmoother, Step
 from tempcons.faces.raster import fragments, rasterise
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import LEAST_WEIGHT, Measurement, MeshSmoother, Step
 
 
 def test_each_released_mesh_is_the_least_squares_solution_of_the_frames_so_far():

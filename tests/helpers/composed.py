@@ -2,8 +2,8 @@
 
 from tiny import hydra_config
 
-from tempcons.config import Config, parse
-from tempcons.settings.migration import renew
+from tempcons.base.settings.migration import renew
+from tempcons.run.config import Config, parse
 
 
 def parsed(*overrides: str) -> Config:

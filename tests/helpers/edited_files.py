@@ -6,10 +6,10 @@ from typing import Any
 
 import numpy as np
 
-from tempcons.cache import Cache
-from tempcons.frames import Frames
-from tempcons.results import Clip
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
 from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.clip_frames import Clip
 from tempcons.video.output import RenderConfig, Targets, save_photo, write_full
 
 PATCH, CHANGE = np.s_[16:32, 16:32], 20  # the brightened region, and the added intensity (0 to 255)

@@ -3,11 +3,10 @@
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.head import Head
-from tempcons.faces.masks.parsing import MASK_PX, Masks
+from tempcons.faces.head import MASK_PX, Head, Masks
+from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.raster import fill_polygon
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import head_quad
 from tempcons.video.buffer import RgbBuffer
 
 SIZE, SCALE = (400, 320), 100

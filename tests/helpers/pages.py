@@ -5,11 +5,11 @@ from pathlib import Path
 import torch
 from videos import moving_square
 
+from tempcons.base.frames import Frames
 from tempcons.consistency.mask_images import PairMasks
-from tempcons.frames import Frames
-from tempcons.metrics.evaluate import VideoMetrics
-from tempcons.metrics.full_frames import Metrics
-from tempcons.report.report import Run
+from tempcons.consistency.metrics.evaluate import VideoMetrics
+from tempcons.run.metrics.full_frames import Metrics
+from tempcons.run.report.report import Run
 from tempcons.video.write import VideoSettings, write_video
 
 FRAMES, FPS, HEIGHT, WIDTH = 16, 8.0, 48, 64

@@ -1,6 +1,6 @@
 """Settings of pivotal tuning, joint codes and learned noise for a tiny generator."""
 
-from tempcons.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
+from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
 
 PIVOTAL = PivotalConfig(
     steps=256,  # 40 for five frames

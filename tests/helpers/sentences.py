@@ -1,14 +1,14 @@
 """Score the parser on a file of sentences: ``python tests/helpers/sentences.py FILE``.
 
-tests/settings/sentences.tsv describes the format.
+tests/editing/sentences/sentences.tsv describes the format.
 """
 
 import sys
 from pathlib import Path
 
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError
-from tempcons.settings.catalogue import Catalogue
-from tempcons.settings.text.parser import parse_text
 
 NAMES = Catalogue().names("edit")
 

@@ -10,8 +10,8 @@ from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra._internal.config_repository import ConfigRepository
 from omegaconf import grammar_parser
 
+from tempcons.base.settings.folders import CONF
 from tempcons.networks.lite import LiteNetwork
-from tempcons.settings.folders import CONF
 
 MERGE = "_compose_config_from_defaults_list"
 MAX_BYTES = 300 << 20  # of remembered outputs

@@ -9,19 +9,21 @@ import torch
 from tiny import CPU, FRAMES, SIZE, STYLE_DIM, ZeroFlow, sample_codes, tiny_codes, tiny_generator, tiny_lpips
 from torch import Tensor, nn
 
-from tempcons.cache import Cache
-from tempcons.consistency.cached import CachedPhases
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
+from tempcons.base.settings.old_names import EDITORS
 from tempcons.consistency.settings import Recipe
-from tempcons.context import Context
 from tempcons.editing import text
 from tempcons.editing.config import EditConfig
+from tempcons.editing.inversion.latents import Latents
 from tempcons.editing.parse import parse_edit
-from tempcons.family import Family
-from tempcons.frames import Frames
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.clip import TextImageModel
-from tempcons.results import Aligned, Edited, Latents
-from tempcons.settings.old_names import EDITORS
-from tempcons.weights import load, registry
+from tempcons.networks.context import Context
+from tempcons.networks.family import Family
+from tempcons.networks.weights import load, registry
+from tempcons.run.cached_phases import CachedPhases
 
 
 def small_family(name: str = "mobile") -> Family:
@@ -75,7 +77,7 @@ def one_edit(kind: str, weights: str = "", name: str | None = None, **settings: 
     return parse_edit({"name": name or kind, "_target_": EDITORS[kind], "weights": weights, **settings}, "mobile")
 
 
-def phases_of(edited: Edited, recipe: Recipe, cache: Path, **settings: Any) -> CachedPhases:
+def phases_of(edited: EditedCrops, recipe: Recipe, cache: Path, **settings: Any) -> CachedPhases:
     """Both phases in a :func:`small_context`."""
     return CachedPhases.of(edited, recipe, small_context(cache, **settings))
 

@@ -16,9 +16,9 @@ from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig
 from shared_work import share_composition
 
-from tempcons.cache import write_json
+from tempcons.base.cache import write_json
 from tempcons.errors import ConfigError
-from tempcons.sweep import job
+from tempcons.run.sweep import job
 
 CONF = Path(__file__).parents[2] / "conf"
 
@@ -66,6 +66,8 @@ def train(config: DictConfig) -> job.Objectives | None:
 
 
 if __name__ == "__main__":
-    import_module("tempcons.sweep.page").plot_url = lambda *_: ""  # the plots take seconds, and have tests of their own
+    import_module("tempcons.run.sweep.page").plot_url = lambda *_: (
+        ""
+    )  # the plots take seconds, and have tests of their own
     share_composition(pytest.MonkeyPatch())
     train()

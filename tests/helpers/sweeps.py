@@ -6,8 +6,8 @@ import yaml
 from sweep_app import write_results
 from videos import moving_square
 
-from tempcons.cache import write_json
-from tempcons.frames import Frames
+from tempcons.base.cache import write_json
+from tempcons.base.frames import Frames
 from tempcons.video.write import VideoSettings, write_video
 
 FPS = 12.5

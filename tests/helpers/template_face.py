@@ -4,9 +4,9 @@ import cv2
 import numpy as np
 
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.head import MASK_PX
+from tempcons.faces.mesh_tracking import head_quad
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import head_quad
 
 
 def geometry_of(aligned, points=None, masks=(1, 0, 0, 0), worn=(False, False, False)):

@@ -9,14 +9,15 @@ import numpy as np
 import torch
 from torch import Tensor, nn
 
+from tempcons.base.frames import Frames, to_frames
+from tempcons.consistency.edited_video import AnchorWindow, Domain, Rendering
 from tempcons.consistency.settings import PhaseSettings, Recipe
-from tempcons.frames import Frames, to_frames
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.stylegan2 import Generator
-from tempcons.results import AnchorWindow, Domain, Edited, Rendering
-from tempcons.training.settings import TrainerConfig
+from tempcons.networks.training.settings import TrainerConfig
 
 ROOT = Path(__file__).parents[2]
 SIZE, STYLE_DIM, FRAMES = 32, 16, 5
@@ -83,13 +84,13 @@ def tiny_codes(generator: FaceGenerator, count: int = FRAMES) -> Tensor:
     return middle + 0.3 * torch.randn(count, generator.n_latent, STYLE_DIM, generator=random)
 
 
-def tiny_edited(domain: Domain = "in") -> Edited:
+def tiny_edited(domain: Domain = "in") -> EditedCrops:
     """Five frames with ids 40, 42, ... 48, anchor 44; the aligned input differs from the edit."""
     generator = tiny_generator()
     codes = tiny_codes(generator)
     with torch.no_grad():
         frames = to_frames(generator.synthesis(codes).clamp(-1, 1))
-    return Edited(
+    return EditedCrops(
         codes=codes,
         frame_ids=np.arange(FRAMES, dtype=np.int64) * STRIDE + FIRST_ID,
         generator=generator,

@@ -11,15 +11,15 @@ from safetensors.torch import save_file
 from tiny import STYLE_DIM, random_alexnet, tiny_mobile
 from torch import nn
 
+from tempcons.base.settings.frame_filter import PENCIL
+from tempcons.editing.styles.file import save_style
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
-from tempcons.settings.frame_filter import PENCIL
-from tempcons.styles.file import save_style
-from tempcons.weights import arrays, assets, registry
-from tempcons.weights.assets import save_asset
-from tempcons.weights.load import LoadedGenerator
-from tempcons.weights.stored import save_generator, saved_generator
+from tempcons.networks.weights import arrays, assets, registry
+from tempcons.networks.weights.assets import save_asset
+from tempcons.networks.weights.load import LoadedGenerator
+from tempcons.networks.weights.stored import save_generator, saved_generator
 
 DIRECTIONS = ("smile", "surprised", "angry", "eyeglasses", "sunglasses", "beard", "older", "younger", "closed_eyes")
 LOOKS = ("sketch", "pixar", "disney_princess", "elf", "zombie")
@@ -73,7 +73,7 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setattr(arrays, "ASSETS", assets.ASSETS)
         patch.setenv(registry.CACHE_VARIABLE, str(folder))
         patch.setattr(registry, "entries", lambda: known)
-        patch.setattr("tempcons.family.load_mobile_generator", load_tiny)
+        patch.setattr("tempcons.networks.family.load_mobile_generator", load_tiny)
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
         for name, path in tracking.items():

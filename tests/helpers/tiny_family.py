@@ -10,10 +10,10 @@ from tiny import SIZE, STYLE_DIM, ZeroFlow, tiny_codes, tiny_generator
 from torch import Tensor, nn
 from videos import encode
 
+from tempcons.base.frames import to_frames
 from tempcons.compositing.replacement.paste import paste_feathered
 from tempcons.faces.crop import centre_and_axis, corners
-from tempcons.family import Family
-from tempcons.frames import to_frames
+from tempcons.networks.family import Family
 
 FACE = np.array([[26.1, 21], [33.9, 21], [30, 26.2], [27.4, 30.8], [32.6, 30.8]])
 

@@ -5,8 +5,8 @@ import numpy as np
 import pytest
 import torch
 
+from tempcons.base.warp import warp
 from tempcons.networks.flow import DISFlow, FarnebackFlow
-from tempcons.warp import warp
 
 NETWORKS = [DISFlow(), DISFlow(1), FarnebackFlow()]
 INNER = (..., slice(12, -12), slice(12, -12))

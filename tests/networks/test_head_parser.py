@@ -5,11 +5,12 @@ import numpy as np
 import torch
 from videos import demo_clip
 
-from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
-from tempcons.frames import to_images
+from tempcons.base.frames import to_images
+from tempcons.faces.head import MASK_PX
+from tempcons.faces.masks.parsing import WideMasks, load_parser, parse
 from tempcons.networks.head_parser import CLASSES, HeadParser
+from tempcons.networks.weights.assets import load_asset
 from tempcons.video.read import probe, read_pyav
-from tempcons.weights.assets import load_asset
 
 
 @torch.no_grad()

@@ -9,7 +9,7 @@ from tiny import tiny_codes, tiny_generator, tiny_mobile
 from tempcons.editing.kept_noise import attenuate_noise
 from tempcons.editing.load import load_edit
 from tempcons.networks.generator import noise_at
-from tempcons.weights.stored import save_generator, saved_generator
+from tempcons.networks.weights.stored import save_generator, saved_generator
 
 
 @torch.no_grad()

@@ -10,9 +10,9 @@ from safetensors.torch import load_file
 from tiny import CHANNELS, ROOT, SIZE, STYLE_DIM, gradient, tiny_codes, tiny_mobile
 
 from tempcons.networks.mobile_stylegan import HEAD_SIZE, MobileStyleGAN
-from tempcons.weights.load import load_mobile_generator
-from tempcons.weights.openvino import generator_from_package
-from tempcons.weights.registry import entry
+from tempcons.networks.weights.load import load_mobile_generator
+from tempcons.networks.weights.openvino import generator_from_package
+from tempcons.networks.weights.registry import entry
 
 ORACLE = Path(os.environ.get("TEMPCONS_ORACLES", ROOT / "../shared/oracles")) / "random_face_a.safetensors"
 

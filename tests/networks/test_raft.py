@@ -9,9 +9,9 @@ from tiny import gradient
 from torchvision.models.optical_flow import raft_large, raft_small
 
 from tempcons.api import compose
-from tempcons.family import load_flow
+from tempcons.base.warp import pixel_grid, warp
+from tempcons.networks.family import load_flow
 from tempcons.networks.raft import RaftFlow, SmallImageRaftFlow, lucas_kanade_step, refine_flow
-from tempcons.warp import pixel_grid, warp
 
 
 def texture(size: int, seed: int = 0) -> torch.Tensor:

@@ -9,7 +9,7 @@ from oracle_state import Network, filled
 from torch import Tensor
 
 from tempcons.networks.encoders import E4EEncoder, IRBackbone, ReStyleEncoder
-from tempcons.networks.latent_transformer import LatentTransformer
+from tempcons.networks.latent_transformer import LatentTransformerNetwork
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.stylegan2 import Generator
 
@@ -71,7 +71,7 @@ def outputs() -> dict[str, Tensor]:
         "restyle-psp": by_rule(ReStyleEncoder(6, False, dim=16))(signal(1, 6, 256, 256)),
         "restyle-e4e": by_rule(ReStyleEncoder(6, True, dim=16))(signal(1, 6, 256, 256)),
         "mapper": mapper(signal(2, 10, 8)),
-        "latent transformer": by_rule(LatentTransformer(6, 8))(signal(2, 6, 8), signal(2), rows=4),
+        "latent transformer": by_rule(LatentTransformerNetwork(6, 8))(signal(2, 6, 8), signal(2), rows=4),
     }
 
 

@@ -5,7 +5,7 @@ import torch
 import torch.nn.functional as F
 
 from tempcons.api import compose
-from tempcons.family import load_family
+from tempcons.networks.family import load_family
 
 
 @pytest.fixture(scope="module")

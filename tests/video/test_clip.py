@@ -15,10 +15,10 @@ from PIL import Image
 from videos import demo_clip, encode, moving_square
 
 from tempcons.api import compose
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
 from tempcons.errors import ConfigError, InputError
-from tempcons.results import Clip
 from tempcons.video.clip import ClipConfig, find_source, read_clip
+from tempcons.video.clip_frames import Clip
 from tempcons.video.read import probe
 
 FRAMES = moving_square(20)

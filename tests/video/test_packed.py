@@ -14,13 +14,13 @@ import pytest
 from torch.utils.data import DataLoader
 from videos import moving_square
 
-from tempcons.frames import PACKED_LONGER, Frames, write_frames
+from tempcons.base.frames import PACKED_LONGER, Frames, write_frames
 
 FRAMES = moving_square(20)
 
 
 def test_large_frames_are_packed_and_read_back_exactly(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr("tempcons.frames.PACKED_ABOVE", 0)
+    monkeypatch.setattr("tempcons.base.frames.PACKED_ABOVE", 0)
     write_frames(tmp_path / "f.npy", (20, 48, 64), (FRAMES[i : i + 3] for i in range(0, 20, 3)))
     [file] = tmp_path.iterdir()
     assert file.suffix == ".nut" and file.stat().st_size < FRAMES.nbytes / 2

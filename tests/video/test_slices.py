@@ -6,7 +6,7 @@ import numpy as np
 from PIL import Image
 from videos import moving_square
 
-from tempcons.frames import Frames
+from tempcons.base.frames import Frames
 from tempcons.video.labels import write_slices
 
 VIDEO = Frames(moving_square(20))

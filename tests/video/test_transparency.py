@@ -10,8 +10,8 @@ import pytest
 from PIL import Image
 from videos import encode, moving_square
 
-from tempcons.cache import Cache
-from tempcons.frames import Frames
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
 from tempcons.video.clip import ClipConfig, read_clip
 from tempcons.video.output import RenderConfig, Targets, write_full
 from tempcons.video.read import probe, read_pyav

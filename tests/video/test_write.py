@@ -12,9 +12,9 @@ import numpy as np
 import pytest
 from videos import moving_square, read_all
 
+from tempcons.base.frames import Frames, write_frames
 from tempcons.errors import InputError
-from tempcons.frames import Frames, write_frames
-from tempcons.results import Clip
+from tempcons.video.clip_frames import Clip
 from tempcons.video.colour import Colour
 from tempcons.video.labels import side_by_side, with_label
 from tempcons.video.output import RenderConfig, Targets, write_full

@@ -17,9 +17,9 @@ from torch import Tensor
 
 from experiments.weights.classifier import EXPRESSIONS, FACE, Judge, gray, in_batches, read_expressions, read_faces
 from tempcons.api import compose
+from tempcons.base.frames import to_frames
 from tempcons.editing.load import load_edit
-from tempcons.family import Family, load_family
-from tempcons.frames import to_frames
+from tempcons.networks.family import Family, load_family
 from tempcons.networks.perceptual import FeatureDistance
 
 PORTRAITS: dict[str, Callable[[dict[str, str]], bool]] = {

@@ -18,30 +18,30 @@ import pandas as pd
 import torch
 
 from tempcons.api import compose
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
+from tempcons.base.frames import to_images
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.commands.apply import split_settings
 from tempcons.compositing.image_ops import disc
-from tempcons.config import Config
-from tempcons.context import Context
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.masks.wide_crop import WideCrop
+from tempcons.faces.mesh_tracking import CROP_PX
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import CROP_PX
-from tempcons.family import load_family
-from tempcons.frames import to_images
 from tempcons.networks.clip import TextImageModel
-from tempcons.person import Person, invert_person
-from tempcons.pipeline import edit_consistently
-from tempcons.results import Clip
-from tempcons.runtime.allocator import keep_freed_memory
-from tempcons.stages.people import composite_person
-from tempcons.stages.prompt_check import check_prompts, crop_with_hair
+from tempcons.networks.context import Context
+from tempcons.networks.family import load_family
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.fetch import fetch
+from tempcons.networks.weights.load import load_clip
+from tempcons.run.config import Config
+from tempcons.run.person import Person, invert_person
+from tempcons.run.pipeline import edit_consistently
+from tempcons.run.stages.each_person import composite_person
+from tempcons.run.stages.prompt_check import check_prompts, crop_with_hair
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import read_clip
-from tempcons.weights import registry
-from tempcons.weights.fetch import fetch
-from tempcons.weights.load import load_clip
+from tempcons.video.clip_frames import Clip
 
 # Each prompt, and the part of the head that it may change.
 REGIONS = {

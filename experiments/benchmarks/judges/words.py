@@ -17,12 +17,12 @@ from PIL import Image
 from torch import Tensor
 
 from tempcons.api import compose
+from tempcons.base.frames import to_frames
 from tempcons.editing.load import load_edit
-from tempcons.family import load_family
-from tempcons.frames import to_frames
+from tempcons.networks.family import load_family
 from tempcons.networks.generator import FaceGenerator
-from tempcons.weights import registry
-from tempcons.weights.load import load_clip
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.load import load_clip
 
 TEXTS = """
     a man with a mustache; a person with a long beard; a bald person; curly hair; long hair; blond hair; gray hair

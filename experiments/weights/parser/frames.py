@@ -22,8 +22,9 @@ from experiments.weights.parser.labels import (
 )
 from experiments.weights.parser.teacher import Teacher, spread_points
 from tempcons.compositing.image_ops import disc, resized
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.hands import finger_width, hand_mask
-from tempcons.faces.masks.parsing import MASK_PX, WideMasks, load_parser, parse
+from tempcons.faces.masks.parsing import WideMasks, load_parser, parse
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.faces.tracking.search import search_thoroughly

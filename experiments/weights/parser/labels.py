@@ -20,14 +20,14 @@ from tempcons.faces.attributes import attribute_features
 from tempcons.faces.masks.hands import HandTracker
 from tempcons.faces.masks.open_parser import PERSON_SIZE, PERSON_WEIGHTS
 from tempcons.faces.masks.parsing import load_parser, parse
+from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.head_tracking import HeadImage
-from tempcons.family import load_own_encoder
+from tempcons.networks.family import load_own_encoder
 from tempcons.networks.head_parser_lite import SIZE
 from tempcons.networks.lite import LiteNetwork
-from tempcons.weights.assets import load_asset
-from tempcons.weights.lite import load_lite
+from tempcons.networks.weights.assets import load_asset
+from tempcons.networks.weights.lite import load_lite
 
 TEACHER_PX = 512  # side of the hair network's input
 VIEWS = (104, 1), (136, -1)  # padding in px and mirroring of the inputs whose logits are averaged

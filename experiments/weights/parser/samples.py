@@ -31,9 +31,9 @@ from experiments.weights.parser.shapes import (
 )
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.mesh_tracking import head_quad, map_mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.mesh_tracking import head_quad, map_mesh
 from tempcons.networks.head_parser import CLASSES
 from tempcons.networks.head_parser_lite import SIZE
 

@@ -1,1 +1,1 @@
-"""From pictures before and after an edit, or from the table of effects, to layers."""
+"""Makes layers from a generator's images before and after an edit. It may import the other folders of compositing."""

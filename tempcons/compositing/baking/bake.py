@@ -10,7 +10,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.reference_frames import ReferenceFrames, frame_quality
+from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
 from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.surface import (
@@ -21,15 +21,16 @@ from tempcons.compositing.layers.surface import (
     Surface,
     chart_points,
 )
+from tempcons.compositing.reference_frames import ReferenceFrames, frame_quality
 from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.geometry import Geometry
+from tempcons.faces.head import MASK_PX, Masks
 from tempcons.faces.masks.occlusion import opacity, visible_skin
-from tempcons.faces.masks.parsing import MASK_PX, Masks, load_parser, parse
+from tempcons.faces.masks.parsing import load_parser, parse
+from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh, measure_mesh
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
-from tempcons.faces.tracking.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh, measure_mesh
-from tempcons.settings.surface import SurfaceConfig, SurfaceRegion
 
 log = logging.getLogger(__name__)
 

@@ -11,30 +11,32 @@ from zipfile import ZipFile
 import numpy as np
 from safetensors.numpy import load, save
 
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.compositing.baking.bake import bake_surface
 from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, needs_close_up, render_close_up
 from tempcons.compositing.baking.glasses_fit import fit_glasses
-from tempcons.compositing.baking.reference_frames import CropRenderer, ReferenceFrames, rank_frames
 from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
 from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.surface import Surface
+from tempcons.compositing.reference_frames import CropRenderer, ReferenceFrames, rank_frames
 from tempcons.compositing.replacement import patches as replacement
 from tempcons.compositing.replacement.morph import morph
 from tempcons.compositing.replacement.paste import Patch
 from tempcons.compositing.replacement.stitch_tuning import tune_borders
 from tempcons.compositing.settings import LayerSpec, StitchConfig
-from tempcons.compositing.styles.layer import StyleLayer
+from tempcons.compositing.style_layer.layer import StyleLayer
 from tempcons.compositing.viewport import estimate_softness
-from tempcons.context import Context
+from tempcons.consistency.edited_video import Rendering
 from tempcons.faces.crop import side_px
+from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
-from tempcons.results import Clip, Edited, Rendering
-from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.networks.context import Context
 from tempcons.video.buffer import RgbBuffer
+from tempcons.video.clip_frames import Clip
 
 MAX_BAKED_REFERENCES = 6  # maximum number of a scene's reference frames that go into a surface or an accessory
 LAYER_FILE = "layer.zip"
@@ -49,7 +51,7 @@ class LayerSource:
 
     clip: Clip
     geometry: Geometry  # of all aligned frames
-    edited: Edited  # the direct edit of the reference frames
+    edited: EditedCrops  # the direct edit of the reference frames
     last: Rendering  # the reference frames after the last phase, or ``edited`` if no phase runs
     spec: LayerSpec
     shown: range | None = None  # the ids of the only frames that will be rendered; None for all

@@ -13,15 +13,15 @@ import cv2
 import numpy as np
 import torch
 
-from tempcons.compositing.baking.reference_frames import CropRenderer
+from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.compositing.image_ops import blur, load_crop
+from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.regions import SNAP_RADIUS, Region, region_mask
+from tempcons.consistency.edited_video import Rendering
 from tempcons.faces.crop import side_px
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
-from tempcons.results import Rendering
-from tempcons.runtime.allocator import release_freed_memory
-from tempcons.training.settings import Precision, autocast
+from tempcons.networks.training.settings import Precision, autocast
 
 SIZE = 512  # px
 LARGE_FACE_RATIO = 1.25  # a face counts as large above this multiple of the inversion's size

@@ -12,10 +12,10 @@ import numpy as np
 from scipy.optimize import OptimizeResult, least_squares
 from scipy.special import expit
 
-from tempcons.compositing.baking.reference_frames import FRONTAL_SINE, ReferenceFrames, frame_quality
 from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, is_monochrome
 from tempcons.compositing.layers.accessory import Glasses, fit_to_head, glasses_pose, scene_colours
 from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
+from tempcons.compositing.reference_frames import FRONTAL_SINE, ReferenceFrames, frame_quality
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.geometry import Geometry
 

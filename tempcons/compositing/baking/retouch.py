@@ -3,15 +3,15 @@
 from dataclasses import asdict, replace
 from pathlib import Path
 
-from tempcons.cache import hash_file, make_key
-from tempcons.cache.code_hash import hash_code
+from tempcons.base.cache import hash_file, make_key
+from tempcons.base.cache.code_hash import hash_code
 from tempcons.compositing.clip_layers import SceneLayers
+from tempcons.compositing.effect_settings.colours import parse_colour
+from tempcons.compositing.effect_settings.retouch import Retouch
 from tempcons.compositing.effects import mesh_layer_for
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.wrinkles import WrinkleRemoval
 from tempcons.faces.geometry import Geometry
-from tempcons.settings.colours import parse_colour
-from tempcons.settings.retouch import Retouch
 
 
 def make_retouch_layer(retouch: Retouch, geometry: Geometry) -> SceneLayers:

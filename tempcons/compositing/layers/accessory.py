@@ -19,10 +19,10 @@ from tempcons.faces import mesh
 from tempcons.faces.crop import source_to_crop, transform
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front, opacity
+from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.pose import Pose
 from tempcons.faces.raster import fragments, rasterise, silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.video.buffer import FrameBuffer
 
 NOSE = [168, 6, 197, 122, 351, 193, 417]  # mesh points that the bridge rests on

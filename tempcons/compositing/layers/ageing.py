@@ -8,6 +8,7 @@ from functools import cache
 import cv2
 import numpy as np
 
+from tempcons.compositing.effect_settings.table import BUNDLED
 from tempcons.compositing.image_ops import blur, gray, ramp, resized
 from tempcons.compositing.layer import Order
 from tempcons.compositing.layers.hair_colour import HairColour
@@ -20,7 +21,6 @@ from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front, opacity
 from tempcons.faces.masks.wide_crop import WideCrop
 from tempcons.faces.raster import fill_polygon
-from tempcons.settings.effects import BUNDLED
 from tempcons.video.buffer import FrameBuffer
 
 PARSED_PX = 96  # side at which the wide crop is parsed; a translucent grey needs less exact masks than a dye

@@ -17,8 +17,8 @@ from tempcons.faces.head import Head
 from tempcons.faces.masks.hair import CERTAIN
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.wide_crop import area
+from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import fill_polygon
-from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.video.buffer import FrameBuffer
 
 

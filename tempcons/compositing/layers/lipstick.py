@@ -21,8 +21,8 @@ from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import visible_skin
+from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import fill_polygon
-from tempcons.faces.tracking.mesh_tracking import TURNED
 from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)

@@ -15,12 +15,11 @@ import numpy as np
 from tempcons.compositing.image_ops import blur, disc, fill_holes, pixel_grid, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.viewport import Viewport
-from tempcons.faces.head import Head
-from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.head import MASK_PX, Head
+from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.pose import BROWS_Y, Pose
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.head_tracking import HeadImage
 from tempcons.video.buffer import FrameBuffer
 
 SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])  # in head coordinates

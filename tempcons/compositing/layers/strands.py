@@ -10,7 +10,7 @@ from tempcons.compositing.image_ops import blur, coarse_blur, disc, pixel_grid, 
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import corners, side_px, source_to_crop
 from tempcons.faces.head import Head
-from tempcons.faces.tracking.mesh_tracking import head_quad
+from tempcons.faces.mesh_tracking import head_quad
 
 ORIENTATION_SIGMA = 0.16  # eye distances over which the direction is averaged
 OUTLINE_SIGMA = 0.25  # blur of the hair's mask, whose contours the strands follow where the image shows none

@@ -8,6 +8,7 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
+from tempcons.compositing.effect_settings.table import Rgb, effect_table
 from tempcons.compositing.image_ops import blur, is_monochrome, ramp
 from tempcons.compositing.layer import STRENGTH, Bounds, Layer, Order
 from tempcons.compositing.layers.surface import DARK
@@ -17,7 +18,6 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.wide_crop import WideCrop
 from tempcons.faces.raster import fill_polygon, silhouette
-from tempcons.settings.effects import Rgb, effect_table
 from tempcons.video.buffer import FrameBuffer
 
 REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face

@@ -16,7 +16,9 @@ from collections.abc import Iterator, Sequence
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.reference_frames import CropRenderer
+from tempcons.base.frames import Frames, evenly_spaced
+from tempcons.base.runtime.streams import prefetch
+from tempcons.base.runtime.threads import in_threads
 from tempcons.compositing.image_ops import (
     FINE_SIGMA,
     GRID,
@@ -29,14 +31,12 @@ from tempcons.compositing.image_ops import (
     ramp,
     resized,
 )
+from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.glasses_removal import remove_glasses
 from tempcons.compositing.replacement.paste import Patch
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.replacement.smoothing import GAPS, CropValues, crop_motion, smooth_along_motion
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, evenly_spaced
-from tempcons.runtime.streams import prefetch
-from tempcons.runtime.threads import in_threads
 
 LIGHT_SIGMA = 12.0  # px; blur that isolates the difference in lighting
 NOISE_STD = 4.0  # standard deviation of the generator's noise, in intensity (0 to 255)

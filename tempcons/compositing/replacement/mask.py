@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 import cv2
 import numpy as np
 
+from tempcons.base.frames import Frames, evenly_spaced
 from tempcons.compositing.image_ops import GRID, blur, disc, load_crop, ramp
 from tempcons.compositing.layers.scalp import above_ears
 from tempcons.compositing.replacement.detail import removed_stubble_mask
@@ -21,9 +22,9 @@ from tempcons.compositing.replacement.regions import (
 from tempcons.compositing.replacement.smoothing import channel_max
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.faces.geometry import Geometry
-from tempcons.faces.masks.parsing import MASK_PX, background_mask
+from tempcons.faces.head import MASK_PX
+from tempcons.faces.masks.parsing import background_mask
 from tempcons.faces.template import load_template
-from tempcons.frames import Frames, evenly_spaced
 
 OUTLINE_GRID = 128  # px; the face's outline is fitted at this size
 JAW_MARGIN = 0.03  # fraction of the crop's side

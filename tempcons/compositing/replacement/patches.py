@@ -10,8 +10,10 @@ from functools import partial
 import cv2
 import numpy as np
 
-from tempcons.compositing.baking.reference_frames import CropRenderer
+from tempcons.base.frames import Frames, evenly_spaced
+from tempcons.base.runtime.streams import prefetch
 from tempcons.compositing.image_ops import high_pass
+from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.blinks import blink_masks
 from tempcons.compositing.replacement.detail import detail_patches, preserves_eyes
 from tempcons.compositing.replacement.mask import edit_mask
@@ -19,10 +21,8 @@ from tempcons.compositing.replacement.paste import Patch, paste, paste_feathered
 from tempcons.compositing.replacement.propagation import propagate
 from tempcons.compositing.replacement.smoothing import GAPS, REFERENCE_GAPS
 from tempcons.compositing.settings import LayerSpec, StitchConfig
+from tempcons.faces.aligned import Aligned
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, evenly_spaced
-from tempcons.results import Aligned
-from tempcons.runtime.streams import prefetch
 
 COLOUR_FRAMES = 16  # frames that are sampled to fit a style's colour map
 

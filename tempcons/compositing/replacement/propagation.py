@@ -10,12 +10,12 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.image_ops import GRID, blur, load_crop, pixel_grid, resized, sample
 from tempcons.compositing.keyframe_flow import blend_films, correspond, structure
 from tempcons.compositing.replacement.paste import Patch
-from tempcons.faces.region import EYES, MOUTH, Rectangle, rectangle
-from tempcons.frames import Frames
-from tempcons.results import Aligned, Part
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.region import EYES, MOUTH, Part, Rectangle, rectangle
 
 MAX_INTERVAL_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # longest interval between reference frames
 MAX_CHANGE = 8.0  # intensity by which the eyes or the mouth may change between reference frames

@@ -14,8 +14,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.frames import Frames
 from tempcons.compositing.image_ops import channel_max, gray_crop, pixel_grid
-from tempcons.frames import Frames
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side

@@ -13,19 +13,20 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.cache import CHECKPOINT
+from tempcons.base.cache import CHECKPOINT
+from tempcons.base.frames import Frames, to_frames, write_array, write_frames
+from tempcons.base.runtime.progress import track
 from tempcons.compositing.replacement.regions import dilated, region_mask
 from tempcons.compositing.settings import StitchConfig, TuningConfig
-from tempcons.context import Context
+from tempcons.consistency.edited_video import Domain, Rendering
 from tempcons.errors import ConfigError
 from tempcons.faces.crop import crop_to_source
 from tempcons.faces.geometry import Geometry
-from tempcons.frames import Frames, to_frames, write_array, write_frames
+from tempcons.networks.context import Context
 from tempcons.networks.generator import FaceGenerator, require_stylegan
-from tempcons.results import Clip, Domain, Rendering
-from tempcons.runtime.progress import track
-from tempcons.training.settings import TrainerConfig, autocast
-from tempcons.weights.assets import load_state, save_state
+from tempcons.networks.training.settings import TrainerConfig, autocast
+from tempcons.networks.weights.assets import load_state, save_state
+from tempcons.video.clip_frames import Clip
 
 
 class Batch(NamedTuple):

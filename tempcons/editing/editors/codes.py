@@ -9,15 +9,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from tempcons.editing.editor import Edit, Editor
-from tempcons.editing.editors.inputs import TEXT_MODEL_WEIGHTS, FileEditor, TextEditor, TrainedEditor
+from tempcons.editing.editor_settings import TEXT_MODEL_WEIGHTS, FileEditor, TextEditor, TrainedEditor
 from tempcons.errors import check_number
-from tempcons.weights import registry
+from tempcons.networks.weights import registry
 
 if TYPE_CHECKING:
     from torch import Tensor
 
-    from tempcons.context import Context
-    from tempcons.family import Family, Records
+    from tempcons.networks.context import Context
+    from tempcons.networks.family import Family, Records
 
     Change = tuple[Callable[[Tensor], Tensor], Records]
 
@@ -43,7 +43,7 @@ class Direction(FileEditor, CodeEditor):
 
     def change(self, family: Family, is_reversed: bool) -> Change:
         from tempcons.editing.directions import bundled_direction, to_w_plus
-        from tempcons.weights.load import load_tensor
+        from tempcons.networks.weights.load import load_tensor
 
         if self.weights and self.weights not in registry.entries():
             direction, files = bundled_direction(self.weights)
@@ -116,7 +116,7 @@ class Mapper(FileEditor, CodeEditor):
     """A latent mapper of StyleCLIP."""
 
     def change(self, family: Family, is_reversed: bool) -> Change:
-        from tempcons.weights.load import check_code_shape, load_mapper
+        from tempcons.networks.weights.load import check_code_shape, load_mapper
 
         path, files = self.find_weights()
         mapper = load_mapper(path, family.generator.n_latent)
@@ -149,7 +149,7 @@ class LatentTransformer(FileEditor, CodeEditor):
 
     def change(self, family: Family, is_reversed: bool) -> Change:
         from tempcons.networks.latent_transformer import EDITED_ROWS
-        from tempcons.weights.load import check_code_shape, load_latent_transformer
+        from tempcons.networks.weights.load import check_code_shape, load_latent_transformer
 
         path, files = self.find_weights()
         network = load_latent_transformer(path)

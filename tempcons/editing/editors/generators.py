@@ -10,16 +10,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from tempcons.editing.editor import Edit, Editor
-from tempcons.editing.editors.inputs import STYLE_CLIP, FileEditor, TextEditor, TrainedEditor
+from tempcons.editing.editor_settings import STYLE_CLIP, FileEditor, TextEditor, TrainedEditor
 from tempcons.errors import ConfigError, WeightsError, check_number
-from tempcons.faces.tracking.detection import WEIGHTS as FACE_DETECTOR
-from tempcons.weights import registry
+from tempcons.faces.detection import WEIGHTS as FACE_DETECTOR
+from tempcons.networks.weights import registry
 
 if TYPE_CHECKING:
-    from tempcons.context import Context
+    from tempcons.editing.inversion.latents import Latents
     from tempcons.faces.geometry import Geometry
-    from tempcons.family import Family
-    from tempcons.results import Latents
+    from tempcons.networks.context import Context
+    from tempcons.networks.family import Family
 
 log = logging.getLogger(__name__)
 
@@ -32,7 +32,7 @@ class StyleSpaceDirection(FileEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.directions import shift_styles
-        from tempcons.weights.load import load_tensor
+        from tempcons.networks.weights.load import load_tensor
 
         path, files = self.find_weights()
         direction = load_tensor(path)
@@ -58,7 +58,7 @@ class GlobalDirection(FileEditor, TextEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.directions import global_direction, shift_styles, style_std
-        from tempcons.weights.load import load_clip, load_tensor
+        from tempcons.networks.weights.load import load_clip, load_tensor
 
         path, files = self.find_weights()
         relevance, clip = load_tensor(path), load_clip(registry.require([STYLE_CLIP])[STYLE_CLIP])
@@ -82,8 +82,8 @@ class Style(FileEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import style_edit
-        from tempcons.styles.file import decode_style, read_style
-        from tempcons.weights.assets import load_asset
+        from tempcons.editing.styles.file import decode_style, read_style
+        from tempcons.networks.weights.assets import load_asset
 
         if self.uses_file:
             return style_edit(read_style(self.find_weights()[0], family.name), strength)
@@ -110,8 +110,8 @@ class ExampleStyle(Style):
         return [FACE_DETECTOR] if self.examples else []
 
     def prepare(self, context: Context, folder: Path | None = None) -> Editor:
-        from tempcons.styles.learn import count_people, learn_style
-        from tempcons.styles.target_preview import TARGETS_FILE
+        from tempcons.editing.styles.learn import count_people, learn_style
+        from tempcons.editing.styles.target_preview import TARGETS_FILE
 
         if self.examples is None:
             return super().prepare(context, folder)
@@ -132,10 +132,10 @@ class LearnedStyle(Style):
 
     def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
         from tempcons.editing.kept_noise import with_style_noise
+        from tempcons.editing.styles.file import read_style
+        from tempcons.editing.styles.inverted import InvertedClip
+        from tempcons.editing.styles.learn import learn_style
         from tempcons.faces.openings import closed_eyes, lid_gaps
-        from tempcons.styles.file import read_style
-        from tempcons.styles.inverted import InvertedClip
-        from tempcons.styles.learn import learn_style
 
         if not self.steps:
             return Style(file=self.file)
@@ -147,7 +147,7 @@ class LearnedStyle(Style):
 
 def _deliver(learned: Path, folder: Path | None, is_final: bool) -> str:
     """Copy a learned style and its preview to a run's folder, and return the path of the original."""
-    from tempcons.styles.learn import PREVIEW_FILE, STYLE_FILE
+    from tempcons.editing.styles.learn import PREVIEW_FILE, STYLE_FILE
 
     if folder is not None:
         style, preview = (shutil.copy(learned / name, folder) for name in (STYLE_FILE, PREVIEW_FILE))
@@ -174,7 +174,7 @@ class TextStyle(TrainedEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import style_edit
-        from tempcons.styles.file import decode_style
+        from tempcons.editing.styles.file import decode_style
 
         return style_edit(decode_style(self.trained, family.name), strength)
 
@@ -187,8 +187,8 @@ class AdaptedGenerator(FileEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import blend_generators
-        from tempcons.weights.load import check_code_shape, load_generator
-        from tempcons.weights.style_header import holds_style
+        from tempcons.networks.weights.load import check_code_shape, load_generator
+        from tempcons.networks.weights.style_header import holds_style
 
         if self.file and holds_style(Path(self.file)):
             return Style(file=self.file).load(family, strength)

@@ -1,1 +1,1 @@
-"""Masks of a head: the parsers, hands, and occlusion."""
+"""Masks of a head: the parsers, hands, and occlusion. It may not import ``tracking``."""

@@ -2,12 +2,11 @@
 
 from collections.abc import Callable
 
-from tempcons.faces import lids, mesh
+from tempcons.faces import detection, lids, mesh
 from tempcons.faces.masks import hands, open_parser
 from tempcons.faces.masks.trained_parser import trained_parser
-from tempcons.faces.tracking import detection
-from tempcons.faces.tracking.head_tracking import Parser
-from tempcons.weights.fetch import fetch_packaged
+from tempcons.faces.mesh_detection import Parser
+from tempcons.networks.weights.fetch import fetch_packaged
 
 
 def tracking_weights(commercial_use: bool) -> tuple[str, ...]:

@@ -14,12 +14,11 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
-from tempcons.faces.head import Head
+from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.masks.occlusion import opacity
-from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.masks.wide_crop import HALF_SIDE, WideCrop, area
+from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import silhouette
-from tempcons.faces.tracking.mesh_tracking import TURNED
 from tempcons.video.buffer import FrameBuffer
 
 CERTAIN = 0.7  # probability from which the parser's hair is a sample of its colour

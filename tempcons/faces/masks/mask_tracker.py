@@ -6,11 +6,11 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import source_to_crop, transform
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks import hands
-from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.masks.skin_model import DISC, SQUARE
+from tempcons.faces.mesh_detection import MeshDetection, log_colours
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.head_tracking import MeshDetection, log_colours
 
 HAND_RADIUS = 2.2  # hands are tracked within this many eye distances of the face's centre
 HALO_WIDTH = 1.9  # width of the mask that may be hand, in finger widths
@@ -29,7 +29,7 @@ class Snapshot(NamedTuple):
 
 
 class MaskTracker:
-    """A :data:`~tempcons.faces.tracking.head_tracking.Parser` for one head; subclasses implement :meth:`parse`.
+    """A :data:`~tempcons.faces.mesh_detection.Parser` for one head; subclasses implement :meth:`parse`.
 
     An occluder has to cross the face's outline, so most of the work is skipped while nothing moves there.
     """

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from tempcons.faces.masks.parsing import Masks
+from tempcons.faces.head import Masks
 
 FACE_MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (11, 11))  # how far a beard may extend beyond the face
 

@@ -9,15 +9,15 @@ import numpy as np
 
 from tempcons.faces import mesh
 from tempcons.faces.crop import crop_to_source, source_to_crop, transform
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.covering import find_covering
 from tempcons.faces.masks.mask_tracker import MaskTracker, Snapshot
-from tempcons.faces.masks.parsing import MASK_PX
 from tempcons.faces.masks.skin_model import DISC, SkinModel
+from tempcons.faces.mesh_detection import HeadImage, MeshDetection
+from tempcons.faces.mesh_tracking import map_mesh
 from tempcons.faces.raster import rasterise, silhouette
 from tempcons.faces.template import append_rings, load_template
-from tempcons.faces.tracking.head_tracking import HeadImage, MeshDetection
-from tempcons.faces.tracking.mesh_tracking import map_mesh
-from tempcons.weights.lite import load_lite
+from tempcons.networks.weights.lite import load_lite
 
 PERSON_WEIGHTS = "person-segmenter"
 PERSON_SIZE = (256, 144)  # (W, H) of the segmenter's input

@@ -7,29 +7,13 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.networks.head_parser_lite import SIZE, to_tflite
+from tempcons.faces.head import MASK_PX, Masks
+from tempcons.networks.head_parser_lite import to_tflite
 from tempcons.networks.lite import LiteNetwork
-from tempcons.weights.arrays import asset_path, load_arrays
+from tempcons.networks.weights.arrays import asset_path, load_arrays
 
-WEIGHTS, MASK_PX = "parser", SIZE
-# Minimum fraction of the crop that is covered by rims. In 21 clips, thin rims covered 0.006, and faces without
-# glasses scored at most 0.0035.
-MIN_GLASSES_FRACTION = 0.004
+WEIGHTS = "parser"
 MEAN, STD = np.array([0.485, 0.456, 0.406]), np.array([0.229, 0.224, 0.225])  # ImageNet's statistics
-
-
-class Masks(NamedTuple):
-    """Probabilities (MASK_PX, MASK_PX) float32 of the parser's first classes, which are tracked over time."""
-
-    face: np.ndarray  # its visible part
-    hair: np.ndarray
-    occluder: np.ndarray  # a hand or an object; known only on the face and next to it
-    glasses: np.ndarray  # rims and arms of the person's own glasses
-
-    @property
-    def shows_glasses(self) -> bool:
-        """Whether the person wears glasses."""
-        return bool(self.glasses.mean() > MIN_GLASSES_FRACTION)
 
 
 class WideMasks(NamedTuple):

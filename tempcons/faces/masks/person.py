@@ -5,7 +5,7 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.weights.lite import load_lite
+from tempcons.networks.weights.lite import load_lite
 
 WEIGHTS, WIDTH, HEIGHT = "person-segmenter", 256, 144
 MAX_EYES_PX = 80  # the network sees far less, so a larger image is reduced first

@@ -15,7 +15,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.masks.parsing import MASK_PX
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 

@@ -4,12 +4,12 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import source_to_crop
+from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks import parsing
 from tempcons.faces.masks.covering import find_covering
 from tempcons.faces.masks.mask_tracker import MAX_REUSE_FRAMES, MaskTracker
-from tempcons.faces.masks.parsing import MASK_PX
-from tempcons.faces.tracking.head_tracking import MeshDetection
-from tempcons.faces.tracking.mesh_tracking import map_mesh
+from tempcons.faces.mesh_detection import MeshDetection
+from tempcons.faces.mesh_tracking import map_mesh
 
 HAND_ODDS = 8.0  # factor on the odds of an occluder in the halo of a tracked hand, and again on its skeleton
 

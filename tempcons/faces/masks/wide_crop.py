@@ -11,10 +11,10 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import corners, side_px, source_to_crop
-from tempcons.faces.head import Head
+from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.masks import parsing
-from tempcons.faces.masks.parsing import MASK_PX, WideMasks
-from tempcons.faces.tracking.mesh_tracking import CROP_HALF_SIDE
+from tempcons.faces.masks.parsing import WideMasks
+from tempcons.faces.mesh_tracking import CROP_HALF_SIDE
 from tempcons.video.buffer import FrameBuffer
 
 HALF_SIDE = 3.75  # eye distances

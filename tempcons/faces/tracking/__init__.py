@@ -1,1 +1,4 @@
-"""The tracker: detection, meshes and their smoothing, people, and the choice among them."""
+"""The tracker, which follows heads through a clip, tells people apart and chooses among them.
+
+It may import ``masks``.
+"""

@@ -10,10 +10,10 @@ import cv2
 import numpy as np
 
 from tempcons.faces import mesh
+from tempcons.faces.mesh_detection import MeshDetection
+from tempcons.faces.mesh_tracking import CROP_PX, head_quad, map_mesh
 from tempcons.faces.raster import Raster, rasterise
 from tempcons.faces.template import load_template
-from tempcons.faces.tracking.head_tracking import MeshDetection
-from tempcons.faces.tracking.mesh_tracking import CROP_PX, head_quad, map_mesh
 
 # Threshold on the cosine similarity. In 19 clips, pairs of frames from one clip scored above 0.91, and 99 % of the
 # pairs from different clips below 0.8.

@@ -4,8 +4,8 @@ import cv2
 import numpy as np
 
 from tempcons.faces.crop import crop_to_source, side_px, source_to_crop, transform
-from tempcons.faces.tracking.head_tracking import HeadImage, MeshDetection
-from tempcons.faces.tracking.mesh_tracking import (
+from tempcons.faces.mesh_detection import HeadImage, MeshDetection
+from tempcons.faces.mesh_tracking import (
     CROP_PX,
     FLOW_ERROR_PX,
     FLOW_LEVELS,

@@ -6,9 +6,9 @@ from typing import NamedTuple
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.tracking.detection import Detection, detect, detect_small
-from tempcons.faces.tracking.head_tracking import MeshDetection, find_mesh
-from tempcons.faces.tracking.mesh_tracking import LOST
+from tempcons.faces.detection import Detection, detect, detect_small
+from tempcons.faces.mesh_detection import MeshDetection, find_mesh
+from tempcons.faces.mesh_tracking import LOST
 from tempcons.video.buffer import FrameBuffer
 
 MIN_PRESENCE = 0.5  # presence score above which the mesh network confirms a face

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from tempcons.errors import AmbiguousFaceError, ConfigError
-from tempcons.faces.tracking.detection import Detection
+from tempcons.faces.detection import Detection
 from tempcons.faces.tracking.stillness import STILL, Deformation, deformations, without_portraits
 from tempcons.video.buffer import FrameBuffer
 

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Sequence
 import cv2
 import numpy as np
 
-from tempcons.faces.tracking.detection import Detection
+from tempcons.faces.detection import Detection
 from tempcons.video.buffer import FrameBuffer
 
 WATCHED_FRAMES, STRIDE = 24, 3  # a face is watched for this many frames, in steps of that many

@@ -8,7 +8,9 @@ from typing import Any
 import numpy as np
 from safetensors.numpy import load_file, save
 
-from tempcons.cache import Cache
+from tempcons.base.cache import Cache
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.errors import FaceChoiceError, NoFaceError
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
@@ -17,12 +19,10 @@ from tempcons.faces.masks.choice import choose_parser, tracking_weights
 from tempcons.faces.settings import AlignConfig
 from tempcons.faces.tracking.selection import PersonChoice
 from tempcons.faces.tracking.tracker import Tracker
-from tempcons.results import Clip
-from tempcons.runtime.progress import track
-from tempcons.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.assets import load_asset
 from tempcons.video.buffer import RgbBuffer
-from tempcons.weights import registry
-from tempcons.weights.assets import load_asset
+from tempcons.video.clip_frames import Clip
 
 MIN_PROMINENCE = 0.1  # size times duration, relative to the most prominent person's; anyone below is a passer-by
 

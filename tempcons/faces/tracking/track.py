@@ -5,12 +5,13 @@ from collections.abc import Callable
 
 import numpy as np
 
+from tempcons.faces.detection import Detection
 from tempcons.faces.head import Head, TrackedHead
+from tempcons.faces.mesh_detection import MeshDetection, detect_mesh, find_mesh
+from tempcons.faces.mesh_tracking import LOST, Measurement
 from tempcons.faces.tracking.appearance import is_replaced
-from tempcons.faces.tracking.detection import Detection
 from tempcons.faces.tracking.frame_edge import follow_past_edge
-from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, detect_mesh, find_mesh
-from tempcons.faces.tracking.mesh_tracking import LOST, Measurement
+from tempcons.faces.tracking.head_tracking import HeadTracker
 from tempcons.faces.tracking.search import CONFIDENT, MIN_PRESENCE, is_near
 from tempcons.video.buffer import FrameBuffer
 from tempcons.video.cuts import NEIGHBOURS, PEAK_RATIO

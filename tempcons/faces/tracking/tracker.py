@@ -12,17 +12,18 @@ from itertools import chain, combinations, takewhile
 
 import numpy as np
 
+from tempcons.base.runtime.streams import with_lookahead
+from tempcons.faces.detection import Detection, detect
 from tempcons.faces.head import TrackedHead
+from tempcons.faces.mesh_detection import MeshDetection, Parser
+from tempcons.faces.mesh_tracking import LOST
 from tempcons.faces.tracking.appearance import appearance_descriptor, similarity_in_any_light
-from tempcons.faces.tracking.detection import Detection, detect
-from tempcons.faces.tracking.head_tracking import HeadTracker, MeshDetection, Parser
-from tempcons.faces.tracking.mesh_tracking import LOST
-from tempcons.faces.tracking.people import People
+from tempcons.faces.tracking.head_tracking import HeadTracker
+from tempcons.faces.tracking.reidentification import People
 from tempcons.faces.tracking.search import CONFIDENT, is_near, search, search_thoroughly, upright_turn
 from tempcons.faces.tracking.selection import PersonChoice, Selector
 from tempcons.faces.tracking.stillness import STRIDE
 from tempcons.faces.tracking.track import Track
-from tempcons.runtime.streams import with_lookahead
 from tempcons.video.buffer import Frame, FrameBuffer
 from tempcons.video.cuts import mark_cuts
 

@@ -1,1 +1,4 @@
-"""The portrait layer: edited keyframes beyond the face mesh, such as headwear, hair and clothes."""
+"""The portrait layer: edited keyframes beyond the face mesh, such as headwear, hair and clothes.
+
+It may import what ``layers`` may.
+"""

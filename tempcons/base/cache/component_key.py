@@ -1,0 +1,29 @@
+"""What a component adds to the cache key of a stage: its arguments, the files that they name, and its source code."""
+
+import dataclasses
+import os
+from pathlib import Path
+from typing import Any
+
+from tempcons.base.cache.code_hash import hash_target
+from tempcons.base.cache.keys import hash_file_once
+from tempcons.base.settings.components import ORIGIN, TARGET, Component, is_component
+from tempcons.base.settings.typed import settings_of
+
+
+def component_key(value: Any) -> Any:
+    """Convert a :class:`Component`, an instance that one has built, or a dataclass to plain values."""
+    value = getattr(value, ORIGIN, value)
+    if isinstance(value, Component):
+        value = value.values
+    elif dataclasses.is_dataclass(value):
+        target = f"{type(value).__module__}.{type(value).__qualname__}"
+        value = {TARGET: target} | {name: getattr(value, name) for name in settings_of(value)}
+    if isinstance(value, dict):
+        source = {"_source_": hash_target(value[TARGET])} if is_component(value) else {}
+        return {str(name): component_key(item) for name, item in value.items()} | source
+    if isinstance(value, list | tuple):
+        return [component_key(item) for item in value]
+    if isinstance(value, str | Path) and os.path.isfile(value):  # unlike Path's, it takes a text of any length
+        return [str(value), hash_file_once(value)]
+    return value

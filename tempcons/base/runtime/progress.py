@@ -1,0 +1,50 @@
+"""Progress of a loop: a bar on a terminal, an occasional log line elsewhere, and events for listeners."""
+
+import logging
+import sys
+import time
+from collections.abc import Iterable, Iterator, Sized
+from typing import TypeVar
+
+from tempcons.base.runtime.events import LoopProgress, emit
+
+Item = TypeVar("Item")
+
+log = logging.getLogger(__name__)
+
+LOG_EVERY_S, EMIT_EVERY_S = 15.0, 0.25
+
+
+def track(iterable: Iterable[Item], description: str, total: int | None = None) -> Iterable[Item]:
+    """Yield the ``total`` items of ``iterable``, and show the progress and the time left."""
+    if total is None and isinstance(iterable, Sized):
+        total = len(iterable)
+    if total:
+        iterable = _with_events(iterable, total)
+    if sys.stderr.isatty():
+        import rich.progress  # lazy: slow to import
+        from rich.console import Console
+
+        return rich.progress.track(iterable, description, total, console=Console(stderr=True), transient=True)
+    return _with_log(iterable, description, total)
+
+
+def _with_events(iterable: Iterable[Item], total: int) -> Iterator[Item]:
+    emitted_s = time.monotonic()
+    for done, item in enumerate(iterable, start=1):
+        # Before the item is yielded, because a consumer that counts the items never resumes after the last one.
+        if done == total or (done < total and time.monotonic() - emitted_s >= EMIT_EVERY_S):
+            emitted_s = time.monotonic()
+            emit(LoopProgress(done, total))
+        yield item
+
+
+def _with_log(iterable: Iterable[Item], description: str, total: int | None) -> Iterator[Item]:
+    started_s = logged_s = time.monotonic()
+    for done, item in enumerate(iterable, start=1):
+        yield item
+        now_s = time.monotonic()
+        if now_s - logged_s >= LOG_EVERY_S:
+            logged_s = now_s
+            left = f" of {total}, {(now_s - started_s) / done * (total - done):.0f} s left" if total else ""
+            log.info("%s: %d%s", description, done, left)

@@ -1,0 +1,83 @@
+"""Composes the settings with Hydra, and turns its errors into one-line messages."""
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from hydra.errors import HydraException, MissingConfigException, OverrideParseException
+from omegaconf import DictConfig
+from omegaconf.errors import ConfigAttributeError, ConfigKeyError
+
+from tempcons.base.runtime.exit_codes import exit_on_error
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.folders import CONF, DIRECTORY_FLAGS, folders_in
+from tempcons.base.settings.hydra_internals import compose_privately
+from tempcons.base.settings.quoting import for_shell
+from tempcons.errors import ConfigError, near_names
+
+SWEEP_FLAGS = ("-m", "--multirun")
+
+
+@contextmanager
+def report_errors() -> Iterator[None]:
+    """Like :func:`~tempcons.base.runtime.exit_codes.exit_on_error`, for Hydra's errors too."""
+    os.environ["HYDRA_FULL_ERROR"] = "1"  # else Hydra reports its errors itself, over many lines
+    with exit_on_error(), explain_settings():
+        yield
+
+
+@contextmanager
+def explain_settings() -> Iterator[None]:
+    """Turn Hydra's exceptions into a one-line ConfigError that suggests similar names."""
+    try:
+        yield
+    except HydraException as error:
+        raise _explain(error) from error
+
+
+def _explain(error: HydraException) -> ConfigError:
+    cause = error.__cause__
+    if isinstance(error, OverrideParseException):
+        name, equals, value = error.override.partition("=")
+        hint = "settings are NAME=VALUE, such as clip.path=talk.mp4"
+        if equals:
+            quoted = for_shell(name, value)
+            hint = f"Hydra interprets commas, brackets and quotes; quote the value: {quoted}"
+        return ConfigError("config", f"can't read {error.override}", hint)
+    if isinstance(error, MissingConfigException) and error.options:
+        group, name = re.findall("(clip|.+)/(.+)", str(error.missing_cfg_file))[0]
+        file_hint = f"; for your own file, use clip.path={name}" if group == "clip" else ""
+        return ConfigError("config", f"no {group} named {name!r}", near_names(name, error.options) + file_hint)
+    if isinstance(cause, ConfigAttributeError | ConfigKeyError) and cause.parent_node is not None:
+        options = Catalogue().names(str(cause.key))
+        # "recipe" is a plain value without children, so for recipe.lambda_r suggest the top-level lambda_r.
+        node = cause.parent_node or cause.parent_node._get_root()
+        suggestion = near_names(str(cause.key), map(str, node))
+        hint = f"first choose {cause.key}: {', '.join(sorted(options))}" if options else suggestion
+        return ConfigError("config", f"no setting {cause.full_key}", hint)
+    finding, *hints = filter(None, f"{error}\n{cause or ''}".splitlines())
+    if ambiguous := re.match("Ambiguous value for argument '([^=]+)=(.+)'", finding):
+        name, value = ambiguous.groups()
+        hints = [f"quote the value: {for_shell(name, value)}, or add --multirun to run one job per value"]
+    return ConfigError("config", finding, " ".join(hints))
+
+
+def check_values(arguments: Sequence[str]) -> None:
+    """Raise ConfigError for an override without a value, as an unset shell variable leaves it."""
+    for argument in arguments:
+        name, _, value = argument.partition("=")
+        if argument.endswith("=") or (value == "null" and (CONF / name).is_dir()):
+            raise ConfigError("config", f"{argument} has no value", "write NAME=VALUE without spaces, or leave it out")
+
+
+def compose_overrides(overrides: Sequence[str], with_hydra: bool = False) -> DictConfig:
+    """Compose conf/config.yaml with overrides in Hydra's own grammar. ``with_hydra`` keeps Hydra's section."""
+    with explain_settings():
+        return compose_privately("config", without_directory_flags(overrides), with_hydra)
+
+
+def without_directory_flags(arguments: Sequence[str]) -> list[str]:
+    """Replace ``--config-dir=FOLDER``, which only Hydra's command line has, by the override with the same effect."""
+    overrides = [argument for argument in arguments if argument.partition("=")[0] not in DIRECTORY_FLAGS]
+    return overrides if overrides == list(arguments) else [*overrides, *Catalogue(folders_in(arguments)).search_path]

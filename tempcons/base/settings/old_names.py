@@ -1,0 +1,101 @@
+"""The settings of earlier releases, mapped to the current ones. The old import paths are in :mod:`tempcons.compat`.
+
+:mod:`.migration` applies these tables. A setting's key matches only itself and the settings within it.
+"""
+
+
+def _within(groups: str, names: str) -> set[str]:
+    return {f"{group}.{name}" for group in groups.split() for name in names.split()}
+
+
+# Renamed settings of the command line, in the order in which they are applied.
+SETTINGS = {
+    "anchors.window": "anchor_window",
+    "edit.embedded.strength": "edit.strength",
+    "edit.embedded": "edit.mobile",
+    "family.flow.asset": "family.flow.weights",
+    "hardware": "trainer",
+    "inversion.pivotal.lambda_perceptual": "inversion.pivotal.lambda_lpips",
+}
+ARGUMENTS = {"compare=false": "~compare"}
+# Renamed keys, which users' YAML files may have too.
+KEYS = {"edit.spares": "protected_region", "edit.mobile.own_lips": "is_surface", "edit.ffhq.own_lips": "is_surface"}
+# Removed settings, and one removed download. They are accepted and ignored.
+GONE = {
+    "face-parsing",
+    "speed",
+    *_within("align", "detector min_face_px"),
+    *_within("edit", "refine refine_as refine_generator refine_generators refines"),
+    *_within("edit.embedded edit.mobile edit.ffhq", "draws expression finish moves teach tuning"),
+    *_within("family", "alpha_interp crop_centre crop_fade crop_rule crop_scale encoders truncation"),
+    *_within("family.flow", "preset upscale"),
+    *_within("inversion", "growth codes.batch codes.growth codes.schedule"),
+    *_within("inversion.noise", "beta1 beta2 growth schedule"),
+    *_within("inversion.pivotal", "beta2 codes_first codes_lr finest_ratio finest_size first_layer growth kernel_lr"),
+    *_within(
+        "inversion.pivotal", "lambda_sharp modulation_rate noise_beta1 noise_changes noise_lr noise_sizes schedule"
+    ),
+    *_within("trainer", "compile side_process strategy"),
+}
+# Renamed values, by setting. They are also replaced in lists, as in edit=happy,angry or edit.stack=[happy:0.5,beard].
+CHOICES = {
+    "compare": {"true": "paper"},
+    "edit": {"age": "older", "happy": "smile", "latent_transformer_smiling": "latent_transformer_smile"},
+    "family": {"embedded": "mobile", "embedded_raft": "mobile", "mobile_raft": "mobile"},
+    "inversion": {"pti_ffhq": "pti", "refined": "encoder"},
+    "inversion.pivot": {"refined": "encoder"},
+    "phase": {"stitch": "full"},
+    "trainer": {"80gb": "24gb", "auto": "default"},
+}
+# On family=mobile, inversion=joint used to be called pti. These of its ``pivotal`` settings are ``noise`` settings now.
+LEARNED_NOISE = {name: name for name in ("finest_ratio", "finest_size", "lambda_l2", "lambda_lpips", "steps")}
+LEARNED_NOISE |= {f"noise_{name}": name for name in ("changes", "lr", "sizes")}
+# The ``kind`` of an edit, and the class that it stands for.
+EDITORS = {
+    kind: f"tempcons.editing.editors.{name}"
+    for kind, name in {
+        "checkpoint": "AdaptedGenerator",
+        "direction": "Direction",
+        "ganspace": "GANSpace",
+        "generator": "Style",
+        "generator_examples": "ExampleStyle",
+        "generator_text": "TextStyle",
+        "mapper": "Mapper",
+        "mapper_text": "TextMapper",
+        "sefa": "SeFa",
+        "style": "StyleSpaceDirection",
+        "style_text": "GlobalDirection",
+        "transformer": "LatentTransformer",
+        "words": "Prompt",
+    }.items()
+}
+OUT_OF_DOMAIN_KINDS = {"checkpoint", "generator", "generator_examples", "generator_text"}
+# Settings that every kind of edit accepted. They are dropped, with a warning, for an editor that lacks them.
+EDITOR_SETTINGS = ("component", "examples", "file", "first_layer", "rows", "steps", "threshold", "training", "weights")
+# The ``name`` of an inversion, and the ``kind`` of a flow.
+INVERSIONS = {
+    name: f"tempcons.editing.inversion.methods.{target}"
+    for name, target in {"encoder": "Encoder", "joint": "Joint", "optimization": "Projection", "pti": "PTI"}.items()
+}
+FLOWS = {
+    "dis": "tempcons.networks.flow.DISFlow",
+    "farneback": "tempcons.networks.flow.FarnebackFlow",
+    **dict.fromkeys(("raft_small", "raft_large"), "tempcons.networks.weights.flow.pretrained_raft"),
+}
+# Bundled components that files and saved runs name by an earlier path. Settings are compared by these strings.
+TARGETS = {target.replace(".editing.", "."): target for target in INVERSIONS.values()} | {
+    "tempcons.sweep.callback.SweepCallback": "tempcons.run.sweep.callback.SweepCallback",
+    "tempcons.training.wandb_logger.WandbRunLogger": "tempcons.networks.training.wandb_logger.WandbRunLogger",
+    "tempcons.weights.flow.pretrained_raft": FLOWS["raft_small"],
+}
+# Keys that the bundled files no longer have, and that need no plus sign all the same.
+FORMER_KEYS = {
+    "inversion.name",
+    *_within("edit.mobile edit.ffhq family.flow family.measuring_flow family.second_flow", "kind"),
+}
+# Values of a recipe that were tables by edit, family and domain, such as {in: 0.04, out: 0.04, eyeglasses: 0.12}.
+TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 phase2", "epochs lr patch steps")}
+# Arguments of python -m tempcons.sweep.
+SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
+# Files that recorded how a sweep's job ended, replaced by status.json.
+ENDS = {"done.json": "done", "failed.json": "failed"}

@@ -1,0 +1,73 @@
+"""The settings in the folder of a run or a sweep, as Hydra saves them."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import yaml
+from omegaconf import DictConfig, OmegaConf
+
+from tempcons.base.settings.files import read_settings
+from tempcons.errors import InputError
+
+SWEEP_FILE = "multirun.yaml"
+
+
+@dataclass(frozen=True)
+class SavedRun:
+    """The settings of a run or a sweep. Interpolations are not resolved."""
+
+    values: dict[str, Any]
+    overrides: list[str]  # of the command line; a sweep's grid comes first
+    hydra: dict[str, Any]  # Hydra's own section; empty for a run from Python
+    is_sweep: bool
+
+    @property
+    def runtime(self) -> dict[str, Any]:
+        """The working directory, the chosen option of each group, and the folders that Hydra searched."""
+        return self.hydra.get("runtime", {})
+
+    @property
+    def search_path(self) -> list[str]:
+        """The folders of the user's own config files, from ``--config-dir`` or ``hydra.searchpath``."""
+        sources, providers = self.runtime.get("config_sources", []), ("command-line", "hydra.searchpath")
+        return [f"{item['schema']}://{item['path']}" for item in sources if item["provider"].startswith(providers)]
+
+
+def save_run(folder: Path, config: DictConfig, overrides: Sequence[str]) -> None:
+    """Save the settings of a run that Hydra didn't start."""
+    (folder / "config").mkdir(parents=True, exist_ok=True)
+    OmegaConf.save(config, folder / "config" / "config.yaml")
+    (folder / "config" / "overrides.yaml").write_text(yaml.safe_dump(list(overrides)), encoding="utf-8")
+
+
+def find_saved_config(folder: Path) -> Path | None:
+    """Return the folder with a run's saved settings, given that folder or the run's; None if there is none."""
+    return next((path for path in (folder / "config", folder) if (path / "overrides.yaml").is_file()), None)
+
+
+def load_saved_run(folder: Path) -> SavedRun:
+    """Read the settings of a run, of a sweep's job, or of a sweep's latest command.
+
+    Raises:
+        TempconsError: the folder has none, or they are damaged.
+    """
+    remedy = "give the folder of a run or a sweep, such as outputs/latest"
+    try:
+        if (folder / SWEEP_FILE).is_file():
+            values = _read(folder / SWEEP_FILE)
+            hydra = values.pop("hydra")
+            grid = [f"{name}={value}" for name, value in (hydra["sweeper"].get("params") or {}).items()]
+            return SavedRun(values, [*grid, *hydra["overrides"]["task"]], hydra, is_sweep=True)
+        if (config := find_saved_config(folder)) is None:
+            raise InputError("config", f"{folder} has neither config/overrides.yaml nor {SWEEP_FILE}", remedy)
+        overrides = list(map(str, yaml.safe_load((config / "overrides.yaml").read_bytes())))
+        hydra = _read(config / "hydra.yaml")["hydra"] if (config / "hydra.yaml").exists() else {}
+        return SavedRun(_read(config / "config.yaml"), overrides, hydra, is_sweep=False)
+    except (OSError, KeyError, TypeError, yaml.YAMLError) as error:
+        raise InputError("config", f"the settings in {folder} are incomplete or damaged", remedy) from error
+
+
+def _read(path: Path) -> Any:
+    return OmegaConf.to_container(read_settings(path))

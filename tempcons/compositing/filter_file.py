@@ -1,0 +1,117 @@
+"""Filter files: safetensors, which hold only numbers and text. ``docs/filters.md`` describes the format."""
+
+import json
+import re
+import shlex
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from safetensors import SafetensorError, safe_open
+from safetensors.numpy import save
+
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.stack import decode_layer, encode_layer
+from tempcons.errors import InputError
+from tempcons.networks.weights.style_header import holds_style
+from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
+from tempcons.video.write import atomic_file
+
+SUFFIX = ".safetensors"
+FORMAT, VERSION = "tempcons-filter", 1
+MAX_BYTES = 16_000_000  # per file
+MAX_LAYERS = 8
+MAX_TEXT = 400  # characters of the name and of each licence
+
+
+def save_filter(path: Path, filter_: Filter) -> Path:
+    """Write a filter, and return its path.
+
+    Raises:
+        InputError: it can't be written; nothing is left under the final name.
+    """
+    encoded = [encode_layer(layer) for layer in filter_.layers]
+    arrays = {
+        f"{index}.{name}": array
+        for index, (_, layer_arrays) in enumerate(encoded)
+        for name, array in layer_arrays.items()
+    }
+    description = {
+        "format": FORMAT,
+        "version": VERSION,
+        "name": filter_.name[:MAX_TEXT],
+        "licences": dict(filter_.licences),
+        "commercial_use": filter_.commercial_use,
+        "layers": [kind for kind, _ in encoded],
+    }
+    # Use a single metadata entry, because safetensors writes several in a random order.
+    data = save(
+        {name: np.ascontiguousarray(array) for name, array in arrays.items()}, {FORMAT: json.dumps(description)}
+    )
+    with atomic_file(path) as partial:
+        partial.write_bytes(data)
+    return path
+
+
+def load_filter(path: Path) -> Filter:
+    """Read a filter.
+
+    Raises:
+        InputError: the file is missing, too large, damaged, not a filter, or of a newer format.
+    """
+    if not path.is_file():
+        raise InputError("filter", f"no such file: {path}", f"looked from {Path.cwd()}")
+    if is_photo(path) or path.suffix.lower() in IMAGE_SUFFIXES:
+        remedy = "for a painted frame, run tempcons paint; tempcons apply --help lists the ready-made filters"
+        raise InputError("filter", f"{path} is a picture, not a filter", remedy)
+    if path.suffix.lower() in VIDEO_SUFFIXES:
+        remedy = "name the filter first, as in: tempcons apply beard talk.mp4"
+        raise InputError("filter", f"{path} is a video, not a filter", remedy)
+    if holds_style(path):
+        remedy = f"it needs a run: tempcons clip.path=CLIP edit=examples {shlex.quote(f'edit.file={path}')}"
+        raise InputError("filter", f"{path} is a style, not a filter", remedy)
+    if (size := path.stat().st_size) > MAX_BYTES:
+        finding = f"{path} has {size / 1e6:.0f} MB; a filter has at most {MAX_BYTES / 1e6:.0f} MB"
+        raise InputError("filter", finding, f"give the filter{SUFFIX} of a run")
+    try:
+        with safe_open(path, "np") as file:
+            description = _read_description(path, file.metadata() or {})
+            arrays = {name: file.get_tensor(name) for name in file.keys()}  # noqa: SIM118
+        return _decode_filter(description, arrays)
+    except PermissionError as error:
+        raise InputError("filter", f"{path} may not be read", "check its permissions") from error
+    except (SafetensorError, OSError, ValueError, TypeError, KeyError, RecursionError) as error:
+        reason = _printable(f"no {error}" if isinstance(error, KeyError) else str(error))[:120]
+        raise InputError("filter", f"{path} is damaged, or not a filter ({reason})", "copy or make it again") from error
+
+
+def _read_description(path: Path, header: Mapping[str, str]) -> dict[str, Any]:
+    if FORMAT not in header:
+        raise InputError("filter", f"{path} holds tensors, but no filter", f"give the filter{SUFFIX} of a run")
+    description = json.loads(header[FORMAT])
+    if not isinstance(version := description["version"], int) or version < 1:
+        raise ValueError("its version is not a positive integer")
+    if version > VERSION:
+        finding = f"{path} has format {version}, and this tempcons reads up to {VERSION}"
+        raise InputError("filter", finding, "update tempcons")
+    return description
+
+
+def _decode_filter(description: Mapping[str, Any], arrays: Mapping[str, np.ndarray]) -> Filter:
+    kinds, licences = description["layers"], dict(description["licences"])
+    if not 1 <= len(kinds) <= MAX_LAYERS:
+        raise ValueError(f"{len(kinds)} layers")
+    layers = [
+        decode_layer(
+            kind, {name.split(".", 1)[1]: array for name, array in arrays.items() if name.startswith(f"{index}.")}
+        )
+        for index, kind in enumerate(kinds)
+    ]
+    licences = {_printable(source): _printable(licence) for source, licence in licences.items()}
+    return Filter(_printable(description["name"]), tuple(layers), licences, description["commercial_use"] is True)
+
+
+def _printable(text: str) -> str:
+    """Replace control characters in a file's text, which a terminal could interpret, and truncate it."""
+    return re.sub(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]", " ", text)[:MAX_TEXT]

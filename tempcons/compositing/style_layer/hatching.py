@@ -1,0 +1,85 @@
+"""Pencil strokes that move with the picture.
+
+The frame is divided into overlapping cells. Each cell's strokes are shifted by the optical flow that has passed through
+it, so they follow a person, rest on a still background, and never stretch.
+
+Source: van Hoesel, "Tiled Directional Flow", SIGGRAPH 2011 Posters.
+"""
+
+from collections.abc import Iterable
+from functools import cache
+from itertools import product
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import pixel_grid, ramp
+from tempcons.compositing.style_layer.frame_filter import GRAPHITE, PAPER, darkness_of
+from tempcons.networks.flow import DISFlow
+
+TILE, CELL = 512, 40  # period of the strokes and distance between cells, in units of the frame filter
+FLOW_PX = 384  # longer side of the frames on which the flow is estimated
+STILL_RAMP = 0.1, 0.6  # mean change of intensity in a cell; flow on a plain wall is a guess, and the wall doesn't move
+# Layers of strokes: direction in degrees, and the range of darkness over which the layer appears.
+LAYERS = (52, (0.0, 0.08)), (-35, (0.28, 0.55))
+
+
+def track_cells(frames: Iterable[np.ndarray], unit: float) -> np.ndarray:
+    """Return how far the strokes of each cell have moved, (T, rows, columns, 2) px, for frames (H, W, 3) uint8."""
+    steps, previous, network = [], None, DISFlow(upscale=1)
+    for frame in frames:
+        size = np.array(frame.shape[1::-1])
+        cells = np.ceil(size / (CELL * unit)).astype(int).tolist()
+        small = np.maximum(size * FLOW_PX // size.max(), FLOW_PX // 4)
+        grey = cv2.resize(cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY), small.tolist(), interpolation=cv2.INTER_AREA)
+        previous = grey if previous is None else previous
+        flow, change = network.estimate(previous, grey) * size / small, cv2.absdiff(previous, grey)[..., None]
+        means = cv2.resize(np.dstack([flow * change, change]), cells, interpolation=cv2.INTER_AREA)
+        steps.append(means[..., :2] / (means[..., 2:] + 1e-6) * ramp(means[..., 2:], STILL_RAMP))
+        previous = grey
+    return np.cumsum(steps, axis=0).astype(np.float32)
+
+
+def hatch(drawing: np.ndarray, offsets: np.ndarray, unit: float, contrast: float) -> np.ndarray:
+    """Break the shading of a frame (H, W, 3) float32 in [0, 1] into strokes, keeping its tone.
+
+    Args:
+        offsets: (rows, columns, 2) this frame's part of :func:`track_cells`.
+    """
+    darkness = darkness_of(drawing)
+    layers = cv2.split(_strokes(darkness.shape, offsets, unit))
+    strokes = sum(ramp(darkness, ends) * layer for (_, ends), layer in zip(LAYERS, layers, strict=True))
+    added = np.maximum(contrast * np.sqrt(darkness) * (1 - darkness) ** 1.5 * strokes, -darkness)
+    return (drawing + added[..., None] * (GRAPHITE - PAPER)).clip(0, 1)
+
+
+def _strokes(size: tuple[int, ...], offsets: np.ndarray, unit: float) -> np.ndarray:
+    """Return (H, W, layers): at each pixel, the strokes of its four cells, weighted so that the contrast is even."""
+    grid, total = pixel_grid(size), np.zeros((*size, len(LAYERS)), np.float32)
+    axes = [[_cells(side, count, odd) for odd in (0, 1)] for side, count in zip(size, offsets.shape, strict=False)]
+    for number, ((rows, down), (columns, across)) in enumerate(product(*axes)):
+        shifts = ((number * TILE / 4 - offsets / unit) % TILE).astype(np.float32).take(rows, 0).take(columns, 1)
+        points = grid / np.float32(unit) + shifts
+        x, y = cv2.split(points - TILE * np.floor(points / TILE))  # % is slow, and OpenCV wraps only near the border
+        total += np.outer(down, across)[..., None] * cv2.remap(_tile(), x, y, cv2.INTER_CUBIC, None, cv2.BORDER_WRAP)
+    return 0.6 * np.tanh(total)
+
+
+def _cells(side: int, count: int, odd: int) -> tuple[np.ndarray, np.ndarray]:
+    """Return the nearest even or odd cell of each pixel along an axis, and its weight."""
+    position = (np.arange(side, dtype=np.float32) + 0.5) * count / side - 0.5
+    nearest = 2 * np.rint((position - odd) / 2) + odd
+    return nearest.clip(0, count - 1).astype(int), np.cos(np.pi / 2 * (position - nearest))
+
+
+@cache
+def _tile() -> np.ndarray:
+    """Return periodic noise (TILE, TILE, layers) of short parallel strokes, about 5 px apart, with unit variance."""
+    (y, x), layers = np.meshgrid(np.fft.fftfreq(TILE), np.fft.fftfreq(TILE), indexing="ij"), []
+    for angle, _ in LAYERS:
+        cos, sin = np.cos(np.radians(angle)), np.sin(np.radians(angle))
+        along, across = cos * x - sin * y, sin * x + cos * y
+        band = np.exp(-((along / 0.022) ** 2) - ((np.abs(across) - 0.2) / 0.14) ** 2) + 0.05  # the rest is paper grain
+        noise = np.fft.ifft2(np.fft.fft2(np.random.default_rng(abs(angle)).standard_normal((TILE, TILE))) * band).real
+        layers.append(noise / noise.std())
+    return np.dstack(layers).astype(np.float32)

@@ -1,0 +1,80 @@
+"""Checks and converts what a user gives the phases, before any work is spent on it."""
+
+import copy
+from collections.abc import Sequence
+from functools import partial
+from itertools import product
+
+import torch
+from pytorch_lightning.loggers import Logger
+from torch import Tensor, nn
+
+from tempcons.base.frames import Frames, to_frames
+from tempcons.base.settings.components import Component
+from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.settings import PHASE_NAMES, Recipe
+from tempcons.errors import ConfigError, InputError
+from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.image_generator import MAX_OVERSHOOT, ImageGenerator, ModuleGenerator, Sampler
+from tempcons.networks.training.fit import build_trainer
+from tempcons.networks.training.settings import TrainerConfig
+from tempcons.networks.weights.settings import FamilyConfig
+
+
+def check_components(
+    family: FamilyConfig, recipes: Sequence[Recipe | None], trainer: TrainerConfig, loggers: Sequence[Component]
+) -> None:
+    """Raise ConfigError for a wrong target or argument of a component that is only created after minutes of work."""
+    if isinstance(family.generator, Component):
+        family.generator.check(torch.nn.Module)
+    for flow in family.flows:
+        flow.network.check(FlowNetwork)
+    for logger in loggers:
+        logger.check(Logger, save_dir="", settings={})
+    for recipe, phase in product(filter(None, recipes), PHASE_NAMES):
+        for loss in losses_of_phase(recipe, phase).values():
+            loss.loss.build(AddedLoss)
+    if trainer.arguments or trainer.callbacks:
+        build_trainer(trainer, logger=False)
+
+
+def checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
+    """Return a float32 copy of the codes (T, L, D) on the CPU; InputError if they have another shape."""
+    if not isinstance(codes, Tensor) or codes.ndim != 3 or len(codes) < 2:
+        given = f"have the shape {tuple(codes.shape)}" if isinstance(codes, Tensor) else "are no tensor"
+        raise InputError("codes", f"the codes {given}", "(T, L, D) for two frames or more; codes[:, None] gives L = 1")
+    if not codes.isfinite().all():
+        raise InputError("codes", "the codes aren't all finite", "check how they were made")
+    if anchor is not None and not 0 <= anchor < len(codes):
+        raise ConfigError("config", f"anchor = {anchor} is not a frame", f"the frames are 0 to {len(codes) - 1}")
+    return codes.detach().float().cpu().clone()
+
+
+def adapt_generator(generator: nn.Module, codes: Tensor, sample_codes: Sampler | None) -> ImageGenerator:
+    """Return a frozen copy of the user's generator on the CPU, with the interface of the phases."""
+    if not isinstance(generator, nn.Module):
+        raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
+    # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
+    results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
+    module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
+    module = module.float().cpu()
+    if isinstance(module, ImageGenerator):
+        return module.requires_grad_(False).eval()
+    spread = codes.var(0).mean().sqrt().clamp_min(1e-6)
+    sampler = sample_codes or getattr(module, "sample_codes", None) or partial(_sample_near, codes.mean(0), spread)
+    return ModuleGenerator(module, codes[0], sampler)
+
+
+def _sample_near(mean: Tensor, spread: Tensor, count: int, random: torch.Generator) -> Tensor:
+    """Sample codes around the clip's mean code (L, D), as far from it as the clip's own are."""
+    return mean + spread * torch.randn(count, *mean.shape, generator=random)
+
+
+def checked_source(source: Tensor, count: int, generator: ImageGenerator) -> Frames:
+    """Convert the source (T, 3, H, W) to frames of the phases' size; InputError if it doesn't match the generator."""
+    is_adapted = isinstance(generator, ModuleGenerator)
+    shape = (count, 3, *(generator.image_size if is_adapted else (generator.size,) * 2))  # type: ignore[misc]
+    if not isinstance(source, Tensor) or source.shape != shape or not source.abs().max() <= MAX_OVERSHOOT:
+        raise InputError("source", "the source frames don't match the generator's", f"{shape} in [-1, 1] expected")
+    source = source.detach().float().cpu()
+    return Frames(to_frames(generator.to_square(source) if is_adapted else source))  # type: ignore[operator]

@@ -1,0 +1,94 @@
+"""What the phases take and return: latent codes, their generator, and the frames rendered from them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Literal, Self
+
+import numpy as np
+
+from tempcons.base.cache import make_key
+from tempcons.base.frames import Frames, Positions
+
+if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
+    from torch import Tensor
+
+    from tempcons.consistency.part_masks import PartMasks
+    from tempcons.networks.image_generator import ImageGenerator
+
+Domain = Literal["in", "out"]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Rendering:
+    """The result of the direct edit or of a phase: codes, a generator, and the frames rendered from them."""
+
+    codes: Tensor  # (T, L, D)
+    generator: ImageGenerator
+    frames: Frames  # T frames of side S
+    folder: Path = field(default=Path(), compare=False)  # in a run, the cached stage that made it
+
+    @property
+    def key(self) -> str:
+        """A digest of the contents of all fields, for stages that depend on them."""
+        return make_key("rendering", {"fields": self})
+
+    def select(self, positions: Positions) -> Self:
+        """Return the codes and frames at these positions."""
+        return replace(self, codes=self.codes[positions], frames=self.frames.select(positions))
+
+
+@dataclass(frozen=True)
+class AnchorWindow:
+    """The positions of an anchor and of the frames that are paired with it."""
+
+    anchor: int
+    frames: range
+
+
+def anchor_windows(scenes: Sequence[range], length: int | None, anchor: int | None) -> tuple[AnchorWindow, ...]:
+    """Make each scene a window with its middle frame as anchor. A long scene is split into several windows.
+
+    Args:
+        scenes: positions of the frames of each scene.
+        length: frames per window; windows overlap by half. None uses whole scenes, as the paper does.
+        anchor: the position of a user-chosen anchor. It replaces that of the window whose middle is nearest.
+    """
+    spans = [span for scene in scenes for span in _overlapping_windows(scene, length)]
+    middles = [span[(len(span) - 1) // 2] for span in spans]
+    if anchor is not None:
+        containing = [index for index, span in enumerate(spans) if anchor in span]
+        middles[min(containing, key=lambda index: abs(middles[index] - anchor))] = anchor
+    return tuple(AnchorWindow(*window) for window in zip(middles, spans, strict=True))
+
+
+def _overlapping_windows(scene: range, length: int | None) -> list[range]:
+    if length is None or len(scene) <= length:
+        return [scene]
+    last = scene.stop - length
+    return [range(start, start + length) for start in [*range(scene.start, last, max(1, length // 2)), last]]
+
+
+@dataclass(frozen=True, kw_only=True)
+class EditedVideo(Rendering):
+    """A video that was edited frame by frame, which is the input of the phases.
+
+    An in-domain edit has edited codes; an out-of-domain edit keeps the inversion's codes.
+    """
+
+    domain: Domain
+    frame_ids: np.ndarray
+    aligned: Frames  # the source frames, aligned with the edited ones
+    windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
+    scenes: tuple[range, ...]  # positions of each scene's frames
+    masks: PartMasks | None = None  # of the source's parts that open and close
+    rarity: Tensor | None = None  # (T,) sampling weights above 0, high for a frame that few others resemble
+    displacement: Tensor | None = None  # (T, K) the subject's motion, as weights of the generator's flow fields
+
+    @property
+    def anchor(self) -> int:
+        """The position of the anchor that is nearest to the middle of the clip."""
+        middle = (len(self.frame_ids) - 1) / 2
+        return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))

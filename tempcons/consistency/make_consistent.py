@@ -1,0 +1,80 @@
+"""The method as a function, for any generator and its codes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from tempcons.base.runtime.new_files import new_folder
+from tempcons.base.runtime.process_state import preserve_training_state
+
+if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
+    from torch import Tensor, nn
+
+    from tempcons.consistency.driver import Phases
+    from tempcons.networks.image_generator import Sampler
+
+
+@dataclass(frozen=True)
+class Consistent:
+    """The result of :func:`make_consistent`, on the device of the codes that it was given.
+
+    Attributes:
+        codes: (T, L, D) after phase 1.
+        generator: a frozen float32 copy of the given module, after phase 2.
+        frames: (T, 3, H, W) in [-1, 1], rendered from these two.
+        metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
+    """
+
+    codes: Tensor
+    generator: nn.Module
+    frames: Tensor
+    metrics: dict[str, float]
+
+
+@preserve_training_state()
+def make_consistent(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Consistent:
+    """Remove the flicker from the video that a generator renders from codes, with the paper's two phases.
+
+    Args:
+        generator: any differentiable module that maps codes (B, L, D) to images (B, 3, H, W) in [-1, 1]. It is copied.
+        codes: (T, L, D), one for each frame. The phases run on a GPU if they are on one, or with "trainer=default".
+        settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
+        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
+            "domain=in" the default.
+        sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, L, D), which set the scale of phase
+            1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
+
+    Raises:
+        TempconsError: invalid input or settings, or training diverged.
+    """
+    from tempcons.consistency.method import render_images, set_up, unwrapped
+
+    method = set_up(generator, codes, settings, source, sample_codes)
+    result, metrics = method.run(new_folder(method.settings["output"]["root"], "consistent"))
+    tuned, refined = unwrapped(result.generator).to(codes.device), result.codes.to(codes.device)
+    return Consistent(refined, tuned, render_images(tuned, refined), metrics)
+
+
+@preserve_training_state()
+def prepare_phases(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Phases:
+    """Return the modules and the data of :func:`make_consistent`, whose arguments it takes, for your own Trainer.
+
+    Raises:
+        TempconsError: invalid input or settings.
+    """
+    from tempcons.consistency.method import set_up
+
+    return set_up(generator, codes, settings, source, sample_codes).phases

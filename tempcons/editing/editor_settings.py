@@ -1,0 +1,97 @@
+"""The settings that several editors have: where their weights are, two text prompts, and training towards those."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from tempcons.editing.editor import Editor
+from tempcons.errors import ConfigError, check_number
+from tempcons.networks.training.settings import Schedule
+from tempcons.networks.weights import registry
+
+STYLE_CLIP = "clip-vit-b-32"  # StyleCLIP measured the relevance of style channels with this model
+TEXT_MODEL_WEIGHTS = ("siglip-text", "siglip-pieces")  # the text encoder and its tokenizer
+
+
+@dataclass(frozen=True, kw_only=True)
+class FileEditor(Editor):
+    """An editor that reads weights."""
+
+    weights: str = ""  # the name of bundled or published weights
+    file: str | None = None  # the user's own. It takes the place of a style's weights, but not of other weights.
+
+    def __post_init__(self) -> None:
+        if self.file is not None and not Path(self.file).is_file():
+            raise ConfigError("edit", f"no file {self.file}", "set edit.file to a path")
+
+    @property
+    def uses_file(self) -> bool:
+        """Whether ``file`` is read rather than ``weights``."""
+        return not self.weights or (self.file is not None and self.domain == "out")
+
+    def downloads(self) -> list[str]:
+        return [self.weights] if self.weights in registry.entries() and not self.uses_file else []
+
+    def find_weights(self) -> tuple[Path, list[dict[str, str]]]:
+        """Return the path and the manifest record of the download, or of the user's file.
+
+        Raises:
+            TempconsError: there is neither.
+        """
+        if not self.uses_file:
+            return registry.require([self.weights])[self.weights], [registry.record(self.weights)]
+        if self.file is None:
+            raise ConfigError("edit", f"the editor {type(self).__name__} has no weights", "set edit.file to a path")
+        return Path(self.file), [registry.own_record(Path(self.file), type(self).__name__)]
+
+
+@dataclass(frozen=True, kw_only=True)
+class TextEditor(Editor):
+    """An editor that follows two text prompts, which describe the face before and after the edit."""
+
+    source: str = ""
+    target: str = ""
+
+    def __post_init__(self) -> None:
+        texts = self.source.strip(), self.target.strip()
+        if not all(texts) or texts[0] == texts[1]:
+            finding = f"edit.source = {self.source!r}, edit.target = {self.target!r}"
+            raise ConfigError("edit", finding, "two different texts, such as photo and sketch")
+
+
+@dataclass(frozen=True)
+class TextTrainingConfig:
+    """Settings for training a generator or a mapper towards a text prompt."""
+
+    steps: int
+    batch: int  # images per step
+    lr: float
+    lambda_direction: float = 0.0  # directional CLIP loss from ``edit.source`` to ``edit.target`` (StyleGAN-NADA)
+    lambda_global: float = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
+    lambda_l2: float = 0.0  # mean squared change of the codes; only for a mapper
+    schedule: Schedule = "constant"  # of the learning rate
+    clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight of each CLIP model
+
+    def __post_init__(self) -> None:
+        for name, low in {"steps": 1, "batch": 1, "lambda_direction": 0, "lambda_global": 0, "lambda_l2": 0}.items():
+            check_number(f"edit.training.{name}", getattr(self, name), low)
+        check_number("edit.training.lr", self.lr, 0, above=True)
+        if not self.clip or not self.lambda_direction + self.lambda_global:
+            hint = "set clip, and lambda_direction or lambda_global"
+            raise ConfigError("config", "edit.training has no loss", hint)
+
+
+@dataclass(frozen=True, kw_only=True)
+class TrainedEditor(TextEditor):
+    """An editor whose ``prepare`` trains a network towards the prompts, once for all clips."""
+
+    training: TextTrainingConfig
+    trained: Any = field(default=None, compare=False, repr=False)  # the Asset that ``prepare`` made
+
+    def downloads(self) -> list[str]:
+        from tempcons.networks.clip import require_package
+
+        require_package()
+        return list(self.training.clip)

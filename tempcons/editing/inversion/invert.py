@@ -1,0 +1,174 @@
+"""The cached stages of an inversion: W+ codes, and a generator that is fitted to the clip (Xu 2022, Section 3.1)."""
+
+import copy
+import logging
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from tempcons.base.frames import Frames, evenly_spaced
+from tempcons.editing.inversion.frame_data import frame_loader
+from tempcons.editing.inversion.joint_codes import Pass, project_clip, resume_draft
+from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.inversion.learned_noise import fit_noise
+from tempcons.editing.inversion.pivotal import PivotalTuning
+from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig
+from tempcons.errors import ConfigError, NotCachedError
+from tempcons.faces.aligned import Aligned
+from tempcons.networks.context import Context
+from tempcons.networks.family import Family
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.training.fit import fit
+from tempcons.networks.training.settings import steps_for
+from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
+
+log = logging.getLogger(__name__)
+
+BATCH = 8
+PSNR_FRAMES = 4  # frames on which the reconstruction is measured
+CODES_FILE = "codes.safetensors"
+
+Encode = Callable[[Frames], Tensor]  # aligned frames to codes (T, L, D)
+
+
+def cached_codes(aligned: Aligned, encode: Encode, key: Any, context: Context) -> Latents:
+    """Return the codes that ``encode`` gives for the family's generator; ``key`` is all that this depends on.
+
+    Raises:
+        ConfigError: they have the wrong shape.
+    """
+    family = context.family
+
+    def make(folder: Path) -> None:
+        family.to_device()
+        torch.manual_seed(context.seed)  # earlier stages may have been cached, which leaves another random state
+        codes, shape = encode(aligned.frames), (len(aligned.frames), *family.mean_code.shape)
+        if codes.shape != shape:
+            finding = f"the inversion gave codes of shape {tuple(codes.shape)}"
+            raise ConfigError("invert", finding, f"the generator needs {shape}; choose another inversion")
+        save_codes(folder / CODES_FILE, codes.detach().cpu())
+
+    return _latents(context.cache.get("codes", _depends(aligned, key, context), make), aligned, family)
+
+
+def joint_codes(
+    aligned: Aligned, encode: Encode, key: Any, config: JointConfig, context: Context, draft: bool
+) -> Latents:
+    """Optimise all codes jointly, starting from those of ``encode``. A ``draft`` stops early in the coarse pass."""
+    family, depends = context.family, _depends(aligned, [key, asdict(config)], context)
+
+    def run(stage: Pass, start: Encode | Path) -> Path:
+        def make(folder: Path) -> None:
+            family.to_device()
+            if stage == "rough_codes":  # it resumes from a draft's, if there is one
+                with suppress(NotCachedError):
+                    resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
+            codes = project_clip(start, aligned.frames, config, context, folder, stage)
+            if stage != "rough_codes":  # the fine pass reads the coarse pass's state instead
+                save_codes(folder / CODES_FILE, codes)
+
+        return context.cache.get(stage, depends, make, resumable=True)
+
+    if not config.rough_ratio or family.thumbnail_head is None:
+        return _latents(run("codes", encode), aligned, family)
+    return _latents(run("draft_codes", encode) if draft else run("codes", run("rough_codes", encode)), aligned, family)
+
+
+def _depends(aligned: Aligned, key: Any, context: Context) -> dict[str, Any]:
+    networks = context.family.cache_key("networks", "perceptual")
+    trainer = context.trainer.alone().cache_key()
+    return {"aligned": aligned, "method": key, "trainer": trainer, "seed": context.seed, **networks}
+
+
+def _latents(folder: Path, aligned: Aligned, family: Family) -> Latents:
+    return Latents(saved_codes(folder / CODES_FILE), aligned.frame_ids, family.generator)
+
+
+def with_learned_noise(latents: Latents, frames: Frames, config: NoiseConfig, context: Context) -> Latents:
+    """Fit the noise maps of a copy of the generator, and the last row of the codes, which drives them."""
+
+    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
+        generator = copy.deepcopy(context.family.stylegan("inversion.noise"))
+        return fit_noise(generator, latents.codes, frames, config, context, folder), generator
+
+    return _fitted(latents, frames, fit_copy, {"noise": asdict(config)}, context)
+
+
+def with_pivotal_tuning(latents: Latents, frames: Frames, config: PivotalConfig, context: Context) -> Latents:
+    """Tune the weights of a copy of the generator."""
+
+    def fit_copy(folder: Path) -> tuple[Tensor, ImageGenerator]:
+        return latents.codes, tune(latents.codes, frames, config, context, folder)
+
+    return _fitted(latents, frames, fit_copy, {"pivotal": asdict(config)}, context)
+
+
+def _fitted(
+    latents: Latents,
+    frames: Frames,
+    fit_copy: Callable[[Path], tuple[Tensor, ImageGenerator]],
+    settings: dict[str, Any],
+    context: Context,
+) -> Latents:
+    """Cache a generator that is fitted to the frames, and the last row of its codes; the other rows don't change."""
+    family = context.family
+
+    def make(folder: Path) -> dict[str, Any]:
+        family.to_device()
+        codes, generator = fit_copy(folder)
+        save_codes(folder / "last_row.safetensors", codes[:, -1:])
+        save_generator(folder / "generator.safetensors", generator, family.generator)
+        psnr = reconstruction_psnr(generator, codes, frames, family.device)
+        log.info("invert: the clip is reconstructed at %.2f dB PSNR", psnr)
+        return {"psnr_db": psnr}
+
+    depends = {"codes": latents.codes, "frames": frames, "trainer": context.trainer.alone(), "seed": context.seed}
+    depends |= settings | family.cache_key("networks", "perceptual")
+    folder = context.cache.get("invert", depends, make, resumable=True)
+    codes = torch.cat([latents.codes[:, :-1], saved_codes(folder / "last_row.safetensors")], 1)
+    generator = saved_generator(folder / "generator.safetensors", family.generator)
+    return Latents(codes, latents.frame_ids, generator)
+
+
+@torch.no_grad()
+def encode(frames: Frames, family: Family) -> Tensor:
+    """Encode frames to codes (T, L, D) with the family's encoder, which is moved back to the CPU afterwards.
+
+    Raises:
+        ConfigError: the family was loaded without an encoder.
+    """
+    if family.encoder is None:
+        raise ConfigError("invert", f"family={family.name} was loaded without an encoder")
+    encoder = family.encoder.to(family.device)
+    starts = range(0, len(frames), BATCH)
+    codes = [encoder(frames.images(slice(index, index + BATCH)).to(family.device)).cpu() for index in starts]
+    family.encoder.to("cpu")
+    return torch.cat(codes)
+
+
+def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context, folder: Path) -> ImageGenerator:
+    """Return a copy of the family's generator that is tuned to render the frames from their codes (T, L, D)."""
+    family, seed, steps = context.family, context.seed, steps_for(len(frames), config.steps, growth=1)
+    networks = (family.generator, family.sample_codes, family.alpha_interp, family.perceptual)
+    module = PivotalTuning(*networks, config, steps, seed)
+    loader = frame_loader(codes, frames, config.batch, seed)
+    fit(module, loader, folder, context.trainer.alone(), "pivotal tuning", steps=steps, metric="psnr_db")
+    return module.requires_grad_(False).generator.eval()
+
+
+@torch.no_grad()
+def reconstruction_psnr(generator: ImageGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
+    """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
+    generator.to(device)
+    indices = evenly_spaced(len(codes), PSNR_FRAMES)
+    rendered = (generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu() for index in indices)
+    errors = [
+        (image - aligned.images([index])).div(2).square().mean() for index, image in zip(indices, rendered, strict=True)
+    ]
+    generator.to("cpu")
+    return float(-10 * torch.log10(torch.stack(errors).mean()))

@@ -1,0 +1,35 @@
+"""The result of an inversion."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from tempcons.base.cache import make_key
+from tempcons.base.frames import Positions
+
+if TYPE_CHECKING:  # filters use clips and spans without torch
+    from torch import Tensor
+
+    from tempcons.networks.image_generator import ImageGenerator
+
+
+@dataclass(frozen=True)
+class Latents:
+    """The result of inversion: W+ codes (T, L, D), and the generator that renders them."""
+
+    codes: Tensor
+    frame_ids: np.ndarray
+    generator: ImageGenerator
+
+    @cached_property
+    def key(self) -> str:
+        """A digest of the contents of all fields."""
+        return make_key("latents", {"fields": self})
+
+    def select(self, positions: Positions) -> Latents:
+        """Return the codes at these positions."""
+        return replace(self, codes=self.codes[positions], frame_ids=self.frame_ids[positions])

@@ -1,0 +1,98 @@
+"""The bundled inversion methods. Settings are checked before PyTorch is loaded, so each imports it only to work."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import TYPE_CHECKING, Literal
+
+from tempcons.base.cache import component_key
+from tempcons.editing.inversion.interface import Inversion
+from tempcons.editing.inversion.settings import JointConfig, NoiseConfig, PivotalConfig, ProjectionConfig
+
+if TYPE_CHECKING:
+    from torch import Tensor
+
+    from tempcons.base.frames import Frames
+    from tempcons.editing.inversion.latents import Latents
+    from tempcons.faces.aligned import Aligned
+    from tempcons.networks.context import Context
+
+
+@dataclass(frozen=True)
+class Encoder(Inversion):
+    """The codes of an encoder, frame by frame."""
+
+    network: Literal["encoder", "e4e", "restyle_psp", "restyle_e4e"] = "encoder"  # the first ships with the package
+
+    @property
+    def encoder(self) -> str:
+        return self.network
+
+    def encode(self, frames: Frames, context: Context) -> Tensor:
+        from tempcons.editing.inversion.invert import encode
+
+        return encode(frames, context.family)
+
+
+@dataclass(frozen=True)
+class Projection(Inversion):
+    """Each frame's code, optimised from the mean code. It suits any generator."""
+
+    projection: ProjectionConfig = field(default_factory=ProjectionConfig)
+
+    def encode(self, frames: Frames, context: Context) -> Tensor:
+        from tempcons.editing.inversion.projection import project
+
+        return project(frames, context.family, self.projection, context.trainer.checkpointing)
+
+
+@dataclass(frozen=True)
+class PivotedInversion(Inversion):
+    """A method that starts from the codes of another."""
+
+    pivot: Inversion = field(default_factory=Encoder)  # in the settings, a component or the name of an option
+
+    @property
+    def encoder(self) -> str | None:
+        return self.pivot.encoder
+
+    def encode(self, frames: Frames, context: Context) -> Tensor:
+        return self.pivot.encode(frames, context)
+
+
+@dataclass(frozen=True)
+class Joint(PivotedInversion):
+    """Jointly optimised codes, then fitted noise maps. Either step is skipped if its settings are None."""
+
+    codes: JointConfig | None = None
+    noise: NoiseConfig | None = None
+
+    def invert(self, aligned: Aligned, context: Context, draft: bool = False) -> Latents:
+        from tempcons.editing.inversion.invert import joint_codes, with_learned_noise
+
+        if self.codes is None:
+            latents = self.pivot.invert(aligned, context, draft)
+        else:
+            encode = partial(self.encode, context=context)
+            latents = joint_codes(aligned, encode, component_key(self.pivot), self.codes, context, draft)
+        return latents if draft or not self.noise else with_learned_noise(latents, aligned.frames, self.noise, context)
+
+    def for_references(self) -> Joint:
+        codes = self.codes and replace(self.codes, steps=math.ceil(self.codes.steps / 2))
+        noise = self.noise and replace(self.noise, steps=math.ceil(self.noise.steps / 3), finest_ratio=0.0)
+        return replace(self, codes=codes, noise=noise)
+
+
+@dataclass(frozen=True, kw_only=True)
+class PTI(PivotedInversion):
+    """The pivot's codes, then pivotal tuning of the generator's weights."""
+
+    pivotal: PivotalConfig
+
+    def invert(self, aligned: Aligned, context: Context, draft: bool = False) -> Latents:
+        from tempcons.editing.inversion.invert import with_pivotal_tuning
+
+        latents = self.pivot.invert(aligned, context, draft)
+        return latents if draft else with_pivotal_tuning(latents, aligned.frames, self.pivotal, context)

@@ -1,0 +1,216 @@
+"""Parse a text such as "red lipstick and no glasses" into named edits, effects, and prompts for the generator."""
+
+import math
+import re
+import shlex
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from difflib import get_close_matches
+
+from tempcons.compositing.effect_settings.retouch import Retouch, retouches_named
+from tempcons.editing.sentences import vocabulary as known
+from tempcons.editing.sentences.clauses import Clause, split_clauses
+from tempcons.editing.sentences.limits import check_length
+from tempcons.editing.sentences.mentions import Mention, find_mentions
+from tempcons.editing.sentences.remainder import split_remainder
+from tempcons.editing.sentences.tokens import tokenize
+from tempcons.editing.sentences.vocabulary import VocabularyEntry, content
+from tempcons.errors import ConfigError
+
+MISSPELLING_CUTOFF = 0.8  # similarity above which a single word counts as a misspelt name
+WEAKER, STRONGER = 0.5, 1.5
+WORN = ("glasses", "beard")  # the groups of things that can be taken off
+
+
+@dataclass(frozen=True)
+class Request:
+    """One edit that a text asks for."""
+
+    edit: str  # the name of an edit, or the target of ``edit=words``
+    is_prompt: bool = False
+    strength: float = 1.0
+    filter: str = ""  # the ready-made filter or the effect that shows it, if there is one
+    text: str = field(default="", compare=False)  # words that ask for this alone
+
+    @property
+    def retouches(self) -> tuple[Retouch, ...]:
+        """The retouches that take the generator's place; none if a run needs it."""
+        return tuple(replace(part, strength=self.strength * part.strength) for part in retouches_named(self.filter))
+
+    def __str__(self) -> str:
+        name = self.filter if self.retouches else f"prompt {self.edit!r}" if self.is_prompt else self.edit
+        return name if self.strength == 1 else f"{name} at {self.strength:.2g}"
+
+
+@dataclass(frozen=True)
+class Reading:
+    """How a text was understood."""
+
+    text: str
+    requests: list[Request]
+    ignored: Sequence[str] = ()
+    corrected: dict[str, str] = field(default_factory=dict)  # misspelt words
+
+    @property
+    def notes(self) -> list[str]:
+        """What the user should know: corrected and ignored words, and raw prompts with the nearest known edits."""
+        notes = [f"{word!r} is taken for {meant!r}" for word, meant in self.corrected.items()]
+        notes += [f"ignored: {', '.join(map(repr, self.ignored))}"] if self.ignored else []
+        for prompt in (request for request in self.requests if request.is_prompt and not request.filter):
+            finding = f"{prompt.text!r} is no known edit, so it is tried as a raw prompt, which may not work"
+            notes.append(f"{finding}; the nearest known edits: {_nearest(prompt.edit)}")
+        return notes
+
+    def __str__(self) -> str:
+        return f"{self.text!r} is read as: {' + '.join(map(str, self.requests))}"
+
+
+def parse_text(text: str, names: Collection[str] = ()) -> Reading:
+    """Read the one or more edits that a text asks for. A single word that is a misspelt name is returned as a name.
+
+    Args:
+        names: the names of all edits.
+
+    Raises:
+        ConfigError: the text is too long, asks for no change, or for one that can't be made.
+    """
+    check_length("an edit", text)
+    words, strength = split_strength(text)
+    name, _, value = words.partition(":")
+    if name in names and value.isalpha() and not known.is_colour(value):
+        raise ConfigError("config", f"{value!r} in {text!r} is no strength", "NAME or NAME:STRENGTH expected")
+    reading = _read(words, names)
+    for request in (request for request in reading.requests if request.is_prompt and not request.filter):
+        _check_possible(request)
+    if not reading.requests:
+        raise ConfigError("edit", f"{text!r} asks for no change", "name what to change; everything else stays")
+    scaled = [_with_strength(request, request.strength * strength) for request in reading.requests]
+    return replace(reading, text=text, requests=scaled)
+
+
+def split_strength(text: str) -> tuple[str, float]:
+    """Split ``TEXT:STRENGTH``. With several colons, each number belongs to its own clause, and the text stays whole."""
+    words, _, strength = text.partition(":")
+    with suppress(ValueError):
+        return words, float(strength or 1)
+    return text, 1.0
+
+
+def retouches_for_prompt(text: str) -> tuple[Retouch, ...]:
+    """Return the retouches that do all that a prompt asks for, such as "blond hair"; none for any other prompt."""
+    reading = _read(text, ())
+    retouches = [request.retouches for request in reading.requests]
+    return sum(retouches, ()) if all(retouches) and not reading.ignored else ()
+
+
+def _read(text: str, names: Collection[str]) -> Reading:
+    if text in names:
+        return Reading(text, [_request(_named(text), 1)])
+    tokens, ignored, corrected = tokenize(text)
+    clauses = [(clause, _mentions(clause, names)) for clause in split_clauses(tokens)]
+    has_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
+    if " " not in text and (corrected or not has_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
+        return Reading(text, [Request(text, text=text)])
+    found = _requests(clauses, has_known, ignored)
+    said = set(re.findall(r"[\w']+", text.lower()))
+    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
+    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
+    # The text model does best with the user's own words: "a man with a mustache".
+    if is_plain and not has_known and all(clause.intent == "add" for clause, _ in clauses):
+        found = [Request(text, True, text=text)]
+    elif is_plain and len(found) == 1:
+        found = [replace(found[0], edit=text)]
+    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
+
+
+def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, ignored: list[str]) -> list[Request]:
+    """Return what the clauses ask for, and append the words that play no part to ``ignored``."""
+    added = {mention.entry.group for clause, mentions in clauses for mention in mentions if clause.intent == "add"}
+    requests: dict[str, Request] = {}
+    for clause, mentions in clauses:
+        if clause.intent == "describe":
+            ignored.append(" ".join(clause.words))
+        if clause.intent in ("keep", "describe"):
+            continue
+        prompt, rest = split_remainder(clause, mentions, has_known)
+        ignored += rest
+        for index, mention in enumerate(sorted(mentions + prompt, key=lambda mention: min(mention.places))):
+            entry = mention.entry
+            gives_way = clause.intent == "replace" or (clause.intent == "remove" and entry.group in known.DYED)
+            if gives_way and entry.group in added - {""}:
+                continue
+            # In "no glasses red hair", the negation ends with its object.
+            is_removed = clause.intent != "add" and (index == 0 or entry.phrase in known.THINGS)
+            request = _resolve(mention, is_removed)
+            key = entry.group if entry.group in (*known.DYED, "style") and not is_removed else request.edit
+            earlier = requests.get(key, request)
+            is_same = earlier.edit == request.edit
+            ignored += [] if is_same else [earlier.text]  # hair has only one colour, and a run one style
+            requests[key] = earlier if is_same and request.strength == 1 else request
+    return list(requests.values())
+
+
+def _named(name: str) -> VocabularyEntry:
+    return next((entry for entry in known.ENTRIES.values() if entry.edit == name), VocabularyEntry(name, name))
+
+
+def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
+    if clause.intent == "add" and (name := "_".join(clause.words)) in names:
+        return [Mention(_named(name), list(range(len(clause.words))))]
+    return find_mentions(clause.words)
+
+
+def _resolve(mention: Mention, is_removed: bool) -> Request:
+    """Work out the direction and the strength."""
+    entry, said = mention.entry, mention.modifiers
+    degree = math.prod(
+        float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said)
+    )
+    size = next((known.SIZES[word] for word in said if word in known.SIZES), 1.0)
+    is_quality = bool(entry.edit) and entry.group not in WORN  # "more feminine" and "less old" are plain comparatives
+    if is_removed or ("less" in said and size == 1):
+        amount = degree * (1 if is_removed or is_quality else WEAKER)
+        return _request(known.ENTRIES[entry.opposite], amount) if entry.opposite else _request(entry, -amount)
+    if "less" in said:  # "a less bushy beard" is still a beard
+        return _request(entry, WEAKER if size > 1 else 1.0)
+    if size != 1 and not any(word.endswith("%") for word in said):
+        return _request(entry, size)
+    return _request(entry, 1 + (STRONGER - 1) * degree if "more" in said and not is_quality else degree)
+
+
+def _request(entry: VocabularyEntry, strength: float) -> Request:
+    request = Request(entry.edit or entry.phrase, not entry.edit, 1.0, entry.filter, entry.phrase)
+    return _with_strength(request, strength)
+
+
+def _with_strength(request: Request, strength: float) -> Request:
+    """Set the strength, and word it: the page names an edit by a text without punctuation."""
+    if strength == request.strength:
+        return request
+    phrase = re.sub(r"^no | \d+ percent$", "", request.text)
+    text = f"{'no ' * (strength < 0)}{phrase}{f' {100 * abs(strength):.0f} percent' * (abs(strength) != 1)}"
+    return replace(request, strength=strength, filter=request.filter if strength >= 0 else "", text=text)
+
+
+def _check_possible(prompt: Request) -> None:
+    said, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
+    if known.STYLES & set(said) or ("style" in said and not known.words("part", "feature", "hairstyle") & set(said)):
+        remedy = (
+            "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
+            f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
+        )
+        raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
+    for word in (word for word in said if word in known.IMPOSSIBLE):
+        finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
+        raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
+
+
+def _nearest(prompt: str) -> str:
+    """List three known edits: those for the same part of the head, or else those of the most similar spelling."""
+    said, phrases = (
+        content(tokenize(prompt)[0]),
+        [entry.phrase for entry in known.ENTRIES.values() if entry.filter or entry.edit],
+    )
+    related = (known.NEAREST[word] for word in reversed(said) if word in known.NEAREST)
+    return next(related, ", ".join(get_close_matches(" ".join(said), phrases, cutoff=0)))

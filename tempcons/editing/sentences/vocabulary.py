@@ -1,0 +1,74 @@
+"""The words that the parser knows: assets/vocabulary.yaml, and the phrases and shades of the table of effects."""
+
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+import yaml
+
+from tempcons.compositing.effect_settings.colours import find_colour
+from tempcons.compositing.effect_settings.table import DYES, Dye, effect_table
+
+FILE = Path(__file__).parents[2] / "assets" / "vocabulary.yaml"
+TABLE = yaml.load(FILE.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+
+
+class VocabularyEntry(NamedTuple):
+    """Something that a text can ask for. The vocabulary's file explains the fields."""
+
+    phrase: str
+    edit: str = ""
+    filter: str = ""
+    opposite: str = ""
+    group: str = ""
+    phrases: Sequence[str] = ()
+
+
+def words(*kinds: str) -> frozenset[str]:
+    """Return the words of these kinds."""
+    return frozenset(word for kind in kinds for word in TABLE["words"][kind].split())
+
+
+def _by_word(section: str) -> dict[str, str]:
+    return {word: value for value, listed in TABLE[section].items() for word in listed.split()}
+
+
+ENTRIES = {phrase: VocabularyEntry(phrase, **fields) for phrase, fields in TABLE["entries"].items()}
+IMPOSSIBLE, ROLES, NEAREST = map(_by_word, ("impossible", "roles", "nearest"))
+DEGREES, SIZES = ({word: float(factor) for word, factor in _by_word(name).items()} for name in ("degrees", "sizes"))
+STYLES, PARTS, THINGS, NOISE = frozenset(TABLE["styles"].split()), words("part"), words("thing"), words("noise")
+MARKERS = words("add", "remove", "removed", "negation", "keep", "kept", "replace") | {"instead-of"}
+INSTRUCTIONS = MARKERS | words("filler")  # a prompt is better without them
+EMPTY = INSTRUCTIONS | words("article", "subject", "conjunction")
+NOUNS = PARTS | THINGS | frozenset(IMPOSSIBLE)
+DYED: dict[str, Dye] = {
+    "hair": "hair",
+    "lips": "lipstick",
+    "lipstick": "lipstick",
+    "eyes": "eyes",
+}  # the dye of each noun
+
+
+def is_modifier(word: str) -> bool:
+    """Whether a word sets a strength."""
+    return word in DEGREES or word in ("less", "more") or word.endswith("%")
+
+
+def is_colour(text: str) -> bool:
+    """Whether a text is a colour of any dye."""
+    return any(find_colour(text, dye) is not None for dye in DYES)
+
+
+def content(tokens: Iterable[str]) -> list[str]:
+    """Return the words that say what is to change."""
+    return [word for word in tokens if word not in EMPTY and not is_modifier(word)]
+
+
+def all_entries() -> list[VocabularyEntry]:
+    """Return the entries, with the effects that a user may have added."""
+    named = {entry.filter: entry for entry in ENTRIES.values()}
+    effects = [
+        named.get(name, VocabularyEntry(phrases[0], filter=name))._replace(phrases=[name, *phrases])
+        for name, phrases in effect_table().phrases.items()
+    ]
+    return [*effects, *ENTRIES.values()]

@@ -1,0 +1,156 @@
+"""Train the layers above 128 px of a styled generator, so that 512 and 1024 px show the head's face with more detail.
+
+The trunk, which makes the features at 128 px, and the 256 px head are frozen. The style at 256 px doesn't change.
+"""
+
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+import numpy as np
+import torch
+import torch.nn.functional as F
+from kornia.filters import gaussian_blur2d
+from pytorch_lightning.utilities.types import OptimizerLRScheduler
+from torch import Tensor, nn
+
+from tempcons.base.frames import to_frames
+from tempcons.compositing.image_ops import blur, pixel_grid, resized, sample
+from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
+from tempcons.editing.styles.training import PeopleTraining, grid_loss, pixel_weights, window_around
+from tempcons.faces import mesh
+from tempcons.networks.flow import DISFlow
+from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
+from tempcons.networks.training.losses import laplacian, sharpness_loss
+
+FULL_SIZE = 2 * CROP_PX  # px of the generator's largest images
+RATE, KERNEL_RATE = 8e-3, 16e-3  # see PeopleTraining.optimiser
+WINDOW, WINDOW_SPREAD = (0.375, 0.375), 0.18  # fractions of the side: extent of a step, and its distance from the nose
+# The features of a person take 16 MB, and longer than a step. So steps draw from a pool of people that changes slowly.
+POOL, STEPS_PER_PERSON = 24, 10
+# An unsharp mask on the head's image, with its blur in px. Without it, the edges that an inversion keeps in its noise
+# maps come out softer than the head renders them.
+SHARPENING, SHARPENING_SIGMA = 0.5, 1.0
+DETAIL_SIGMA = 1.5  # px at CROP_PX; finer detail comes from the target
+GRID_PERIOD, GRID_CELLS = 4, 12  # px at CROP_PX; periods across the area in which a pattern is measured
+GRAIN_BLOCK, GRAIN_FLOOR = 8, 0.02  # px at CROP_PX; the Laplacian of a flat area in [-1, 1], with its rounding
+# Relative to LPIPS, which has the same weight at both sizes.
+LAMBDA_L1, LAMBDA_SHARP, LAMBDA_GRID, LAMBDA_GRAIN, LAMBDA_BANDS = 1.0, 0.4, 20.0, 0.5, 4.0
+
+
+class TrainingPerson(NamedTuple):
+    """What the steps need of one person. Images are (1, 3, S, S) in [-1, 1]."""
+
+    code: Tensor  # (1, L, D)
+    features: Tensor  # (1, C, BEFORE_HEAD, BEFORE_HEAD)
+    coarse: Tensor  # the head's image
+    fine: Tensor  # the same at CROP_PX, with the detail of the target
+    weights: Tensor  # (HEAD_SIZE, HEAD_SIZE) of the pixels
+    nose: np.ndarray  # (2,) x and y as fractions of the side
+
+
+class DetailTraining(PeopleTraining):
+    """Fits a window of one person's image per step: to the head's image at 256 px, and to their target at 512 px.
+
+    The generator is a MobileStyleGAN with a head, and is trained after :meth:`add_differences`. There are no targets
+    at 1024 px. The wavelet bands for that size learn to interpolate the image of 512 px.
+    """
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.start: dict[str, Tensor] = {}
+        self.person = lru_cache(POOL + 8)(self._prepare)
+
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        return detail_weights(self.network)
+
+    @property
+    def network(self) -> MobileStyleGAN:
+        assert isinstance(self.generator.network, MobileStyleGAN)
+        return self.generator.network
+
+    def training_step(self, batch: Any, batch_idx: int) -> Tensor:
+        random = np.random.default_rng([self.seed, self.global_step])
+        number = int(self.global_step // STEPS_PER_PERSON + random.integers(POOL))
+        person = self.person(number % len(self.codes) if self.inverted is None else number)
+        window = window_around(random.normal(person.nose - [0, 0.06], WINDOW_SPREAD), WINDOW, HEAD_SIZE)
+        rows, columns = (slice(4 * part.start, 4 * part.stop) for part in window)
+        full = self.network.render_window(person.code, rows, columns, FULL_SIZE, start=person.features)
+        fine = F.avg_pool2d(full, 2)
+        coarse, head = F.avg_pool2d(fine, 2), person.coarse[(..., *window)]
+        rows, columns = (slice(2 * part.start, 2 * part.stop) for part in window)
+        target = person.fine[..., rows, columns]
+        top, left = random.integers(2, size=2)  # so that the stride of the perceptual network meets every phase
+        error = F.avg_pool2d((fine - target).abs(), 2) + (coarse - head).abs()
+        loss = self._distance(coarse, head) + self._distance(fine[..., top:, left:], target[..., top:, left:])
+        loss = loss + LAMBDA_L1 * (person.weights[window] * error).mean() + LAMBDA_SHARP * sharpness_loss(coarse, head)
+        loss = loss + LAMBDA_GRID * grid_loss(fine - target, GRID_PERIOD, GRID_CELLS)
+        loss = loss + LAMBDA_GRAIN * grain_loss(fine, target)
+        loss = loss + LAMBDA_BANDS * interpolation_loss(full)
+        self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
+        return loss
+
+    def configure_optimizers(self) -> OptimizerLRScheduler:
+        return self.optimiser(RATE, KERNEL_RATE)
+
+    def add_differences(self, differences: dict[str, Tensor]) -> None:
+        """Add the style whose detail is learned to the weights."""
+        self.start, state = differences, self.network.state_dict()
+        for name, difference in differences.items():
+            state[name].add_(difference)
+
+    def differences(self) -> dict[str, Tensor]:
+        """Return the style's differences. Those of the frozen layers are the very tensors that were added."""
+        return self.start | super().differences()
+
+    def _distance(self, image: Tensor, target: Tensor) -> Tensor:
+        return self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
+
+    @torch.no_grad()
+    def _prepare(self, number: int) -> TrainingPerson:
+        code, portrait = self.select(number)
+        features = self.network.features(code, BEFORE_HEAD)
+        coarse = self.network.synthesis_from(features, code).float()
+        coarse = (coarse + SHARPENING * (coarse - gaussian_blur2d(coarse, 7, (SHARPENING_SIGMA,) * 2))).clamp(-1, 1)
+        fine = torch.from_numpy(with_detail(to_frames(coarse)[0], portrait.pixels)).permute(2, 0, 1)[None] / 127.5 - 1
+        weights, nose = pixel_weights(portrait, HEAD_SIZE), portrait.points[mesh.NOSE_TIP, :2] / CROP_PX
+        return TrainingPerson(code, features[0], coarse, fine.to(coarse), weights.to(coarse), nose)
+
+
+def detail_weights(generator: MobileStyleGAN) -> dict[str, nn.Parameter]:
+    """Return the kernels and biases of the layers above ``BEFORE_HEAD`` px. How the codes modulate them stays."""
+    layers = *generator.blocks[list(generator.channels).index(BEFORE_HEAD) :], generator.output
+    late = {id(parameter) for layer in layers for parameter in layer.parameters()}
+    return {
+        name: parameter
+        for name, parameter in generator.named_parameters()
+        if id(parameter) in late and not name.endswith(("modulation.weight", "noise.weight"))
+    }
+
+
+def with_detail(image: np.ndarray, target: np.ndarray) -> np.ndarray:
+    """Enlarge an image (S, S, 3) uint8 to the size of a target (2S, 2S, 3) uint8, and give it the target's detail.
+
+    The generator places edges up to a few pixels from where the target has them, so the target is first warped.
+
+    Returns:
+        (2S, 2S, 3) float32 from 0 to 255.
+    """
+    size = len(target)
+    enlarged, target = resized(image.astype(np.float32), size), target.astype(np.float32)
+    flow = DISFlow(1).estimate(*(luma(blur(x, 1.0)).clip(0, 255).astype(np.uint8) for x in (enlarged, target)))
+    warped = sample(target, pixel_grid(target.shape) + blur(flow, 3.0), 4)
+    return (warped + blur(enlarged - warped, DETAIL_SIGMA)).clip(0, 255)
+
+
+def interpolation_loss(images: Tensor) -> Tensor:
+    """Return the L1 distance of the Haar details of images (B, 3, H, W) from those of a bicubic interpolation."""
+    error = images - F.interpolate(F.avg_pool2d(images.detach(), 2), scale_factor=2, mode="bicubic")
+    return (error - F.interpolate(F.avg_pool2d(error, 2), scale_factor=2)).abs().mean()
+
+
+def grain_loss(images: Tensor, targets: Tensor) -> Tensor:
+    """Return the fine detail that images (B, 3, H, W) have beyond their targets', as a fraction of the latter."""
+    detail, allowed = (
+        (F.avg_pool2d(laplacian(x).square().mean(1), GRAIN_BLOCK) + 1e-8).sqrt() for x in (images, targets)
+    )
+    return (F.relu(detail - allowed) / (allowed + GRAIN_FLOOR)).mean()

@@ -1,0 +1,82 @@
+"""The style file: differences to a generator's weights, and the numbers of the frame filter (docs/styles.md)."""
+
+import operator
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+
+import torch
+from torch import Tensor
+
+from tempcons.base.settings.frame_filter import FrameFilter
+from tempcons.errors import WeightsError
+from tempcons.networks.weights.assets import Asset, read_asset, save_asset
+from tempcons.networks.weights.style_header import KIND, holds_style
+
+FORMAT = 2  # format 1 lacks the size and the frame filter's sharpening
+SCALE = ":scale"  # suffix of the factors of a tensor that is stored in 8 bits
+MIN_QUANTISED = 8192  # values; smaller tensors keep 16 bits
+DEFAULT_SIZE = 256  # px that a style was trained for, if its file doesn't say
+LICENCE = "NVIDIA Source Code License, research and evaluation only; and that of its examples"
+
+
+@dataclass(frozen=True)
+class StyleFile:
+    """A loaded style."""
+
+    differences: dict[str, Tensor]  # by the names of the generator's state dict
+    frame_filter: FrameFilter | None  # None for plain differences, such as those trained from a text
+    record: dict[str, str]  # for the manifest
+    size: int = DEFAULT_SIZE  # px of the largest images that it was trained for
+
+
+def save_style(
+    path: Path,
+    differences: dict[str, Tensor],
+    frame_filter: FrameFilter,
+    family: str,
+    licence: str = LICENCE,
+    size: int = DEFAULT_SIZE,
+) -> None:
+    """Write a style. Kernels (..., O, I, K, K) are stored in 8 bits, with a factor for each output channel.
+
+    Differences that were read from a style file are stored without further loss.
+    """
+    tensors = dict(differences)
+    for name, value in differences.items():
+        if value.ndim >= 4 and value.numel() >= MIN_QUANTISED:
+            scale = value.abs().amax((-3, -2, -1), keepdim=True).clamp_min(1e-4)
+            tensors |= {name: (127 * value / scale).round().to(torch.int8), name + SCALE: scale}
+    config = {"format": FORMAT, "family": family, "size": size, "frame_filter": asdict(frame_filter)}
+    save_asset(path, tensors, KIND, config, licence)
+
+
+def read_style(path: Path, family: str) -> StyleFile:
+    """Read a user's style file.
+
+    Raises:
+        WeightsError: it is no style, is damaged or too new, or was learned for another family.
+    """
+    if not holds_style(path):
+        raise WeightsError("edit", f"{path} is no style file, or is damaged", "take the one that edit=examples wrote")
+    asset = read_asset(path, KIND)
+    return decode_style(replace(asset, record=asset.record | {"card": str(path)}), family)
+
+
+def decode_style(asset: Asset, family: str | None = None) -> StyleFile:
+    """Convert the contents of a file to a style; see :func:`read_style`."""
+    name, config, tensors = asset.record["name"], asset.config, asset.tensors
+    if config.get("format", FORMAT) not in (1, FORMAT):
+        raise WeightsError("edit", f"the style {name} has format {config['format']}", "update tempcons")
+    if family and config.get("family", family) != family:
+        raise WeightsError("edit", f"the style {name} is not for family={family}", f"set family={config['family']}")
+    try:
+        frame_filter = FrameFilter(**config["frame_filter"]) if "frame_filter" in config else None
+        size = operator.index(config.get("size", DEFAULT_SIZE))
+        differences = {
+            key: value if value.is_floating_point() else value * tensors[key + SCALE] / 127
+            for key, value in tensors.items()
+            if not key.endswith(SCALE)
+        }
+    except (TypeError, KeyError) as error:
+        raise WeightsError("edit", f"the style {name} is damaged ({error})", "learn it again") from error
+    return StyleFile(differences, frame_filter, asset.record, size)

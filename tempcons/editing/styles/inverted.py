@@ -1,0 +1,72 @@
+"""Frames of inverted clips to train a style on, beside the generated people.
+
+An inversion's codes lie off the generator's own, and its noise maps draw much of the face. A style that has met neither
+is weak on a clip, and leaves its eyes half open in a blink.
+"""
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+import torch
+from torch import Tensor
+
+from tempcons.base.frames import evenly_spaced
+from tempcons.base.runtime.progress import track
+from tempcons.editing.inversion.frame_data import farthest_point_sample
+from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.styles.generated import NoisyGenerator
+from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
+from tempcons.networks.context import Context
+from tempcons.networks.generator import require_stylegan
+
+OPEN_FRAMES, CLOSED_FRAMES = 16, 4  # of each clip, at most
+
+
+class InvertedClip(NamedTuple):
+    """An inversion, with its noise maps as a style gets them, and for each code whether the eyes are closed."""
+
+    latents: Latents
+    is_closed: np.ndarray  # (T,) bool
+
+
+class InvertedFrame(NamedTuple):
+    """One frame of an inverted clip."""
+
+    code: Tensor  # (1, L, D)
+    noises: list[Tensor]  # of the clip's generator
+    blinks: bool
+
+
+class InvertedPeople(PortraitFolder):
+    """Portraits of inverted ``frames``."""
+
+    def __init__(self, folder: Path, frames: Sequence[InvertedFrame]) -> None:
+        super().__init__(folder)
+        self.frames = frames
+
+
+def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:
+    """Return the most diverse frames with open eyes, and frames from across the blinks."""
+    codes, is_closed = clip.latents.codes, clip.is_closed
+    noises = require_stylegan(clip.latents.generator, "a style").const_noises()
+    opened, closed = np.flatnonzero(~is_closed), np.flatnonzero(is_closed)
+    chosen = opened[farthest_point_sample(codes[opened].flatten(1), OPEN_FRAMES)].tolist() if len(opened) else []
+    chosen += closed[evenly_spaced(len(closed), CLOSED_FRAMES)].tolist() if len(closed) else []
+    return [InvertedFrame(codes[[index]], noises, bool(is_closed[index])) for index in sorted(chosen)]
+
+
+def render_inverted(clips: Sequence[InvertedClip], context: Context) -> InvertedPeople:
+    """Render the chosen frames of clips with the family's generator. The result is cached."""
+    family, frames = context.family, [frame for clip in clips for frame in choose_frames(clip)]
+
+    @torch.no_grad()
+    def make(folder: Path) -> None:
+        generator = NoisyGenerator(family.stylegan("a style")).to(family.device)
+        for number, frame in enumerate(track(frames, "rendering the clip's faces", len(frames))):
+            generator.select_inverted(frame.noises, frame.code)
+            AlignedPortrait.of(generator.render(frame.code.to(family.device))).save(folder, number)
+
+    depends = {"frames": frames, "generator": family.generator}
+    return InvertedPeople(context.cache.get("style_inverted", depends, make), frames)

@@ -1,0 +1,178 @@
+"""Fine-tune a generator until it renders people as their targets in a style."""
+
+from typing import Any
+
+import numpy as np
+import torch
+import torch.nn.functional as F
+from pytorch_lightning.utilities.types import OptimizerLRScheduler
+from torch import Tensor, nn
+
+from tempcons.base.frames import to_images
+from tempcons.compositing.image_ops import resized
+from tempcons.compositing.style_layer.frame_filter import CROP_PX
+from tempcons.editing.styles.generated import NoisyGenerator, has_two_outputs
+from tempcons.editing.styles.inverted import InvertedPeople
+from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
+from tempcons.faces import mesh
+from tempcons.networks.generator import FaceGenerator
+from tempcons.networks.mobile_stylegan import MobileStyleGAN
+from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.training.module import PartialCheckpointModule, scheduled
+from tempcons.networks.training.muon import Muon, is_kernel
+
+FIRST_LAYER = 3  # of 16 px, which can still add ears; training earlier layers loses the person's lips and likeness
+# Learning rates relative to the mean magnitude of each tensor, which varies a hundredfold: Adam's and Muon's.
+RATE, KERNEL_RATE, MOMENTUM = 4e-3, 8e-3, 0.9
+WINDOW = 0.5, 0.94  # height and width that a step renders, as fractions of the side
+WINDOW_SPREAD = 0.12  # standard deviation of its distance from the nose, in the same unit
+FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.INNER_LIPS
+LAMBDA_GRID, GRID_PERIOD, GRID_CELLS = 6.0, 8, 5  # relative to LPIPS; px; periods across the area of a pattern
+LAMBDA_L1, FEATURE_WEIGHT = 1.5, 4.0  # relative to LPIPS; extra weight of eyes and lips
+
+
+def trained_weights(generator: FaceGenerator) -> dict[str, nn.Parameter]:
+    """Return the kernels and biases from ``FIRST_LAYER`` on. How the codes modulate them stays."""
+    frozen = {id(p) for layer in generator.convolutions()[:FIRST_LAYER] for p in layer.parameters()}
+    return {
+        name: parameter
+        for name, parameter in generator.named_parameters()
+        if id(parameter) not in frozen and not any(part in name for part in ("style.", "input.", "modulation", "noise"))
+    }
+
+
+class PeopleTraining(PartialCheckpointModule):
+    """Trains weights of a generator on people and their targets in a style.
+
+    The data depend only on the seed and the step, so a resumed run sees the same.
+
+    Args:
+        generator: a copy of it is trained.
+        codes: (N, L, D) of the generated people.
+        targets: the same people in the style.
+        inverted: frames of inverted clips and their targets, which make up every second person.
+    """
+
+    trained = ("weights",)
+
+    def __init__(
+        self,
+        generator: FaceGenerator,
+        codes: Tensor,
+        targets: PortraitFolder,
+        lpips: FeatureDistance,
+        steps: int,
+        seed: int = 0,
+        inverted: InvertedPeople | None = None,
+    ) -> None:
+        super().__init__()
+        self.generator, self.lpips = NoisyGenerator(generator), lpips
+        self.codes, self.targets, self.inverted, self.steps, self.seed = codes, targets, inverted, steps, seed
+        weights = self.trained_weights()
+        self.base = {name: weight.clone() for name, weight in weights.items()}
+        self.weights = nn.ParameterList(weights.values()).requires_grad_(True)
+
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        """Return the weights of the generator's copy that are trained, by name."""
+        raise NotImplementedError
+
+    def select(self, number: int) -> tuple[Tensor, AlignedPortrait]:
+        """Give the generator the noise of the person with any number; return their code (1, L, D) and target."""
+        if self.inverted is not None:
+            number, is_inverted = divmod(number, 2)
+            if is_inverted:
+                index = int(np.random.default_rng([self.seed, number]).integers(len(self.inverted)))
+                frame = self.inverted.frames[index]
+                self.generator.select_inverted(frame.noises, frame.code)
+                return frame.code.to(self.device), self.inverted[index]
+        number %= len(self.codes)
+        self.generator.select(number)
+        return self.codes[[number]].to(self.device), self.targets[number]
+
+    def optimiser(self, rate: float, kernel_rate: float) -> OptimizerLRScheduler:
+        """Return Muon with a cosine schedule, at rates relative to each tensor's scale, which varies a hundredfold."""
+        groups = [
+            {"params": [weight], "lr": kernel_rate * base.abs().mean().item(), "momentum": MOMENTUM}
+            if is_kernel(weight)
+            else {"params": [weight], "lr": rate * base.abs().mean().item()}
+            for weight, base in zip(self.weights, self.base.values(), strict=True)
+        ]
+        return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+
+    def differences(self) -> dict[str, Tensor]:
+        """Return the trained weights minus the generator's own."""
+        pairs = zip(self.base.items(), self.weights, strict=True)
+        return {name: weight.detach().cpu() - base for (name, base), weight in pairs}
+
+
+class StyleTraining(PeopleTraining):
+    """Minimises LPIPS and L1 between a window of one person's image and of their target, per step.
+
+    As the window lies anywhere, the stride of the perceptual network prints no grid into the skin.
+    """
+
+    def trained_weights(self) -> dict[str, nn.Parameter]:
+        return trained_weights(self.generator.network)
+
+    def training_step(self, batch: Any, batch_idx: int) -> Tensor:
+        random, (code, portrait) = np.random.default_rng([self.seed, self.global_step]), self.select(self.global_step)
+        centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
+        image, target, weight = self.render_pair(code, portrait, centre, WINDOW, self.generator.network.size)
+        loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
+        loss = loss + LAMBDA_GRID * grid_loss(image - target, GRID_PERIOD, GRID_CELLS)
+        loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
+        self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
+        return loss
+
+    def render_pair(
+        self, code: Tensor, portrait: AlignedPortrait, centre: np.ndarray, extent: tuple[float, float], size: int
+    ) -> tuple[Tensor, Tensor, Tensor]:
+        """Return a window (1, 3, h, w) of the image at ``size`` px, the same of its target, and its pixels' weights."""
+        network = self.generator.network
+        if isinstance(network, MobileStyleGAN) and has_two_outputs(network):
+            rows, columns = window_around(centre, extent, size)
+            image = network.render_window(code, rows, columns, size)
+        else:  # this network renders the whole image anyway
+            size = CROP_PX
+            rows, columns = window_around(centre, (0.97, 0.97), size)
+            image = F.interpolate(network.synthesis(code), size, mode="area")[..., rows, columns]
+        target = F.avg_pool2d(to_images(portrait.pixels[None]), CROP_PX // size)[..., rows, columns]
+        return image, target.to(image), pixel_weights(portrait, size)[rows, columns].to(image)
+
+    def configure_optimizers(self) -> OptimizerLRScheduler:
+        return self.optimiser(RATE, KERNEL_RATE)
+
+    def add_differences(self, differences: dict[str, Tensor]) -> None:
+        """Add the result of an earlier training to the weights."""
+        for name, weight in zip(self.base, self.weights, strict=True):
+            weight.data += differences.get(name, 0)
+
+
+def grid_loss(error: Tensor, period: int, cells: int) -> Tensor:
+    """Return the amplitude of the patterns in an error (B, 3, H, W) that repeat every ``period`` px, ``cells`` times.
+
+    Upsampling renders such patterns easily, and LPIPS takes them for the texture of skin.
+    """
+    whole = error[..., : error.shape[-2] // period * period, : error.shape[-1] // period * period]
+    phases = F.pixel_unshuffle(whole, period)
+    phases = F.avg_pool2d(phases, min(cells, *phases.shape[-2:])).unflatten(1, (3, -1))
+    return (phases - phases.mean(2, keepdim=True)).abs().mean()
+
+
+def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) -> tuple[slice, slice]:
+    """Return rows and columns around a point (x, y), reflected into the image. Both are fractions of its side."""
+    sides = np.rint(size * np.array(extent))
+    room = size - sides
+    top, left = (room - abs(room - (size * centre[::-1] - sides / 2) % (2 * room))).astype(int).tolist()
+    return slice(top, top + int(sides[0])), slice(left, left + int(sides[1]))
+
+
+def pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
+    """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
+    added = 0 if portrait.added is None else torch.from_numpy(resized(portrait.added, size)[..., 0])
+    weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size
+    for contour in FEATURES:
+        x, y = portrait.points[contour, :2].mean(0) / CROP_PX
+        down, across = (-(((axis - y) / 0.04) ** 2)).exp(), (-(((axis - x) / 0.07) ** 2)).exp()
+        weights += FEATURE_WEIGHT * torch.outer(down, across)
+    return weights

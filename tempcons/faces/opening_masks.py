@@ -1,0 +1,57 @@
+"""The masks of eyes and mouth that keep the phases from taking a blink or a syllable for flicker."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Self
+
+import torch
+from torch import Tensor
+
+from tempcons.base.cache.code_hash import hash_code
+from tempcons.base.frames import Positions
+from tempcons.consistency.part_masks import PartMasks
+
+GAP_RAMP = 0.008, 0.02  # change of a gap in face heights: jitter of the mesh below, occlusion above
+MARGIN = 0.03, 0.04  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
+FACE_RADII = 0.27, 0.38  # around eyes and mouth, horizontal and vertical, as fractions of the crop's side
+
+
+@dataclass(frozen=True)
+class OpeningMasks(PartMasks):
+    """Ellipses around the eyes and the mouth. The source's mesh tells where one of them has opened or closed."""
+
+    openings: Tensor  # (T, 3, 5) from :func:`~tempcons.faces.openings.measure_openings`
+
+    def cache_key(self) -> dict[str, Any]:
+        """Include this file's code, because the phases use it without importing it."""
+        return {"openings": self.openings, "code": hash_code(__name__)}
+
+    def select(self, positions: Positions) -> Self:
+        return replace(self, openings=self.openings[positions])
+
+    def parts(self, frames: Sequence[int], size: int) -> Tensor:
+        return _covering(self.openings[list(frames)], size)
+
+    def mean_parts(self, size: int) -> Tensor:
+        return _covering(self.openings.mean(0, keepdim=True), size)
+
+    def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
+        own, other = self.openings[list(frames)], self.openings[list(others)]
+        changed = (((own - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
+        inside = _ellipses(own[..., :2], own[..., 2:4].maximum(other[..., 2:4]), size)
+        return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
+
+    def subject(self, size: int) -> Tensor:
+        axis, centres = torch.linspace(0, 1, size), self.openings[..., :2].mean(1)
+        x, y = ((axis - centres[..., None]) / torch.tensor(FACE_RADII)[:, None]).square().unbind(1)
+        return (3 * (1.15 - x[:, None] - y[..., None])).clamp(0, 1)[:, None]
+
+
+def _covering(openings: Tensor, size: int) -> Tensor:
+    return _ellipses(openings[..., :2], openings[..., 2:4], size).amax(1, keepdim=True)
+
+
+def _ellipses(centres: Tensor, radii: Tensor, size: int) -> Tensor:
+    axis = (torch.arange(size) + 0.5) / size
+    x, y = ((axis - centres[..., None]) / (radii + radii.new_tensor(MARGIN))[..., None]).square().unbind(2)
+    return (2 * (1.4 - x[..., None, :] - y[..., None])).clamp(0, 1)

@@ -1,0 +1,188 @@
+"""A model family: a generator with its encoder, flow networks and perceptual network."""
+
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import torch
+from torch import Tensor, nn
+
+from tempcons.base.cache import component_key
+from tempcons.base.settings.components import Component
+from tempcons.errors import ConfigError
+from tempcons.networks.face_encoder import FaceEncoder
+from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.generator import FaceGenerator, require_stylegan
+from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, ModuleGenerator, Sampler
+from tempcons.networks.mobile_stylegan import CHANNELS
+from tempcons.networks.perceptual import FeatureDistance
+from tempcons.networks.phase_networks import PhaseNetworks
+from tempcons.networks.thumbnail import ThumbnailHead
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.assets import list_assets, load_asset
+from tempcons.networks.weights.load import load_encoder, load_generator, load_mobile_generator, load_state_dict
+from tempcons.networks.weights.settings import ENCODERS, LPIPS, MOBILE, FamilyConfig, FlowConfig
+
+ENCODER = "encoder"  # the bundled encoder
+ENCODER_ASSETS = ("directions", "glasses")  # assets that an inversion with the bundled encoder also reads
+ALPHA_INTERP = 30.0  # step length of the local regularisation (Eq. 7); the paper gives none, so this is PTI's
+TRUNCATION = 0.5  # truncation of the codes sampled for that regularisation; also PTI's
+RELATIVE_INTERP = 0.6  # that step for other generators, as a fraction of their codes' distance from the mean code
+MIN_FLOW_SIZE = 128  # px
+CPU_SIZE, GPU_SIZE = 256, 512  # MobileStyleGAN's default resolutions in px
+
+Records = list[dict[str, str]]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Family(PhaseNetworks):
+    """The loaded networks of a family, frozen and in evaluation mode. Stages tune copies of them."""
+
+    name: str
+    generator: ImageGenerator
+    # aligned images (B, 3, S, S) in [-1, 1] to codes (B, L, D); None if the inversion needs none
+    encoder: nn.Module | None
+    mean_code: Tensor  # (L, D)
+    second_flow: FlowNetwork | None  # for a second column of warping errors; optional
+    records: list[dict[str, str]]  # name, sha256 and licence of every weight file used
+    keys: dict[str, Any]  # the contribution of each network to cache keys
+
+    @property
+    def size(self) -> int:
+        """Side of the generator's images in px."""
+        return self.generator.size
+
+    def stylegan(self, purpose: str) -> FaceGenerator:
+        """Return the generator, or raise a ConfigError if it is no StyleGAN, which ``purpose`` needs."""
+        return require_stylegan(self.generator, purpose)
+
+    def cache_key(self, *parts: str) -> dict[str, Any]:
+        """Return the entries of :attr:`keys` that a stage depends on, to be merged with its other inputs."""
+        return {"family": {part: self.keys[part] for part in parts}}
+
+    def to_device(self) -> None:
+        super().to_device()
+        for network in (self.generator, self.second_flow):
+            if isinstance(network, nn.Module):
+                network.to(self.device)
+
+
+def load_family(
+    config: FamilyConfig, device: torch.device, encoder: str | None = None, generator: ImageGenerator | None = None
+) -> Family:
+    """Load all networks of a family, including the encoder if one is given. ``generator`` replaces the family's.
+
+    Raises:
+        TempconsError: weights are missing, damaged or incompatible with each other, or a component is wrong.
+    """
+    paths = registry.require(config.official_weights(encoder))
+    downloads = [registry.record(name) for name in paths]
+    generator, mean, files = (generator, None, []) if generator else load_family_generator(config, device)
+    generator_key: list[Any] = file_hashes([*files, *(r for r in downloads if r["name"] == config.generator)])
+    generator_key += [component_key(config.generator)] if isinstance(config.generator, Component) else []
+    has_proxy = config.generator == MOBILE and generator.channels == CHANNELS
+    head, head_files = load_thumbnail_head() if has_proxy else (None, [])
+    files = [*files, *head_files, load_asset("attributes").record]
+    encoder_network: nn.Module | None = None
+    if encoder == ENCODER:
+        encoder_network, encoder_files = load_own_encoder()
+        files += encoder_files + [load_asset(name).record for name in ENCODER_ASSETS]
+    elif encoder is not None:
+        encoder_network = load_encoder(paths[ENCODERS[encoder]], 2 ** (generator.n_latent // 2 + 1))
+    flow, flow_files = load_flow(config.flow)
+    measuring, measuring_files = load_flow(config.measuring_flow) if config.measuring_flow else (flow, [])
+    second_flow, second_files = load_flow(config.second_flow) if config.second_flow else (None, [])
+    # Exclude the flow networks, so that changing one doesn't invalidate the inversion.
+    encoder_downloads = [record for record in downloads if record["name"] in ENCODERS.values()]
+    mean_code, sample_codes, alpha_interp = code_distribution(generator, mean)
+    return Family(
+        name=config.name,
+        generator=generator,
+        encoder=encoder_network,
+        thumbnail_head=head,
+        sample_codes=sample_codes,
+        mean_code=mean_code,
+        alpha_interp=alpha_interp,
+        perceptual=load_lpips(),
+        flow=flow,
+        flow_size=config.flow.size or min(generator.size, max(MIN_FLOW_SIZE, generator.size // 2)),
+        measuring_flow=measuring,
+        second_flow=second_flow,
+        device=device,
+        records=[*files, *flow_files, *measuring_files, *second_files, *downloads],
+        keys={
+            "networks": [generator.size, *generator_key, *file_hashes([*files, *encoder_downloads])],
+            "generator": generator_key,
+            "perceptual": LPIPS,
+            "flow": [component_key(config.flow), file_hashes(flow_files)],
+            "measuring_flow": [component_key(config.measuring_flow or config.flow), file_hashes(measuring_files)],
+            "second_flow": config.second_flow and [component_key(config.second_flow), file_hashes(second_files)],
+        },
+    )
+
+
+def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[ImageGenerator, Tensor | None, Records]:
+    """Load a generator; return it with its stored mean code (D,) and the records of its files other than downloads."""
+    if config.generator is None:
+        raise ConfigError("config", "family.generator is not set", "give a checkpoint's path, or a _target_")
+    if isinstance(config.generator, Component):
+        with torch.random.fork_rng([]):  # its initial weights are the same for every seed, as its key is
+            torch.manual_seed(0)
+            return ModuleGenerator.of_component(config.generator.build(nn.Module)), None, []
+    is_published = config.generator in registry.entries()
+    path = registry.entry(config.generator).path if is_published else Path(config.generator).expanduser()
+    if config.generator == MOBILE:
+        loaded = load_mobile_generator(path, config.size or (CPU_SIZE if device.type == "cpu" else GPU_SIZE))
+    else:
+        loaded = load_generator(path, config.size)
+    own = [] if is_published else [registry.own_record(path, "generator")]
+    return loaded.generator.requires_grad_(False), loaded.latent_avg, [*loaded.files, *own]
+
+
+@torch.no_grad()
+def code_distribution(generator: ImageGenerator, mean: Tensor | None) -> tuple[Tensor, Sampler, float]:
+    """Return the mean code (L, D), and the sampler and step length of Eq. 7; ``mean`` (D,) is a stored one."""
+    if not isinstance(generator, FaceGenerator):
+        codes = generator.sample_codes(MEAN_SAMPLES, torch.Generator().manual_seed(0))
+        return codes.mean(0), generator.sample_codes, RELATIVE_INTERP * codes.var(0).sum().sqrt().item()
+    mean = generator.mean_code() if mean is None else mean
+    sampler = partial(generator.sample_codes, truncation=TRUNCATION, mean=mean)
+    return mean.expand(generator.n_latent, -1).clone(), sampler, ALPHA_INTERP
+
+
+def file_hashes(records: Records) -> list[str]:
+    """Return the SHA-256 of each file."""
+    return [record["sha256"] for record in records]
+
+
+def load_own_encoder() -> tuple[FaceEncoder, Records]:
+    """Load the bundled encoder, and return it with its manifest record."""
+    file = load_asset(ENCODER, "encoder")
+    network = FaceEncoder(**file.config)
+    network.load_state_dict(file.tensors)
+    return network.requires_grad_(False).eval(), [file.record]
+
+
+def load_thumbnail_head() -> tuple[ThumbnailHead, Records]:
+    """Load the bundled head of the low-resolution proxy, and return it with its manifest record."""
+    file, network = load_asset("thumbnail", "thumbnail"), ThumbnailHead()
+    network.load_state_dict(file.tensors)
+    return network.requires_grad_(False).eval(), [file.record]
+
+
+def load_lpips() -> FeatureDistance:
+    """Load LPIPS with the weights that ``make setup`` fetches.
+
+    Raises:
+        WeightsError: the weights are missing or damaged.
+    """
+    path = registry.require([LPIPS])[LPIPS]
+    registry.verify(registry.entry(LPIPS), path)
+    return FeatureDistance(load_state_dict(path))
+
+
+def load_flow(config: FlowConfig) -> tuple[FlowNetwork, Records]:
+    """Load a flow estimator, and return it with the manifest record of its weights if they are bundled."""
+    records = [load_asset(config.weights).record] if config.weights in list_assets() else []
+    return config.network.build(FlowNetwork), records

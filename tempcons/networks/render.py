@@ -1,0 +1,35 @@
+"""Render latent codes with a generator into frames."""
+
+from pathlib import Path
+
+import numpy as np
+import torch
+from torch import Tensor
+
+from tempcons.base.frames import Frames, store_frames, to_frames
+from tempcons.base.runtime.threads import in_threads
+from tempcons.networks.image_generator import ImageGenerator
+
+MAX_BATCH_SIZE, BYTES_PER_PX = 32, 2048  # images per GPU batch; twice the memory that a generator needs per pixel
+
+
+def render_batch(memory: int, size: int) -> int:
+    """Return the batch size for rendering images of ``size`` px on a GPU with ``memory`` bytes."""
+    return max(1, min(memory // (BYTES_PER_PX * size**2), MAX_BATCH_SIZE))
+
+
+def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, device: torch.device) -> Frames:
+    """Render (T, L, D) codes in batches into a ``.npy`` file, or for None in memory. The generator ends on the CPU."""
+    generator.to(device)
+
+    @torch.no_grad()
+    def synthesise(batch: Tensor) -> np.ndarray:
+        return to_frames(generator.synthesis(batch.to(device)))
+
+    batch_size = 1  # larger batches are no faster on a CPU
+    if device.type == "cuda":
+        batch_size = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
+    batches = in_threads(synthesise, codes.split(batch_size), device)
+    frames = store_frames(path, (len(codes), generator.size, generator.size), batches)
+    generator.to("cpu")
+    return frames

@@ -1,0 +1,97 @@
+"""Training callbacks: checkpoints, a step limit, and a log line and metrics for each epoch."""
+
+import json
+import logging
+from pathlib import Path
+from typing import Any
+
+import pytorch_lightning as pl
+import torch
+
+from tempcons.base.runtime.events import LoopProgress, emit
+from tempcons.errors import ConfigError
+
+log = logging.getLogger(__name__)
+
+EPOCHS_FILE = "epochs.jsonl"
+
+
+class SaveEpoch(pl.Callback):
+    """Saves a checkpoint after each epoch. Unlike ``ModelCheckpoint``, it can run before other callbacks."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+
+    def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        trainer.save_checkpoint(self.path)
+
+
+class StopAfter(pl.Callback):
+    """Stops training after ``steps`` steps; -1 means no limit.
+
+    This replaces ``max_steps``, with which Lightning treats an end-of-epoch checkpoint as a mid-epoch one, so that a
+    resumed fit repeats one batch of the finished epoch.
+    """
+
+    def __init__(self, steps: int) -> None:
+        self.steps = steps
+
+    def on_train_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        self.on_train_batch_end(trainer)  # a fit may be resumed after its last step
+
+    def on_train_batch_end(self, trainer: pl.Trainer, *args: Any) -> None:
+        if 0 <= self.steps <= trainer.global_step:
+            trainer.should_stop = True
+
+
+class EpochLog(pl.Callback):
+    """Logs one metric and reports progress after each epoch, and raises ConfigError if training has diverged."""
+
+    def __init__(self, name: str, metric: str) -> None:
+        self.name, self.metric = name, metric
+
+    def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        value = trainer.callback_metrics.get(self.metric)
+        if trainer.is_global_zero and value is not None:
+            # The loss was measured before the last step, which may have made the weights infinite.
+            squared_norm = torch.stack(
+                [p.detach().square().sum() for p in pl_module.parameters() if p.requires_grad]
+            ).sum()
+            if not torch.isfinite(value) or not torch.isfinite(squared_norm):
+                details = f"{self.metric} is {value:g}, the squared norm of the weights is {squared_norm:g}"
+                what = f"training diverged in epoch {trainer.current_epoch + 1}: {details}"
+                raise ConfigError(self.name, what, "set a lower learning rate")
+            progress = f"{trainer.current_epoch + 1} of {trainer.max_epochs}"
+            log.info("%s: epoch %s, %s %.4g", self.name, progress, self.metric, value)
+            emit(LoopProgress(trainer.current_epoch + 1, trainer.max_epochs or 1))
+
+
+class EpochRecord(pl.Callback):
+    """Appends each epoch's metrics to ``epochs.jsonl``, for runs that reuse the cached result.
+
+    It must come after the callbacks that compute the metrics.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.path = folder / EPOCHS_FILE
+
+    def on_fit_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        if trainer.is_global_zero and trainer.ckpt_path:
+            for epoch in load_epochs(self.path.parent):  # those before an interruption
+                for logger in trainer.loggers:  # Lightning logs an epoch at the index of its last step
+                    logger.log_metrics(epoch, int(epoch["step"]) - 1)
+
+    def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        trainer.callback_metrics.clear()  # otherwise an unmeasured epoch repeats the previous epoch's values
+
+    def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        if trainer.is_global_zero:
+            values = {name: value.item() for name, value in trainer.callback_metrics.items()}
+            with self.path.open("a" if trainer.current_epoch else "w", encoding="utf-8") as file:
+                file.write(json.dumps({"epoch": trainer.current_epoch, "step": trainer.global_step, **values}) + "\n")
+
+
+def load_epochs(folder: Path) -> list[dict[str, float]]:
+    """Load a phase's losses and metrics per epoch. An epoch interrupted during measurement is missing."""
+    path = folder / EPOCHS_FILE
+    return [json.loads(line) for line in path.read_text(encoding="utf-8").splitlines()] if path.exists() else []

@@ -1,0 +1,139 @@
+"""A single ``Trainer.fit`` wrapper for everything that is trained. Interrupted runs resume."""
+
+import logging
+import math
+import signal
+import sys
+import threading
+import warnings
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytorch_lightning as pl
+import torch
+from pytorch_lightning.callbacks import Checkpoint, ProgressBar, RichProgressBar
+from pytorch_lightning.loggers import Logger
+from pytorch_lightning.loggers.logger import DummyLogger
+from pytorch_lightning.plugins.environments import LightningEnvironment
+from pytorch_lightning.strategies import Strategy
+
+from tempcons.base.cache import CHECKPOINT
+from tempcons.base.settings.components import TARGET, Component
+from tempcons.errors import ConfigError
+from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.training.callbacks import EpochLog, EpochRecord, SaveEpoch, StopAfter
+from tempcons.networks.training.processes import SpawnedDDP, relay_messages
+from tempcons.networks.training.settings import TrainerConfig
+
+log = logging.getLogger(__name__)
+
+LAST_CHECKPOINT = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a fit
+IGNORED_WARNINGS = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")
+
+
+def fit(
+    module: pl.LightningModule,
+    data: object,
+    folder: Path,
+    trainer: TrainerConfig,
+    name: str,
+    epochs: int = -1,
+    steps: int = -1,
+    epoch_steps: int | None = None,
+    callbacks: Sequence[pl.Callback] = (),
+    logger: Logger | Sequence[Logger] | bool = False,
+    metric: str = "loss",
+) -> None:
+    """Train ``module`` and leave it on the CPU. Resumes from a checkpoint in ``folder`` if there is one.
+
+    Args:
+        data: data module or loader.
+        folder: where the checkpoint is written. The cache deletes it when the stage is done.
+        name, metric: label and metric shown in the progress log.
+        epochs, steps: length of training; -1 for no limit.
+        epoch_steps: maximum number of steps per epoch; None for one pass over the data.
+
+    Raises:
+        KeyboardInterrupt: stopped by the user; the checkpoint is kept.
+    """
+    checkpoint = folder / LAST_CHECKPOINT
+    with warnings.catch_warnings():
+        for message in IGNORED_WARNINGS:
+            warnings.filterwarnings("ignore", message=message)
+        runner = build_trainer(
+            trainer,
+            # The checkpoint is saved before ``callbacks`` run, so a failed measurement doesn't lose the epoch.
+            [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks],
+            max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
+            limit_train_batches=epoch_steps,
+            logger=logger,
+            default_root_dir=Path(trainer.root_dir, name.split()[0]) if trainer.root_dir else folder,
+        )
+        if checkpoint.exists():
+            log.info("%s: resuming from %s", name, checkpoint)
+        for network in module.modules():
+            if isinstance(network, ImageGenerator):
+                network.checkpointing = trainer.checkpointing
+        with relay_messages(runner.strategy), _raise_on_interrupt(runner):
+            runner.fit(module, data, ckpt_path=str(checkpoint) if checkpoint.exists() else None, weights_only=True)
+    module.to("cpu")
+
+
+def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), **defaults: Any) -> pl.Trainer:
+    """Create a Trainer with the user's callbacks after these. The user's arguments win over ``defaults`` and ours.
+
+    Raises:
+        ConfigError: a callback or an argument is wrong.
+    """
+    callbacks = [*callbacks, *(callback.build(pl.Callback) for callback in config.callbacks.values())]
+    callbacks.sort(key=lambda callback: isinstance(callback, EpochRecord))  # it records what all others log
+    has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
+    if not has_bar and config.arguments.get("enable_progress_bar", sys.stderr.isatty()):
+        callbacks, has_bar = [*callbacks, RichProgressBar(leave=False)], True
+    if config.callbacks and not defaults.get("logger"):  # some callbacks refuse to run without one
+        defaults["logger"] = DummyLogger()
+    if "profiler" in config.arguments:  # its report is a log message
+        logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)
+    ours = dict(
+        # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
+        accelerator="cuda" if config.uses_gpu else "cpu",
+        plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
+        devices=config.devices,
+        strategy=_strategy(config),
+        use_distributed_sampler=False,
+        precision=config.used_precision,
+        callbacks=callbacks,
+        log_every_n_steps=1,
+        enable_checkpointing=any(isinstance(callback, Checkpoint) for callback in callbacks),
+        enable_progress_bar=has_bar,
+        enable_model_summary=False,
+        num_sanity_val_steps=0,
+    )
+    return Component({TARGET: "pytorch_lightning.Trainer"} | ours | defaults | config.arguments, "trainer").build()
+
+
+def _strategy(config: TrainerConfig) -> Strategy | str:
+    """Return the Lightning strategy: one process per device."""
+    if config.devices == 1:
+        return "auto"
+    gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
+    if gpus and config.devices > gpus:
+        raise ConfigError("config", f"trainer.devices = {config.devices}, but {gpus} GPUs", "set it lower")
+    return SpawnedDDP(IGNORED_WARNINGS)
+
+
+@contextmanager
+def _raise_on_interrupt(trainer: pl.Trainer) -> Iterator[None]:
+    """Raise KeyboardInterrupt on Ctrl-C. Lightning turns it into SystemExit and ignores the next Ctrl-C."""
+    previous_handler = signal.getsignal(signal.SIGINT)
+    try:
+        yield
+    except SystemExit as stop:
+        if trainer.interrupted:
+            raise KeyboardInterrupt from stop
+        raise
+    finally:
+        if previous_handler is not None and threading.current_thread() is threading.main_thread():
+            signal.signal(signal.SIGINT, previous_handler)

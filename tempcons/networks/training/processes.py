@@ -1,0 +1,144 @@
+"""Training in several processes (``trainer.devices``), with their logs and errors forwarded to the parent."""
+
+import io
+import logging
+import warnings
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from multiprocessing import Pipe
+from multiprocessing.connection import Connection
+from multiprocessing.reduction import ForkingPickler
+from threading import Thread
+from typing import Any, Literal
+
+import torch
+from pytorch_lightning.strategies import DDPStrategy, Strategy
+from pytorch_lightning.strategies.launchers import _MultiProcessingLauncher
+from torch import Tensor, nn
+from torch.multiprocessing.reductions import reduce_tensor
+from torch.multiprocessing.spawn import ProcessException
+
+from tempcons.base.runtime.events import Event, emit, subscribe
+from tempcons.errors import TempconsError
+
+START_METHOD: Literal["spawn", "forkserver"] = "spawn"  # CUDA doesn't survive a fork, and Windows has no fork server
+PACKAGE_LOG = logging.getLogger("tempcons")
+# Only rank 0 logs metrics, and the strides of depthwise kernels don't matter.
+HARMLESS_WARNINGS = (".*sync_dist=True.*", "Grad strides do not match.*")
+
+
+class _PipeHandler(logging.Handler):
+    def __init__(self, pipe: Connection) -> None:
+        super().__init__()
+        self.pipe = pipe
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.pipe.send((record.name, record.levelno, record.getMessage()))
+
+
+class SpawnedDDP(DDPStrategy):
+    """DDP in processes that are spawned just for the fit. Lightning's default would rerun the whole program.
+
+    Args:
+        ignored: patterns of warnings to ignore; a spawned process inherits no warning filters or log handlers.
+    """
+
+    pipe: Connection  # to the parent process; set by :func:`relay_messages`
+
+    def __init__(self, ignored: Sequence[str]) -> None:
+        super().__init__(start_method=START_METHOD)
+        self.ignored = ignored
+
+    def setup_environment(self) -> None:
+        for message in (*self.ignored, *HARMLESS_WARNINGS):
+            warnings.filterwarnings("ignore", message=message)
+        for name in ("pytorch_lightning", "lightning_fabric"):
+            logging.getLogger(name).setLevel(logging.WARNING)
+        logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)  # a report that the user asked for
+        PACKAGE_LOG.setLevel(logging.INFO)
+        PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
+        super().setup_environment()
+
+    def _configure_launcher(self) -> None:
+        self._launcher = _Launcher(self, start_method=START_METHOD)
+
+
+class _Launcher(_MultiProcessingLauncher):
+    """Sends events and exceptions to the parent. Lightning has no hook for this; PyTorch forwards one error's text."""
+
+    _strategy: SpawnedDDP
+
+    def launch(self, *args: Any, **kwargs: Any) -> Any:
+        with _tensors_by_value():
+            return super().launch(*args, **kwargs)
+
+    def _wrapping_function(self, *args: Any, **kwargs: Any) -> None:
+        try:
+            with subscribe(self._strategy.pipe.send):
+                super()._wrapping_function(*args, **kwargs)
+        except (TempconsError, torch.cuda.OutOfMemoryError) as error:
+            self._strategy.pipe.send(error)
+            raise
+
+
+@contextmanager
+def _tensors_by_value() -> Iterator[None]:
+    """Hand tensors to new processes as copies on the CPU.
+
+    PyTorch would share them. On the CPU that takes a file descriptor for each, beyond the usual limit of 1024, and more
+    of /dev/shm than a container has. On a GPU it takes CUDA IPC, which some containers and WSL2 lack.
+    """
+    for kind in (Tensor, nn.Parameter):
+        ForkingPickler.register(kind, _reduce_by_value)
+    try:
+        yield
+    finally:
+        for kind in (Tensor, nn.Parameter):
+            ForkingPickler.register(kind, reduce_tensor)
+
+
+def _reduce_by_value(tensor: Tensor) -> tuple[Any, tuple]:
+    if isinstance(tensor, nn.Parameter):
+        return nn.Parameter, (tensor.data, tensor.requires_grad)
+    copy = tensor.detach().to("meta" if tensor.is_meta else "cpu", copy=True)  # a view would bring its whole storage
+    torch.save(copy, file := io.BytesIO())
+    return _load_tensor, (file.getvalue(),)
+
+
+def _load_tensor(data: bytes) -> Tensor:
+    return torch.load(io.BytesIO(data), weights_only=True)
+
+
+@contextmanager
+def relay_messages(strategy: Strategy) -> Iterator[None]:
+    """Forward the logs and events of a :class:`SpawnedDDP`'s processes, and re-raise user errors with their type."""
+    if not isinstance(strategy, SpawnedDDP):
+        yield
+        return
+    # A pipe rather than a queue: a process that is killed while holding the queue's lock would block this one.
+    reader, strategy.pipe = Pipe(duplex=False)
+    errors: list[BaseException] = []
+
+    def relay() -> None:
+        for message in iter(reader.recv, None):
+            if isinstance(message, BaseException):
+                errors.append(message)
+            elif isinstance(message, Event):
+                emit(message)
+            else:
+                name, level, text = message
+                logging.getLogger(name).log(level, "%s", text)
+
+    thread = Thread(target=relay, daemon=True)
+    thread.start()
+    try:
+        try:
+            yield
+        finally:
+            with reader, strategy.pipe:
+                strategy.pipe.send(None)
+                thread.join()
+    except ProcessException as error:
+        if errors:
+            raise errors[0] from error
+        raise

@@ -1,0 +1,145 @@
+"""Logging of a run: every logger gets the curves of both phases on one axis, and the final metrics."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import ExitStack
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from pytorch_lightning.loggers import Logger
+from pytorch_lightning.utilities import rank_zero_only
+
+from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, subscribe
+from tempcons.base.settings.components import Component
+from tempcons.networks.training.callbacks import load_epochs
+from tempcons.networks.training.logger_settings import CURVES_FILE
+
+PHASES = ("phase1", "phase2")
+
+
+class RunLog:
+    """Feeds the loggers of one run. If the run fails, they are still closed, and told so.
+
+    Args:
+        loggers: Lightning loggers. Those that take ``save_dir`` or ``settings`` get the following two by default.
+        folder: of the run's outputs.
+        settings: of the run, as plain values.
+    """
+
+    def __init__(self, loggers: Sequence[Component], folder: Path, settings: dict[str, Any]) -> None:
+        self.folder, self.id = folder, str(folder)
+        self.points: dict[tuple[str, float], dict[str, float]] = {}  # by phase and step within it
+        self._first_steps: dict[str, float] = {}  # of each phase, on the axis through both
+        self._loggers: list[Logger] = []
+        with ExitStack() as stack:
+            for component in loggers:
+                logger: Logger = component.build(Logger, save_dir=str(folder), settings=settings)
+                self._loggers.append(logger)
+                stack.push(partial(_finalize, logger))
+                logger.log_hyperparams(settings)
+            stack.enter_context(subscribe(self._on_event))
+            self._resources = stack.pop_all()
+
+    def __enter__(self) -> RunLog:
+        return self
+
+    def __exit__(self, *error: Any) -> None:
+        self._resources.__exit__(*error)
+
+    def _on_event(self, event: Event) -> None:
+        if not isinstance(event, CurvePoint | EpochPoint) or event.run != self.id:
+            return
+        phase, step = event.phase, event.step if isinstance(event, EpochPoint) else event.values["step"]
+        if phase not in self._first_steps:
+            self._first_steps[phase] = self._last_step
+        position = self._first_steps[phase] + step
+        if isinstance(event, EpochPoint):
+            values = {"step": step + 1} | event.values  # the steps done, as in a recorded epoch
+            self._log({f"{phase}-{name}": value for name, value in values.items()}, position)
+        elif (phase, step) not in self.points:
+            self.points[phase, step] = event.values | {"step": position, "train/phase": PHASES.index(phase) + 1}
+            self._log(self.points[phase, step], position)
+
+    @property
+    def _last_step(self) -> float:
+        return max((point["step"] for point in self.points.values()), default=0)
+
+    def _log(self, values: Mapping[str, float], step: float) -> None:
+        for logger in self._loggers:
+            logger.log_metrics(dict(values), int(step))
+
+    def gradient_fractions(self) -> dict[str, dict[str, float]]:
+        """Return by phase and loss term its gradient norms, summed over the steps, as a fraction of all terms'."""
+        sums: dict[str, dict[str, float]] = defaultdict(lambda: defaultdict(float))
+        for (phase, _), point in self.points.items():
+            for key, norm in point.items():
+                if key.startswith("gradient/"):
+                    sums[phase][key.removeprefix("gradient/")] += norm
+        return {
+            phase: {term: norm / (sum(norms.values()) or 1) for term, norm in norms.items()}
+            for phase, norms in sums.items()
+        }
+
+    def loggers(self, phase: str) -> list[Logger]:
+        """Return the loggers for the Trainer of "phase1" or "phase2"."""
+        return [PhaseLogger(self.id, phase, self._loggers[0])] if self._loggers else []
+
+    def log_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
+        """Write ``curves.csv`` and ``epochs.csv``, and log the epochs of cached phases."""
+        import pandas as pd
+
+        if self.points:
+            pd.DataFrame(self.points.values()).to_csv(self.folder / CURVES_FILE, index=False)
+        epochs = [(phase, epoch) for phase, folder in folders.items() for epoch in load_epochs(folder)]
+        if epochs:
+            rows = [{"phase": phase, **epoch} for phase, epoch in epochs]
+            pd.DataFrame(rows).to_csv(self.folder / "epochs.csv", index=False)
+        for phase, epoch in epochs:
+            if folders[phase] in reused:  # Lightning logs an epoch at the index of its last step
+                self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
+
+    def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
+        """Log the final metrics at the last step. A logger with a method of this name gets the files too."""
+        for logger in self._loggers:
+            if hasattr(logger, "log_results"):
+                logger.log_results(metrics, files)
+            else:
+                logger.log_metrics(dict(metrics), int(self._last_step))
+
+
+def _finalize(logger: Logger, kind: type[BaseException] | None, *_: object) -> None:
+    logger.finalize("success" if kind is None else "interrupted" if kind is KeyboardInterrupt else "failed")
+
+
+class PhaseLogger(Logger):
+    """Passes what a phase logs on to the :class:`RunLog`, also from another process.
+
+    The run's loggers outlive the phase's Trainer, which would close them. Other attributes, such as ``experiment``, are
+    those of the run's first logger.
+    """
+
+    def __init__(self, run: str, phase: str, first: Logger) -> None:
+        self.run, self.phase, self.first = run, phase, first
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_") or name == "first":  # while it is unpickled
+            raise AttributeError(name)
+        return getattr(self.first, name)
+
+    @property
+    def name(self) -> str:
+        return self.phase
+
+    @property
+    def version(self) -> str:
+        return ""
+
+    def log_hyperparams(self, params: Any, *args: Any, **kwargs: Any) -> None:
+        """The run has logged its settings."""
+
+    @rank_zero_only
+    def log_metrics(self, metrics: dict[str, float], step: int | None = None) -> None:
+        emit(EpochPoint(self.run, self.phase, step or 0, {name: float(value) for name, value in metrics.items()}))

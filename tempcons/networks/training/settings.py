@@ -1,0 +1,91 @@
+"""Trainer settings. This module can be imported without PyTorch."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Any, Literal
+
+from tempcons.base.cache import component_key
+from tempcons.base.settings.components import Component
+from tempcons.base.settings.typed import build_dataclass, settings_of
+from tempcons.errors import ConfigError, check_number
+
+if TYPE_CHECKING:
+    import torch
+
+Schedule = Literal["constant", "cosine"]
+Precision = Literal["32-true", "bf16-mixed"]
+
+
+def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
+    """Scale ``steps``, which is given for a clip of 32 frames, by (frames / 32) ** growth."""
+    return max(1, round(steps * (frames / 32) ** growth))
+
+
+def autocast(device: torch.device, precision: Precision) -> torch.autocast:
+    """Return an autocast context, to use the trainer's precision outside of training."""
+    import torch
+
+    return torch.autocast(device.type, torch.bfloat16, enabled=precision == "bf16-mixed")
+
+
+@dataclass(frozen=True)
+class TrainerConfig:
+    """Devices, precision and memory settings of the Lightning trainer."""
+
+    name: str  # name of the preset (conf/trainer)
+    accelerator: Literal["auto", "cpu", "gpu"]  # "auto" takes a GPU if there is one
+    devices: int  # number of devices among which one clip's frame pairs are split
+    precision: Literal["32-true", "bf16-mixed", "auto"]
+    num_threads: int | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
+    checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
+    workers: int  # data loader processes; 0 loads in the main process
+    # For the two phases only:
+    arguments: dict[str, Any] = field(default_factory=dict)  # any others of Lightning's Trainer
+    callbacks: dict[str, Component] = field(default_factory=dict)
+    root_dir: str | None = field(default=None, compare=False)  # where these write their files; a run's folder
+
+    @classmethod
+    def from_settings(cls, trainer: dict[str, Any], callbacks: dict[str, Any]) -> TrainerConfig:
+        """Build the settings ``trainer`` and ``callbacks``. A callback that is null is left out."""
+        for name in {"logger", "callbacks"} & trainer.keys():
+            raise ConfigError("config", f"no setting trainer.{name}", f"add one as +{name}.NAME._target_=CLASS")
+        names = settings_of(cls).keys() - {"arguments"}
+        own = {name: value for name, value in trainer.items() if name in names}
+        own["arguments"] = {name: value for name, value in trainer.items() if name not in names}
+        own["callbacks"] = {
+            name: Component.from_setting(value, f"callbacks.{name}")
+            for name, value in callbacks.items()
+            if value is not None
+        }
+        return build_dataclass(cls, own, "trainer")
+
+    def __post_init__(self) -> None:
+        check_number("trainer.devices", self.devices, 1)
+        check_number("trainer.workers", self.workers, 0)
+        if self.num_threads is not None:
+            check_number("trainer.num_threads", self.num_threads, 1)
+
+    @property
+    def uses_gpu(self) -> bool:
+        from tempcons.networks.training.gpu import gpu_problem
+
+        return self.accelerator != "cpu" and gpu_problem() is None
+
+    @property
+    def used_precision(self) -> Precision:
+        """The precision in effect. "auto" is bfloat16 only on CPUs with native support; others are far slower."""
+        import torch
+
+        if self.precision != "auto":
+            return self.precision
+        return "bf16-mixed" if not self.uses_gpu and torch.cpu._is_avx512_bf16_supported() else "32-true"
+
+    def alone(self) -> TrainerConfig:
+        """Return these settings for other fits than the phases: one device, and none of the user's additions."""
+        return replace(self, devices=1, arguments={}, callbacks={}, root_dir=None)
+
+    def cache_key(self) -> dict[str, Any]:
+        """Return the settings that may change results by more than rounding."""
+        additions = component_key({"arguments": self.arguments, "callbacks": self.callbacks})
+        return {"precision": self.used_precision, "devices": self.devices, **additions}

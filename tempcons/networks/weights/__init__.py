@@ -1,0 +1,4 @@
+"""Downloads, verifies, loads and stores weights. ``manifest.yaml`` lists the published files and their licences.
+
+It may import ``base`` and the networks, but not ``training``.
+"""

@@ -1,0 +1,24 @@
+"""RAFT with bundled or published weights, as the ``_target_`` of a flow."""
+
+from torchvision.models.optical_flow import raft_small
+
+from tempcons.errors import check_number
+from tempcons.networks.raft import RaftFlow, SmallImageRaftFlow
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.assets import list_assets, load_asset
+from tempcons.networks.weights.load import load_raft
+
+
+def pretrained_raft(weights: str, updates: int = 12) -> RaftFlow:
+    """Load RAFT, large or small as the weights are, with ``updates`` refinement iterations.
+
+    Raises:
+        TempconsError: the weights are missing or damaged, or there is no update.
+    """
+    check_number("family.flow.updates", updates, 1)
+    if weights not in list_assets():
+        network = load_raft(registry.require([weights])[weights])
+        return RaftFlow(network, updates, "raft-small" if network.mask_predictor is None else "raft-large")
+    network = raft_small(weights=None)
+    network.load_state_dict(load_asset(weights, "flow").tensors)
+    return SmallImageRaftFlow(network, updates, "raft-small-own")

@@ -1,0 +1,29 @@
+"""The interface of a baseline. This module can be imported without PyTorch."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from tempcons.base.frames import Frames
+    from tempcons.consistency.settings import Recipe
+    from tempcons.editing.inversion.latents import Latents
+    from tempcons.faces.edited_crops import EditedCrops
+    from tempcons.networks.context import Context
+
+
+class Baseline(ABC):
+    """Another method that makes the same edit."""
+
+    def official_weights(self) -> list[str]:
+        """Return the names of the weights that this baseline needs to download."""
+        return []
+
+    @abstractmethod
+    def frames(self, edited: EditedCrops, latents: Latents, recipe: Recipe, context: Context) -> Frames:
+        """Return T frames that correspond to those of the direct edit, which was made from ``latents``.
+
+        Raises:
+            KeyboardInterrupt: stopped by the user; training resumes from its last epoch.
+        """

@@ -1,0 +1,133 @@
+"""The two phases as cached stages of a run."""
+
+from dataclasses import asdict, dataclass, fields, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from torch import Tensor
+
+from tempcons.base.cache import component_key
+from tempcons.base.frames import Frames, Positions
+from tempcons.consistency.added_losses import losses_of_phase
+from tempcons.consistency.curves import replay_curve
+from tempcons.consistency.driver import Phases
+from tempcons.consistency.edited_video import EditedVideo, Rendering
+from tempcons.consistency.settings import Recipe
+from tempcons.consistency.target import target_frames
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.networks.context import Context
+from tempcons.networks.render import render_frames
+from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
+
+# Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
+ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "phase1")
+ONLY_PHASE2 = (
+    *("lambda_r", "lambda_m", "outside_power", "regularise_every", "weight_decay"),
+    *("first_layer", "last_layer", "frozen_share", "phase2"),
+)
+# Settings that neither reads: a label, and what a run does before and after them.
+NOT_IN_KEY = ("recipe", "typical_anchor", "refit_motion")
+
+
+def run_phases(
+    phase: str, edited: EditedCrops, recipe: Recipe, context: Context, measured: Positions | None = None
+) -> dict[str, Rendering]:
+    """Run the phases that ``phase`` selects, or take them from the cache; see :meth:`Phases.run`.
+
+    Args:
+        measured: the frames that phase 1 renders; None renders all. Phase 2 needs only its codes.
+
+    Raises:
+        KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
+    """
+    return CachedPhases.of(edited, recipe, context, measured).run(phase)
+
+
+@dataclass(kw_only=True)
+class CachedPhases(Phases):
+    """Keeps the target and each phase's result in the run's cache."""
+
+    video: EditedCrops
+    context: Context
+    measured: list[int]
+
+    @classmethod
+    def of(
+        cls, edited: EditedCrops, recipe: Recipe, context: Context, measured: Positions | None = None
+    ) -> "CachedPhases":
+        """Take the networks, the trainer and the loggers from a run's context."""
+        shared = ("trainer", "seed", "loggers", "metrics_every", "log_id", "log_gradients")
+        return cls(
+            video=edited,
+            recipe=recipe,
+            networks=context.family,
+            context=context,
+            measured=list(map(int, range(len(edited.codes)) if measured is None else measured)),
+            **{name: getattr(context, name) for name in shared},
+        )
+
+    @property
+    def _video_key(self) -> dict[str, Any]:
+        """The fields that the method can read. The others differ between runs that can share their phases."""
+        return {
+            "video": {field.name: getattr(self.video, field.name) for field in fields(EditedVideo) if field.compare}
+        }
+
+    def key(self, phase: str) -> dict[str, Any]:
+        """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""
+        unused = {"phase1": ONLY_PHASE2, "phase2": ONLY_PHASE1}[phase]
+        settings = asdict(replace(self.recipe, losses={}))
+        return {
+            **self._video_key,
+            "target": self.target,
+            "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
+            "losses": component_key(losses_of_phase(self.recipe, phase)),
+            "curve": {"estimates": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
+            "trainer": self.trainer.cache_key(),
+            "seed": self.seed,
+            **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
+        }
+
+    @cached_property
+    def target(self) -> Frames | None:
+        if not self.recipe.lambda_target:
+            return None
+
+        def make(folder: Path) -> None:
+            target_frames(self.video, self.recipe, self.networks, folder / "frames.npy")
+
+        depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
+        depends["flow_size"] = self.networks.flow_size
+        folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
+        return Frames.open(folder / "frames.npy")
+
+    def refine_codes(self) -> Rendering:
+        edited = self.video
+
+        def make(folder: Path) -> None:
+            self.fit(module := self.latent_phase(), edited.codes, folder)
+            save_codes(folder / "codes.safetensors", module.refine(edited.codes))
+            codes = saved_codes(folder / "codes.safetensors")
+            render_frames(edited.generator, codes[self.measured], folder / "frames.npy", self.networks.device)
+
+        folder = self._cached("phase1", {"shown": self.measured}, make)
+        codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
+        return Rendering(codes=codes, generator=edited.generator, frames=frames, folder=folder)
+
+    def tune_generator(self, codes: Tensor) -> Rendering:
+        base = self.video.generator
+
+        def make(folder: Path) -> None:
+            self.fit(module := self.generator_phase(), codes, folder)
+            save_generator(folder / "generator.safetensors", module.generator, base)
+            render_frames(module.generator, codes, folder / "frames.npy", self.networks.device)
+
+        folder = self._cached("phase2", {"codes": codes}, make)
+        generator, frames = saved_generator(folder / "generator.safetensors", base), Frames.open(folder / "frames.npy")
+        return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
+
+    def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
+        folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
+        replay_curve(self.log_id, phase, folder)
+        return folder

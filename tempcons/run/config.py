@@ -1,0 +1,232 @@
+"""The typed configuration: built from Hydra's, and validated before any stage runs."""
+
+import dataclasses
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from omegaconf import DictConfig, OmegaConf
+
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.cli import explain_settings
+from tempcons.base.settings.components import Component, components_in
+from tempcons.base.settings.folders import make_importable
+from tempcons.base.settings.per_person import settings_per_person
+from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_recipes
+from tempcons.base.settings.resolve import resolve_settings
+from tempcons.base.settings.typed import build_dataclass, settings_of
+from tempcons.compositing.settings import StitchConfig
+from tempcons.consistency.edited_video import Domain
+from tempcons.consistency.settings import PHASES, RECIPE, MetricsConfig, Recipe, build_recipe
+from tempcons.editing.config import EditConfig
+from tempcons.editing.editors import AdaptedGenerator
+from tempcons.editing.inversion.interface import Inversion
+from tempcons.editing.inversion.methods import PTI, PivotedInversion
+from tempcons.editing.parse import parse_edit
+from tempcons.errors import ConfigError, check_number, near_names
+from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
+from tempcons.faces.mesh import WEIGHTS as FACE_MESH
+from tempcons.faces.settings import AlignConfig
+from tempcons.networks.training.logger_settings import parse_loggers
+from tempcons.networks.training.settings import TrainerConfig
+from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
+from tempcons.run.baselines.interface import Baseline
+from tempcons.run.planning.unused_settings import warn_of_edit_with_people
+from tempcons.video.clip import ClipConfig
+from tempcons.video.output import RenderConfig
+
+DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
+DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
+
+
+@dataclass(frozen=True)
+class OutputConfig:
+    """The folder for the outputs of runs (root), and the stage cache that all runs share (cache)."""
+
+    root: str
+    cache: str
+
+
+@dataclass(frozen=True)
+class SweepConfig:
+    """The folder name of a sweep, and the metrics that an optimising sweeper minimises."""
+
+    name: str | None
+    objectives: list[str]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Config:
+    """All settings of a run. The nested settings are documented in their own classes."""
+
+    phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
+    seed: int
+    every_frame: bool  # False: a composited video is made from reference frames only
+    excerpt_frames: (
+        int | None
+    )  # reference frames of a scene for a layer on the mesh, 10 at most; None: invert all frames
+    draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
+    anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
+    anchor_window: int | None  # frames that share an anchor; None: all of a scene
+    residual_motion: int = 0  # flow fields that give the direct edit the source's motion; 0 for none
+    clip: ClipConfig
+    align: AlignConfig
+    family: FamilyConfig
+    inversion: Inversion
+    edit: EditConfig
+    domain: Domain  # that the phases treat the edit as; by default its editor's
+    recipe: Recipe  # loss weights, resolved for this edit
+    mesh_recipe: Recipe  # the same for reference frames of a layer on the mesh; the planner chooses
+    compare: Recipe | None = None  # a second recipe to evaluate
+    baselines: dict[str, Baseline]  # other methods to evaluate
+    stitch: StitchConfig
+    trainer: TrainerConfig
+    logger: list[Component]
+    metrics: MetricsConfig
+    render: RenderConfig
+    output: OutputConfig
+    sweep: SweepConfig
+    dry_run: bool
+    composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
+    others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
+    # parses the settings for a run on a GPU, where ``budget=auto`` has other values; a changed copy has none
+    on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        if self.phase not in PHASES:
+            raise ConfigError("config", f"phase = {self.phase!r}", near_names(self.phase, PHASES))
+        if self.align.face == "all" and self.phase != "full":
+            raise ConfigError("config", f"align.face=all with phase={self.phase}", "compositing needs phase=full")
+        if not 0 <= self.seed < 2**32:
+            raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
+        check_number("excerpt_frames", self.excerpt_frames, 2)
+        check_number("residual_motion", self.residual_motion, 0)
+        check_number("anchor_window", self.anchor_window, 2)
+        if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
+            finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
+            raise ConfigError(
+                "config", finding, "take domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
+            )
+
+    def for_this_machine(self) -> "Config":
+        """Return the settings with a GPU's defaults if the trainer uses one. Finding out may load PyTorch."""
+        return self.on_gpu() if self.on_gpu is not None and self.trainer.uses_gpu else self
+
+    @property
+    def title(self) -> str:
+        """The names of the edit and the recipe."""
+        return f"{self.edit.name}, {self.recipe.recipe}"
+
+    @property
+    def renders_every_frame(self) -> bool:
+        """Whether all frames are rendered, not just reference frames: on request, for comparisons, and for styles."""
+        has_layers = self.phase == "full" or self.draft
+        compared = not has_layers or self.compare or self.baselines
+        is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
+        return bool(self.every_frame or compared or not is_layer)
+
+    @property
+    def is_compared(self) -> bool:
+        """Whether other methods are measured too. They start from the codes of the direct edit."""
+        return bool(self.compare or self.baselines or self.metrics.controls)
+
+    @property
+    def generated_parts(self) -> list[EditConfig]:
+        """The parts of the edit that the generator renders. Retouches replace it where the video is made of layers."""
+        has_layers = (self.phase == "full" or self.draft) and self.stitch.detail and self.edit.domain == "in"
+        return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
+
+    def official_weights(self) -> list[str]:
+        """Return the names of all downloads that the run needs."""
+        names = self.family.official_weights(self.inversion.encoder)
+        names += [name for part in self.generated_parts for name in part.official_weights()]
+        names += [FACE_MESH, EYE_LANDMARKS, *([FACE_RECOGNITION] if self.metrics.identity else [])]
+        names += [name for baseline in self.baselines.values() for name in baseline.official_weights()]
+        names += [name for other in self.others for name in other.official_weights()]
+        return list(dict.fromkeys(names))
+
+
+SETTINGS = (
+    *RECIPE,
+    "budget",
+    "callbacks",
+    "flow",
+    "people",
+    *(name for name in settings_of(Config) if name not in DERIVED),
+)
+
+
+def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False) -> Config:
+    """Validate Hydra's configuration and convert it to a :class:`Config`.
+
+    Editors, inversions and baselines are created here. The other components need PyTorch, and are checked when a run
+    starts.
+
+    Args:
+        folders: the user's config folders, for the edits of a stack and the modules that targets name.
+        on_gpu: what ``budget=auto`` takes the device for. Finding out needs PyTorch, so a run does that later.
+
+    Raises:
+        ConfigError: the first invalid setting.
+    """
+    raw, composed = resolve_settings(config, SETTINGS, folders, on_gpu)
+    with explain_settings():
+        first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
+    parsed = dataclasses.replace(first, others=tuple(others))
+    if not on_gpu:
+        warn_of_edit_with_people(composed)
+        object.__setattr__(parsed, "on_gpu", partial(parse, config, folders, on_gpu=True))
+    return parsed
+
+
+def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) -> Config:
+    """Build the configuration for one person."""
+    family = build_dataclass(FamilyConfig, composed["family"], "family")
+    edit = parse_edit(composed["edit"], family.name, catalogue)
+    raw = raw | {
+        "domain": choose_domain(raw.get("domain"), edit.domain),
+        "edit": raw["edit"] | {"recipes": edit.recipes},
+    }
+    recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
+    composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
+    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "budget", "callbacks", "people")}
+    values |= {
+        "family": family,
+        "edit": edit,
+        "domain": composed["domain"]["name"],
+        "recipe": build_recipe(recipes),
+        "mesh_recipe": build_recipe(on_mesh),
+        "inversion": Component.from_setting(composed["inversion"], "inversion").build(Inversion),
+        "trainer": TrainerConfig.from_settings(composed["trainer"], composed.get("callbacks") or {}),
+        "logger": parse_loggers(composed.get("logger") or {}),
+    }
+    if isinstance(values.get("compare"), dict):  # a comparison starts from the run's direct edit of every frame
+        values["compare"] = {name: value for name, value in values["compare"].items() if name not in DIRECT_EDIT}
+    if values.setdefault("baselines", {}):
+        from tempcons.run.baselines.methods import parse_baselines  # loads PyTorch
+
+        values["baselines"] = parse_baselines(values["baselines"], family.name, catalogue)
+    return build_dataclass(Config, {**values, "composed": composed}, "")
+
+
+def with_pivots(
+    inversion: dict[str, Any] | str, budget: dict[str, Any], catalogue: Catalogue, where: str = "inversion"
+) -> dict[str, Any]:
+    """Replace the name of an option, for an inversion or the ``pivot`` of ours, by that option's settings."""
+    if isinstance(inversion, str):
+        if inversion not in (known := catalogue.names("inversion")):
+            raise ConfigError("config", f"{where} = {inversion!r}", near_names(inversion, known))
+        option = OmegaConf.create({"budget": budget, "inversion": catalogue.load("inversion", inversion)})
+        inversion = plain_values(option)["inversion"]
+        assert isinstance(inversion, dict)
+        make_importable((component.target for component in components_in(inversion)), catalogue.folders)
+    if "pivot" in inversion and _is_pivoted(inversion, where):
+        return inversion | {"pivot": with_pivots(inversion["pivot"], budget, catalogue, f"{where}.pivot")}
+    return inversion
+
+
+def _is_pivoted(inversion: dict[str, Any], where: str) -> bool:
+    target = Component.from_setting(inversion, where).locate()
+    return isinstance(target, type) and issubclass(target, PivotedInversion)

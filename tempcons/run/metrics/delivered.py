@@ -1,0 +1,123 @@
+"""Metrics of the face in a delivered video, compared with its source: flicker, drop-outs, lip sync and shape.
+
+They need only the two videos and the source's mesh, so they can score the output of any tool.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cached_property, partial
+from typing import NamedTuple
+
+import cv2
+import numpy as np
+
+from tempcons.base.runtime.threads import in_threads
+from tempcons.faces import mesh
+from tempcons.faces.crop import corners, source_to_crop
+from tempcons.faces.geometry import Geometry
+from tempcons.faces.mesh_tracking import CROP_PX, head_crop, map_mesh
+from tempcons.faces.raster import silhouette
+from tempcons.networks.flow import DISFlow
+
+COLUMNS = ("flicker_1", "flicker_8", "change", "weakest", "lip_sync", "lip_motion", "shape")
+FRAME_GAPS = {"flicker_1": 1, "flicker_8": 8}  # distance in frames between the two frames of a pair
+CROP_SCALE = 0.85  # half the side of a crop, relative to the extent of the mesh
+CODEC_BLUR = 1.0  # sigma in px of the blur that suppresses codec noise
+CONSISTENT_PX = 0.7  # largest forward-backward error of usable flow
+MIN_LIP_STD = 0.002  # lips are compared only if the mouth's opening varies more than this, in face heights
+
+
+class Scores(NamedTuple):
+    """The scores of one video.
+
+    ``summary`` has these keys. A value is None if the source has no suitable frame pairs or no lip motion, or if the
+    video is unchanged.
+
+    - ``flicker_1``, ``flicker_8``: squared error 1 or 8 frames apart along the source's flow, over the source's error.
+    - ``change``: root mean square difference from the source (0 to 255), as the median over frames.
+    - ``weakest``: the smallest difference of any frame, relative to ``change``.
+    - ``lip_sync``: correlation of the mouth's opening with the source's.
+    - ``lip_motion``: standard deviation of the mouth's opening, relative to the source's.
+    - ``shape``: mean distance of the mesh from the source's, in percent of the face's width.
+    """
+
+    summary: dict[str, float | None]
+    per_frame: dict[str, np.ndarray]  # (T,) "flicker" to the next frame, "change" and "lip_error"
+
+
+class FaceScorer:
+    """Collects face crops from streamed videos, and scores each video against the one named "source"."""
+
+    def __init__(self, geometry: Geometry) -> None:
+        points, self.scenes = geometry.points[..., :2].astype(np.float64), geometry.aligned.scenes
+        half_sides = CROP_SCALE * np.ptp(points, axis=1).max(1, keepdims=True)
+        self.quads = corners(points.mean(1), half_sides * [1, 0])
+        self.meshes = list(map(map_mesh, source_to_crop(self.quads, CROP_PX), geometry.points))
+        self.faces = [silhouette(vertices, (CROP_PX, CROP_PX)) > 0.5 for vertices in self.meshes]
+        self.crops: dict[str, list[np.ndarray]] = {}
+
+    def watch(self, name: str, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
+        """Store the face crop of each frame (H, W, 3) uint8, and yield the frame. Frames must match the geometry's."""
+        crops = self.crops[name] = []
+        for frame, quad in zip(frames, self.quads, strict=True):
+            crops.append(head_crop(frame, quad))
+            yield frame
+
+    def compute(self) -> dict[str, Scores]:
+        """Return the scores of all videos that were passed to :meth:`watch`."""
+        blurred = {
+            name: [cv2.GaussianBlur(crop.astype(np.float32), (0, 0), CODEC_BLUR) for crop in crops]
+            for name, crops in self.crops.items()
+        }
+        by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
+        errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
+        network, scores = mesh.load_face_mesh(), {}
+        meshes = {
+            name: np.stack(
+                [network(crop, mesh.face_window(seed))[0] for crop, seed in zip(crops, self.meshes, strict=True)]
+            )
+            for name, crops in self.crops.items()
+        }
+        source_lips = mesh.opening(meshes["source"], mesh.INNER_LIPS)
+        width = np.linalg.norm(np.subtract(*meshes["source"][:, mesh.TEMPLES].swapaxes(0, 1)), axis=1).mean()
+        for name, crops in blurred.items():
+            squares = (np.square(a - b)[face] for a, b, face in zip(crops, blurred["source"], self.faces, strict=True))
+            change, lips = np.sqrt([square.mean() for square in squares]), mesh.opening(meshes[name], mesh.INNER_LIPS)
+            lips_move = source_lips.std() > MIN_LIP_STD and lips.std() > 0
+            summary = {column: _ratio(error[name].sum(), error["source"].sum()) for column, error in errors.items()}
+            summary |= {
+                "change": float(np.median(change)),
+                "weakest": _ratio(change.min(), np.median(change)),
+                "lip_sync": float(np.corrcoef(lips, source_lips)[0, 1]) if lips_move else None,
+                "lip_motion": _ratio(lips.std(), source_lips.std()) if lips_move else None,
+                "shape": _ratio(100 * np.linalg.norm((meshes[name] - meshes["source"])[..., :2], axis=2).mean(), width),
+            }
+            flicker = errors["flicker_1"][name] - errors["flicker_1"]["source"]
+            scores[name] = Scores(
+                summary, {"flicker": flicker, "change": change, "lip_error": np.abs(lips - source_lips)}
+            )
+        return scores
+
+    @cached_property
+    def _greys(self) -> list[np.ndarray]:
+        return [cv2.cvtColor(crop, cv2.COLOR_RGB2GRAY) for crop in self.crops["source"]]
+
+    def _warp_errors(self, videos: Mapping[str, Sequence[np.ndarray]], gap: int) -> dict[str, np.ndarray]:
+        """Return (T,) squared errors per video, between frames ``gap`` apart, along the source's flow."""
+        flow, errors = DISFlow(upscale=1), {name: np.zeros(len(self.quads)) for name in videos}
+        grid = np.dstack(np.meshgrid(*[np.arange(CROP_PX, dtype=np.float32)] * 2))
+        for index in (index for scene in self.scenes for index in scene[:-gap]):
+            pair = self._greys[index], self._greys[index + gap]
+            forward, backward = flow.estimate(*pair), flow.estimate(*pair[::-1])
+            x, y = cv2.split(grid + forward)
+            visible = self.faces[index] & (
+                np.linalg.norm(forward + cv2.remap(backward, x, y, cv2.INTER_LINEAR), axis=2) < CONSISTENT_PX
+            )
+            for name, crops in videos.items():
+                errors[name][index] = np.square(crops[index] - cv2.remap(crops[index + gap], x, y, cv2.INTER_LINEAR))[
+                    visible
+                ].sum()
+        return errors
+
+
+def _ratio(value: float, reference: float) -> float | None:
+    return float(value / reference) if reference > 0 else None

@@ -1,0 +1,104 @@
+"""Streaming metrics of the face in full frames, at the source's resolution."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+
+import cv2
+import numpy as np
+import torch
+
+from tempcons.base.frames import reduced_size, to_images
+from tempcons.base.warp import visible_xu
+from tempcons.consistency.metrics.evaluate import LONG_STEP
+from tempcons.consistency.metrics.ewarp import NanMean, WarpError, running_mean, safe_ratio
+from tempcons.consistency.metrics.quality import sharpness
+from tempcons.networks.flow import FlowNetwork
+
+FACE_FRACTION = 0.7  # side of the face box, relative to the side of the crop
+MAX_FLOW_PX = 256  # the face is downscaled to at most this size for the warping error
+
+Box = tuple[slice, slice]
+Metrics = dict[str, float | None]
+
+
+class FaceMetrics:
+    """Sharpness, E_warp (Eq. 9) and E_long of the face in one video of full frames.
+
+    E_long is the warping error between every fourth frame and the first face of its scene. Only three frames are kept
+    in memory.
+
+    Args:
+        faces: the face's box in each frame (:func:`face_box`), or None for a frame without a face.
+        cuts: indices of frames that start a new scene; pairs across a cut are skipped.
+        stride: E_warp is the mean over every n-th pair of neighbours.
+    """
+
+    def __init__(
+        self,
+        faces: Sequence[Box | None],
+        flow: FlowNetwork,
+        cuts: Collection[int] = (),
+        device: torch.device | str = "cpu",
+        stride: int = 1,
+    ) -> None:
+        self.stride = stride
+        self.faces, self.flow, self.cuts, self.device = faces, flow, cuts, device
+        self.sharpness, self.errors = NanMean(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
+
+    def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
+        """Measure (H, W, 3) uint8 frames and yield them, so that the same pass can also write them."""
+        previous: np.ndarray | None = None
+        first_face: np.ndarray | None = None
+        for t, (frame, face) in enumerate(zip(frames, self.faces, strict=True)):
+            if t in self.cuts:
+                previous = first_face = None
+            if face is not None:
+                self.sharpness.update(to_images(frame[face]))
+                if previous is not None and t % self.stride == 0:
+                    self._update_error("e_warp", previous[face], frame[face])
+                if first_face is None:
+                    first_face = frame[face]
+                elif t % LONG_STEP == 0:
+                    self._update_error("e_long", first_face, frame[face])
+            previous = frame
+            yield frame
+
+    @torch.no_grad()
+    def _update_error(self, name: str, earlier: np.ndarray, later: np.ndarray) -> None:
+        height, width = reduced_size(later.shape[:2], MAX_FLOW_PX)
+        small = (cv2.resize(face, (width, height), interpolation=cv2.INTER_AREA) for face in (earlier, later))
+        a, b = (to_images(face).to(self.device) for face in small)
+        forward, backward = self.flow.pair(a, b)
+        self.errors[name].update(a, b, forward, visible_xu(forward, backward))
+
+    def compute(self) -> Metrics:
+        """Return absolute ``e_warp``, ``e_long`` and ``sharpness``; None for what wasn't measured."""
+        return {name: running_mean(error) for name, error in self.errors.items()} | {
+            "sharpness": running_mean(self.sharpness)
+        }
+
+
+def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
+    """Return the face's row and column slices in a frame of ``size`` (H, W); None if it is mostly outside.
+
+    Args:
+        quad: (4, 2) corners of the face's crop in px, x first.
+    """
+    side = FACE_FRACTION * float(np.linalg.norm(quad[1] - quad[0]))
+    low, high = quad.mean(0) - side / 2, quad.mean(0) + side / 2
+    (left, right), (top, bottom) = (
+        np.clip([low[axis], high[axis]], 0, size[1 - axis]).round().astype(int).tolist() for axis in (0, 1)
+    )
+    return (slice(top, bottom), slice(left, right)) if min(right - left, bottom - top) >= side / 2 else None
+
+
+def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
+    """Make each video's ``sharpness`` relative to the source's.
+
+    If the face is a single colour, all its metrics become None, because it would have the lowest possible error.
+    """
+    source = videos["source"]
+    relative = {}
+    for name, metrics in videos.items():
+        valid = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
+        relative[name] = valid | {"sharpness": safe_ratio(valid["sharpness"], source["sharpness"])}
+    return relative

@@ -1,0 +1,99 @@
+"""What a video keeps of the person's motion. A face that moves less flickers less, so E_warp alone would reward that.
+
+- ``followed``: the part of the source's motion in the face that the video has too, without the head's shift. It is the
+  slope of a regression between their flows. These are Farneback's, which no stage optimises.
+- ``blinks``: how far the lids close where the source's eyes are closed; 1 is as far as there. Drawn eyes can fool the
+  network that reads them.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import cv2
+import numpy as np
+
+from tempcons.base.cache import Cache
+from tempcons.base.frames import Frames
+from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.metrics.evaluate import Value, VideoMetrics
+from tempcons.consistency.metrics.ewarp import safe_ratio
+from tempcons.faces.geometry import Geometry
+from tempcons.faces.lids import refine_lids
+from tempcons.faces.openings import OPEN_PERCENTILE, closed_eyes, lid_gaps
+from tempcons.faces.region import rectangle
+from tempcons.networks.flow import FarnebackFlow
+
+KEPT_MOTION = ("followed", "blinks")
+SIZE = 256  # px at which both are measured
+FACE = (0.31, 0.86), (0.27, 0.73)  # rows and columns of an aligned crop, as fractions of its side
+OPEN_FRAMES = 24  # that the usual gap of a video's lids is read from
+
+
+def with_kept_motion(
+    metrics: Mapping[str, VideoMetrics],
+    videos: Mapping[str, Frames],
+    geometry: Geometry,
+    pairs: Sequence[tuple[int, int]],
+    source: Frames,
+    cache: Cache,
+) -> dict[str, VideoMetrics]:
+    """Add :func:`kept_motion` to each video's metrics. Cached."""
+    measurable = {name: videos[name] for name in metrics if not metrics[name].problem}
+
+    def make(_: Path) -> dict[str, dict[str, Value]]:
+        return kept_motion(measurable, source, geometry, pairs)
+
+    depends = {"kept_motion": measurable, "source": source, "geometry": geometry, "pairs": pairs}
+    values = cache.info(cache.get("metrics", depends, make))
+    return {
+        name: replace(row, summary=row.summary | values.get(name, dict.fromkeys(KEPT_MOTION)))
+        for name, row in metrics.items()
+    }
+
+
+def kept_motion(
+    videos: Mapping[str, Frames], source: Frames, geometry: Geometry, pairs: Sequence[tuple[int, int]]
+) -> dict[str, dict[str, Value]]:
+    """Return ``followed`` and ``blinks`` of aligned videos by name; None if the source doesn't move, or blink.
+
+    Args:
+        geometry: of the source's frames.
+        pairs: indices of neighbouring frames.
+    """
+    everything = [source, *videos.values()]
+
+    def products(pair: tuple[int, int]) -> np.ndarray:
+        flows = np.stack([_face_flow(frames, pair) for frames in everything])
+        return flows @ flows[0]
+
+    own, *shared = sum(in_threads(products, pairs), np.zeros(len(everything))).tolist()
+    closed = closed_eyes(lid_gaps(geometry.points))
+    depth, *depths = (_blink_depth(frames, geometry, closed) for frames in everything)
+    return {
+        name: {"followed": safe_ratio(product, own), "blinks": safe_ratio(own_depth, depth)}
+        for name, product, own_depth in zip(videos, shared, depths, strict=True)
+    }
+
+
+def _face_flow(frames: Frames, pair: tuple[int, int]) -> np.ndarray:
+    greys = (cv2.cvtColor(_read(frames, index), cv2.COLOR_RGB2GRAY) for index in pair)
+    flow = FarnebackFlow().estimate(*greys)[rectangle(FACE, SIZE)]
+    return (flow - flow.mean((0, 1))).ravel()
+
+
+def _blink_depth(frames: Frames, geometry: Geometry, closed: np.ndarray) -> Value:
+    """Return by which fraction of their usual gap a video's lids close in the frames where ``closed`` (T,) is set."""
+    if not closed.any():
+        return None
+
+    def gaps(indices: np.ndarray) -> np.ndarray:
+        return lid_gaps(np.stack([refine_lids(_read(frames, i), geometry.in_crop(i, SIZE)) for i in indices.tolist()]))
+
+    others = np.flatnonzero(~closed)
+    usual = np.percentile(gaps(others[:: max(1, len(others) // OPEN_FRAMES)]), OPEN_PERCENTILE)
+    return float(1 - gaps(np.flatnonzero(closed)).mean() / usual)
+
+
+def _read(frames: Frames, index: int) -> np.ndarray:
+    return cv2.resize(frames.take(index), (SIZE, SIZE), interpolation=cv2.INTER_AREA)

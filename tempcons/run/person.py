@@ -1,0 +1,187 @@
+"""Editing one person: the path from an inverted face to composited frames.
+
+Runs, drafts and the app share this code. They differ only in how they render reference frames: with the phases and
+through the cache, or directly in memory.
+"""
+
+import logging
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import NamedTuple
+
+import numpy as np
+
+from tempcons.compositing.baking.build import LayerSource, make_layer
+from tempcons.compositing.baking.retouch import make_retouch_layer
+from tempcons.compositing.clip_layers import ClipLayer, SceneLayers
+from tempcons.compositing.composite import Composite
+from tempcons.compositing.effects import is_openly_licensed
+from tempcons.compositing.layer import Layer
+from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
+from tempcons.compositing.settings import StitchConfig
+from tempcons.compositing.stack import in_stack_order
+from tempcons.consistency.edited_video import Rendering
+from tempcons.editing.config import EditConfig
+from tempcons.editing.inversion.latents import Latents
+from tempcons.faces.align import store_crops, track_face
+from tempcons.faces.aligned import Aligned
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.faces.geometry import Geometry
+from tempcons.networks.context import Context
+from tempcons.networks.family import Family
+from tempcons.run.config import Config
+from tempcons.run.planning.plan import EditProbe, PlannedLayer, plan_layers
+from tempcons.video.clip_frames import Clip
+
+log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True)
+class Person:
+    """One face of a clip, tracked and inverted."""
+
+    clip: Clip
+    geometry: Geometry  # of all frames that show the face
+    inverted: Aligned  # all of these frames, or their reference frames
+    latents: Latents  # of the inverted frames
+    family: Family
+
+    @property
+    def aligned(self) -> Aligned:
+        """The crops of all frames that show the face."""
+        return self.geometry.aligned
+
+    @property
+    def inverted_indices(self) -> np.ndarray:
+        """The indices of the inverted frames among the aligned ones."""
+        return np.searchsorted(self.aligned.frame_ids, self.latents.frame_ids)
+
+    @cached_property
+    def probe(self) -> EditProbe:
+        """The probe that measures the effect of an edit on this face."""
+        return EditProbe(self.geometry, self.family)
+
+    def select(self, indices: np.ndarray | range) -> "Person":
+        """Return this person with a subset of the aligned frames."""
+        kept = np.flatnonzero(np.isin(self.inverted_indices, indices))
+        inverted, latents = self.inverted.select(kept), self.latents.select(kept)
+        return Person(self.clip, self.geometry.select(indices), inverted, latents, self.family)
+
+
+class PhaseResults(NamedTuple):
+    """The reference frames of one layer."""
+
+    edited: EditedCrops  # the direct edit
+    phases: dict[str, Rendering]  # by name, in order; empty if no phase ran
+
+    @property
+    def last(self) -> Rendering:
+        """The output of the last phase, or else the direct edit. The layer is baked from it."""
+        return [self.edited, *self.phases.values()][-1]
+
+
+class CompositedPerson(NamedTuple):
+    """The result of :func:`edit_person`."""
+
+    clip: Clip
+    composite: Composite
+    references: PhaseResults | None  # of the first layer that the user asked for; None if all are retouches
+    sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
+
+    def filter_layers(self) -> tuple[Layer, ...] | None:
+        """Return the layers of the longest scene; None if the edit needs the generator's pixels for each frame."""
+        pairs = zip(self.composite.layers, self.sources, strict=True)
+        asked = [layer for layer, source in pairs if not (source and source.spec.precedes_new_glasses)]
+        scene = int(np.argmax([len(scene) for scene in self.composite.geometry.aligned.scenes]))
+        baked = [layer.of_scene(scene)[0] for layer in asked if isinstance(layer, SceneLayers)]
+        return in_stack_order(baked) if len(baked) == len(asked) else None
+
+
+def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bool = True) -> Person:
+    """Track, align and invert the face that the settings select.
+
+    Args:
+        for_any_edit: false inverts only what ``config.edit`` uses: reference frames for layers on the mesh, and nothing
+            for retouches, where all codes are the mean code.
+
+    Raises:
+        TempconsError: there is no face, or the choice among several is ambiguous.
+    """
+    family, needs_codes = context.family, for_any_edit or config.generated_parts
+    is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
+    geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
+    references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
+    inverted = store_crops(
+        geometry.aligned if references is None else geometry.aligned.select(references), context.cache
+    )
+    if needs_codes:
+        inversion = config.inversion if references is None else config.inversion.for_references()
+        latents = inversion.invert(inverted, context, config.draft)
+    else:
+        codes = family.mean_code.expand(len(inverted.frames), -1, -1)
+        latents = Latents(codes, inverted.frame_ids, family.generator)
+    return Person(
+        clip, replace(geometry, aligned=inverted) if references is None else geometry, inverted, latents, family
+    )
+
+
+def _sufficient_references(config: Config, probe: EditProbe) -> np.ndarray | None:
+    """Return the indices of the reference frames if all layers lie on the mesh; None if all frames must be inverted."""
+    if config.excerpt_frames is None or config.renders_every_frame:
+        return None
+    if any(layer.spec.kind == "replacement" for layer in plan_layers(config.edit, config.stitch, probe)):
+        log.info("edit: all %d frames are inverted, because the edit replaces pixels", len(probe.geometry))
+        return None
+    references = select_references(probe.geometry, min(MAX_PER_SCENE, config.excerpt_frames))
+    references = np.union1d(references, np.flatnonzero(probe.geometry.aligned.frame_ids == config.anchor))
+    return references if len(references) < len(probe.geometry) else None
+
+
+def edit_person(
+    person: Person,
+    edit: EditConfig,
+    stitch: StitchConfig,
+    render: Callable[[PlannedLayer], PhaseResults],
+    background: Clip,
+    context: Context,
+    quick: bool = False,
+) -> CompositedPerson:
+    """Bake a person's layers and composite them onto ``background``. Frames are composited lazily.
+
+    Args:
+        render: renders the reference frames of a layer.
+        background: the person's clip or a part of it, which may already show the edits of other people.
+        quick: see :func:`~tempcons.compositing.baking.build.make_layer`.
+
+    Raises:
+        TempconsError: the edit can't be applied to this face.
+    """
+    plan = plan_layers(edit, stitch, person.probe)
+    layers, references = list[ClipLayer](), []
+    sources: list[LayerSource | None] = []
+    for planned in plan:
+        if planned.spec.retouch is not None:
+            layers.append(make_retouch_layer(planned.spec.retouch, person.geometry))
+            sources.append(None)
+            continue
+        rendered = render(planned)
+        source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
+        layers.append(make_layer(source, stitch, context, quick))
+        sources.append(source)
+        references += [] if planned.spec.precedes_new_glasses else [rendered]
+    main = references[0] if references else None
+    composite = Composite(person.clip, person.geometry, layers, edit.span)
+    return CompositedPerson(composite.onto(background), composite, main, sources)
+
+
+def without_phases(
+    edited: CompositedPerson, config: Config, background: Clip, context: Context, frame_ids: np.ndarray
+) -> Clip:
+    """Composite the ablation of an edit, with layers baked from the direct edit. Only ``frame_ids`` may be read."""
+    stitch, shown = config.stitch, range(frame_ids[0], frame_ids[-1] + 1)
+    layers = [
+        layer if source is None else make_layer(replace(source, last=source.edited, shown=shown), stitch, context)
+        for layer, source in zip(edited.composite.layers, edited.sources, strict=True)
+    ]
+    return replace(edited.composite, layers=layers).onto(background)

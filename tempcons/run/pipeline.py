@@ -1,0 +1,69 @@
+"""The stages of a run, in order.
+
+clip -> geometry -> aligned frames -> latents -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
+"""
+
+import logging
+from contextlib import nullcontext
+from pathlib import Path
+
+import numpy as np
+
+from tempcons.base.runtime.latest import point_latest
+from tempcons.networks.context import Context
+from tempcons.run.config import Config
+from tempcons.run.person import Person, PhaseResults, invert_person
+from tempcons.run.planning.plan import PlannedLayer, choose_recipe
+from tempcons.run.stages.delivery import deliver, print_summary, save_report
+from tempcons.run.stages.dry_run import without_downloads
+from tempcons.run.stages.each_person import PersonResult, apply_edit, configs_per_person
+from tempcons.run.stages.editors import adapt_editors, prepare_editors
+from tempcons.run.stages.evaluation import evaluate
+from tempcons.run.stages.job import open_job
+from tempcons.run.stages.phases import run_recipe
+from tempcons.run.stages.reference_frames import direct_edit, reference_indices
+
+log = logging.getLogger(__name__)
+
+
+def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
+    """Run the stages that ``config`` selects, reusing cached ones, and write the outputs to ``folder``.
+
+    Returns:
+        The metrics of the last phase. Empty for a photo, a draft or a dry run.
+
+    Raises:
+        TempconsError: invalid input or settings.
+        NotCachedError: a dry run reached a stage that isn't cached.
+        KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
+    """
+    config = config.for_this_machine()
+    downloads = without_downloads(config) if config.dry_run else nullcontext()
+    with downloads, open_job(config, folder) as job:  # clip, networks, cache, loggers
+        edits: list[PersonResult] = []
+        for person_config in configs_per_person(job):
+            person_config = prepare_editors(person_config, job)  # such as learning a style
+            person = invert_person(person_config, job.clip, job.context, for_any_edit=False)  # track, align, invert
+            person_config = adapt_editors(person_config, person, job)
+            edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
+        files = deliver(edits, job)  # video, filter
+        report = evaluate(edits, job)  # baselines, metrics
+        if config.dry_run:
+            print("all stages are in the cache")
+            return {}
+        files = save_report(report, edits, files, job)
+    point_latest(folder, Path(config.output.root))
+    print_summary(report, files, job)
+    return {} if report is None else report.result
+
+
+def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> PhaseResults:
+    """Apply the paper's method to a layer's reference frames, or for None to all crops: direct edit, phases 1 and 2."""
+    edit, indices, recipe = config.edit, np.arange(len(person.latents.codes)), config.recipe
+    if layer is not None:
+        edit, indices = layer.edit, reference_indices(person, layer.spec, config)
+        recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
+        log.info("edit: %s, as %s layer from %d reference frames", edit.name, layer.spec.kind, len(indices))
+    replaces_face = layer is not None and layer.spec.kind == "replacement"
+    edited = direct_edit(person, edit, indices, config, context, layer is not None, replaces_face)
+    return run_recipe(config.phase, edited, person.geometry.select(indices), recipe, config, context)  # phases 1, 2

@@ -1,0 +1,107 @@
+"""Checks and setup before a run: components, folders, weights, seeds, threads and the device."""
+
+import logging
+import random
+import shutil
+from contextlib import AbstractContextManager, nullcontext
+from pathlib import Path
+from tempfile import TemporaryFile
+
+import numpy as np
+import torch
+
+from tempcons.base.cache import make_key
+from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.base.runtime.threads import limit_threads
+from tempcons.base.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
+from tempcons.consistency.checks import check_components
+from tempcons.editing.prompts import check_texts
+from tempcons.errors import ConfigError, DiskFullError
+from tempcons.networks.device import pick_device
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.fetch import fetch_packaged
+from tempcons.networks.weights.settings import MOBILE
+from tempcons.run.config import Config
+from tempcons.video.clip import DEMO
+from tempcons.video.clip_frames import Clip
+
+log = logging.getLogger(__name__)
+
+MIN_FREE_MB = 300
+
+
+def prepare_run(config: Config, folder: Path) -> torch.device:
+    """Check the run's requirements early, set up the process, and return the device to compute on.
+
+    Raises:
+        TempconsError: a folder can't be written to, weights are missing, or there is no GPU for official networks.
+    """
+    logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
+    check_components(config.family, [config.recipe, config.compare], config.trainer, config.logger)
+    for path in (folder, Path(config.output.cache)):
+        check_folder(path)
+    fetch_files(config)
+    # A dry run has fetched nothing, and goes on until it needs such a file.
+    registry.require(n for n in config.official_weights() if not (config.dry_run and registry.entry(n).when_needed))
+    random.seed(config.seed)
+    np.random.seed(config.seed)
+    torch.manual_seed(config.seed)
+    limit_threads(config.trainer.num_threads)
+    if config.family.generator == MOBILE:  # at 1024 px, fragmentation would waste gigabytes
+        keep_freed_memory()
+    return pick_device(config.trainer, config.family)
+
+
+def time_left(config: Config, clip: Clip) -> AbstractContextManager:
+    """Return a context that logs the run's time left, based on this machine's last run with the same settings."""
+    if config.phase != "full" or config.draft or config.dry_run or len(clip.frames) == 1 or not config.generated_parts:
+        return nullcontext()
+    work = {name: config.composed[name] for name in ("family", "inversion", "trainer", "phase1", "phase2")}
+    name = make_key("seconds", {**work, "every_frame": config.renders_every_frame})
+    stages = run_stages([_expected_layers(person) for person in (config, *config.others)])[1:]  # the clip has been read
+    if (
+        config.excerpt_frames
+        and not config.renders_every_frame
+        and all(p.layer != "replacement" for p in config.edit.parts)
+    ):
+        stages = on_references(stages)
+    is_typical = not config.renders_every_frame and not config.trainer.uses_gpu and config.family.generator == MOBILE
+    frames = equivalent_frames(len(clip.frames), clip.frames.size)
+    return log_time_left(stages, frames, Path(config.output.cache, "seconds", f"{name}.json"), is_typical)
+
+
+def _expected_layers(config: Config) -> int:
+    """Estimate the number of layers, each with its own phases, before the face is known."""
+    return 1 if config.edit.domain == "out" else len({(part.layer, repr(part.surface)) for part in config.edit.parts})
+
+
+def fetch_files(config: Config) -> None:
+    """Download the small files that a first run needs. The official networks must be fetched explicitly.
+
+    Raises:
+        ConfigError: a text prompt is invalid. This is checked first, to avoid a needless download.
+        WeightsError: a download failed.
+    """
+    for person in (config, *config.others):
+        check_texts(person.edit)
+    fetch_packaged(needed_files(config))
+
+
+def needed_files(config: Config) -> list[str]:
+    """Return the names of the published files that a run needs before its first stage."""
+    return [*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])]
+
+
+def check_folder(folder: Path) -> None:
+    """Create a folder. Raise ConfigError if it isn't writable, and InputError if its disk is nearly full."""
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        with TemporaryFile(dir=folder) as probe:
+            probe.write(b"tempcons")
+    except OSError as error:
+        finding = f"can't write to {folder} ({error.strerror})"
+        raise ConfigError("output", finding, "set output.root or output.cache to another folder") from error
+    free_mb = shutil.disk_usage(folder).free / 1e6
+    if free_mb < MIN_FREE_MB:
+        finding = f"{free_mb:.0f} MB free at {folder}, {MIN_FREE_MB} MB needed"
+        raise DiskFullError("output", finding, "free some space, or set output.root and output.cache")

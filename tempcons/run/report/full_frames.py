@@ -1,0 +1,92 @@
+"""Measures the source and the composited video with and without the phases, and writes previews in the same pass."""
+
+import math
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from tempcons.base.frames import centred_range
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.streams import prefetch
+from tempcons.faces.geometry import Geometry
+from tempcons.networks.context import Context
+from tempcons.run.metrics.delivered import FaceScorer
+from tempcons.run.metrics.full_frames import FaceMetrics, Metrics, face_box, relative_to_source
+from tempcons.run.report.page import write_preview
+from tempcons.run.report.report import StepResults
+from tempcons.video.clip_frames import Clip
+
+COMPARED_FRAMES, MAX_COMPARED_FRAMES = 48, 300  # usually, and on request; each face of each video takes 1 MB of memory
+MAX_WARP_PAIRS = 16  # of these frames, for E_warp; unlike flicker, it needs the flow of each video
+PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
+
+
+def compared_range(steps: StepResults, every_frame: bool) -> range:
+    """Return the positions in the clip of the frames around the anchor, on which composited clips are compared."""
+    frame_ids = steps.person.clip.frame_ids
+    middle = int(np.searchsorted(frame_ids, steps.edited.frame_ids[steps.edited.anchor]))
+    return centred_range(middle, len(frame_ids), MAX_COMPARED_FRAMES if every_frame else COMPARED_FRAMES)
+
+
+def compare_composited(
+    steps: StepResults, edits: Mapping[str, Clip], span: range, context: Context
+) -> dict[Path, Metrics]:
+    """Compare composited clips with the source on a :func:`compared_range`; see :func:`compare_full_frames`.
+
+    Args:
+        edits: clips by name; each has all frames of the source.
+    """
+    person = steps.person
+    clips = {name: clip.select(span) for name, clip in {"source": person.clip, **edits}.items()}
+    geometry = person.geometry.select(np.flatnonzero(np.isin(person.aligned.frame_ids, clips["source"].frame_ids)))
+    videos = {name: clip.frames.stream() for name, clip in clips.items()}
+    return compare_full_frames(videos, clips, clips["source"], geometry, context, math.ceil(len(span) / MAX_WARP_PAIRS))
+
+
+def compare_full_frames(
+    videos: Mapping[str, Iterable[np.ndarray]],
+    depends: Mapping[str, Any],
+    clip: Clip,
+    geometry: Geometry,
+    context: Context,
+    stride: int = 1,
+) -> dict[Path, Metrics]:
+    """Measure the face in full-frame videos, and write small previews of the frames with a face. Cached.
+
+    Args:
+        videos: (H, W, 3) uint8 frames of "source", "direct" and others, one per frame of ``clip``. They are read once,
+            one video after another, and not at all if the result is cached.
+        depends: what the videos depend on, for the cache key.
+        stride: see :class:`~tempcons.run.metrics.full_frames.FaceMetrics`.
+
+    Returns:
+        The face's metrics at full resolution, by the path of the preview.
+    """
+    family, aligned = context.family, geometry.aligned
+    quads = dict(zip(aligned.frame_ids.tolist(), aligned.quads, strict=True))
+    crops = [quads.get(frame_id) for frame_id in clip.frame_ids.tolist()]
+    faces = [None if quad is None else face_box(quad, clip.frames.size) for quad in crops]
+    cuts = np.searchsorted(clip.frame_ids, aligned.cuts).tolist()
+
+    def make(folder: Path) -> dict[str, Metrics]:
+        family.to_device()
+        absolute, scorer = {}, FaceScorer(geometry)
+        for name, frames in videos.items():
+            metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device, stride)
+            measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
+            with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
+            write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)
+            absolute[name] = metrics.compute()
+        scores = scorer.compute()
+        rows = [
+            pd.DataFrame({"video": name, "frame_id": aligned.frame_ids, **scores[name].per_frame}) for name in scores
+        ]
+        pd.concat(rows).to_csv(folder / PER_FRAME, index=False)
+        return {name: metrics | scores[name].summary for name, metrics in relative_to_source(absolute).items()}
+
+    key = {"clip": clip, "geometry": geometry, **depends, **family.cache_key("measuring_flow")}
+    folder = context.cache.get("full_frames", key | {"stride": stride}, make)
+    return {folder / f"{name}.mp4": metrics for name, metrics in context.cache.info(folder).items()}

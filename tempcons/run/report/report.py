@@ -1,0 +1,268 @@
+"""The report of a run: videos, slices, metrics, a manifest, and an HTML page that shows them."""
+
+import json
+import os
+import platform
+import sys
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from importlib.metadata import version
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import torch
+import yaml
+from PIL import Image
+from torch import Tensor
+from torchvision.utils import flow_to_image, make_grid
+
+from tempcons import __version__
+from tempcons.base.cache import write_json
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.mask_images import PairMasks, load_masks
+from tempcons.consistency.metrics.evaluate import VideoMetrics, with_reduction
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.networks.context import Context
+from tempcons.networks.weights import registry
+from tempcons.networks.weights.settings import FACE_RECOGNITION
+from tempcons.run.baselines.control_names import CONTROLS
+from tempcons.run.config import Config
+from tempcons.run.metrics import delivered
+from tempcons.run.metrics.crops import metric_conditions
+from tempcons.run.metrics.full_frames import Metrics
+from tempcons.run.metrics.table import cells, columns_of, print_table, write_per_frame
+from tempcons.run.person import Person
+from tempcons.run.report.page import Video, data_url, templates, title_of
+from tempcons.video.clip_frames import Clip
+from tempcons.video.labels import side_by_side, write_slices
+from tempcons.video.write import VideoSettings, write_video
+
+PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
+FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
+FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
+FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # in W&B
+# Chart title -> (per-frame metric, scale factor for display).
+CHARTS = {
+    "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
+    "LPIPS to the direct edit": ("distance", 1.0),
+    "Sharpness, 1e-4": ("sharpness_abs", 1e4),
+    "Motion to the next frame, px": ("motion_px", 1.0),
+}
+
+
+@dataclass(frozen=True)
+class StepResults:
+    """Results of the steps of a run."""
+
+    person: Person
+    edited: EditedCrops  # the frames of the videos
+    phases: Mapping[str, Rendering]  # by name, in order
+    videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
+    metrics: Mapping[str, VideoMetrics]  # of these videos and of the controls
+    measured: int  # frames; of a long clip, only a sample
+
+
+@dataclass(frozen=True)
+class Run:
+    """Contents of a report."""
+
+    title: str
+    videos: Mapping[str, Frames]  # aligned frames by variant, the result last
+    fps: float
+    metrics: Mapping[str, VideoMetrics]  # by variant, "direct" and the controls among them
+    conditions: Mapping[str, Any]  # how the metrics were computed
+    manifest: Mapping[str, Any]  # the inputs, weights and stages that produced the result
+    settings: Mapping[str, Any]
+    slice_row: float = 0.68  # row of the x-t slices, as a fraction of the height
+    # flow and masks of some frames, by phase and frame id
+    masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
+    # face metrics by preview video: the source, and the composited video without and with the phases
+    full: Mapping[Path, Metrics] = field(default_factory=dict)
+
+    @property
+    def summaries(self) -> dict[str, dict[str, Any]]:
+        """Summary metrics by variant."""
+        return {name: metrics.summary for name, metrics in self.metrics.items()}
+
+    @property
+    def face(self) -> dict[str, Metrics]:
+        """Metrics of the face in full frames, by video."""
+        return {path.stem: metrics for path, metrics in self.full.items()}
+
+    @property
+    def result(self) -> dict[str, float]:
+        """Metrics of the result, without those that couldn't be measured."""
+        last = self.summaries[list(self.videos)[-1]]
+        return {name: value for name, value in last.items() if isinstance(value, float)}
+
+    @property
+    def logged(self) -> dict[str, float]:
+        """The result's metrics under their names, and every video's as ``VIDEO/METRIC``, for a dashboard.
+
+        ``e_warp_reduction`` is in percent of the direct edit's E_warp; for the delivered video, of the E_warp that it
+        has without the phases.
+        """
+        aligned, full = with_reduction(self.summaries), with_reduction(self.face)
+        rows = {"": aligned[list(self.videos)[-1]]} | {f"{name}/": row for name, row in aligned.items()}
+        rows |= {f"{FULL_KEYS.get(name, name)}/": row for name, row in full.items()}
+        values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
+        return {name: value for name, value in values.items() if isinstance(value, float)}
+
+
+def collect_report(config: Config, steps: StepResults, composited: Mapping[Path, Metrics], context: Context) -> Run:
+    """Collect a report's contents; ``composited`` is from :func:`.full_frames.compare_composited`."""
+    first, last = np.searchsorted(steps.person.aligned.frame_ids, steps.edited.frame_ids[[0, -1]]).tolist()
+    return Run(
+        title=config.title,
+        videos={"input": steps.edited.aligned, **steps.videos},
+        fps=steps.person.clip.fps * len(steps.edited.frame_ids) / (last - first + 1),
+        metrics=steps.metrics,
+        conditions=metric_conditions(steps.edited, context.family) | {"frames": steps.measured},
+        manifest=provenance(config, steps.person.clip, context),
+        settings=config.composed,
+        slice_row=config.metrics.slice_row,
+        masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
+        full=composited,
+    )
+
+
+def provenance(config: Config, clip: Clip, context: Context) -> dict[str, Any]:
+    """Return a run's manifest: its stages, its source, every network with its licence, and the machine."""
+    networks = [registry.record(FACE_RECOGNITION)] if config.metrics.identity else []
+    steps = [context.cache.info(Path(step["path"])) for step in context.cache.records]
+    return {
+        "steps": context.cache.records,
+        "weights": [
+            *networks,
+            *context.family.records,
+            *(record for step in steps for record in step.get("weights", [])),
+        ],
+        "source": str(clip.source),
+        "environment": environment(),
+    }
+
+
+def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = None) -> dict[str, Path]:
+    """Write videos, slices, ``metrics.json``, ``per_frame.csv``, ``manifest.json`` and ``report.html``.
+
+    Returns:
+        The files by name: those in ``written``, one video per variant, "side_by_side" with all variants, "slices" and
+        "masks_PHASE".
+    """
+    files, settings = dict(written or {}), VideoSettings(run.fps)
+    for name, frames in run.videos.items():
+        files[name] = write_video(folder / f"{name}.mp4", frames, settings)
+    files["side_by_side"] = write_video(folder / "side_by_side.mp4", side_by_side(run.videos), settings)
+    height = next(iter(run.videos.values())).size[0]
+    row = min(int(run.slice_row * height), height - 1)
+    files["slices"] = write_slices(folder / "slices.png", run.videos, row)
+    for phase, masks in run.masks.items():
+        files[f"masks_{phase}"] = folder / f"masks_{phase}.png"
+        Image.fromarray(draw_masks(masks)).save(files[f"masks_{phase}"])
+    write_per_frame(folder / "per_frame.csv", run.metrics)
+    write_json(folder / "metrics.json", metrics_document(run))
+    outputs = {name: path.name for name, path in files.items()}
+    manifest = {**run.manifest, "outputs": outputs}
+    write_json(folder / "manifest.json", {**manifest, "settings": run.settings})
+    (folder / "report.html").write_text(render_run(run, files, manifest), encoding="utf-8")
+    return files
+
+
+def print_tables(run: Run) -> None:
+    """Print the metrics of all variants, and those of the composited video."""
+    print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
+    if run.full:
+        print_table(
+            "the delivered video (direct: the same without the phases)", run.face, FULL_COLUMNS, baseline="source"
+        )
+
+
+def metrics_document(run: Run) -> dict[str, Any]:
+    """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and conditions."""
+    summaries = run.summaries
+    controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries}
+    full = {"full_frames": run.face} if run.full else {}
+    return {**summaries, "controls": controls, **full, "conditions": run.conditions}
+
+
+def environment() -> dict[str, Any]:
+    """Return the package versions, machine and date for a manifest."""
+    return {
+        "tempcons": __version__,
+        "python": sys.version.split()[0],
+        "packages": {name: version(name) for name in PACKAGES},
+        "machine": platform.platform(),
+        "cores": os.cpu_count(),
+        "date": datetime.now(UTC).date().isoformat(),
+    }
+
+
+def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any]) -> str:
+    """Render a run's HTML page."""
+    aligned = [Video.read(files[name]) for name in run.videos]
+    info = aligned[0].info
+    height, width = info.size
+    masks = {}
+    for phase, phase_masks in run.masks.items():
+        title = f"{title_of(phase)}: {', '.join(mask_panels(next(iter(phase_masks.values()))))}"
+        masks[title] = data_url("image/png", files[f"masks_{phase}"].read_bytes())
+    measured = {title_of(name): metrics for name, metrics in run.metrics.items() if not metrics.problem}
+    return templates.get_template("run.html").render(
+        title=run.title,
+        subtitle="Source and result play in sync.",
+        size=f"{len(info)} frames, {run.fps:.4g} per second, {width} x {height} px",
+        clock=aligned[0],
+        aligned=aligned,
+        slice_row=run.slice_row,
+        full=[Video.read(path, title=FULL_TITLES.get(path.stem, "")) for path in run.full],
+        full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
+        metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),
+        variants=list(measured),
+        charts=[
+            build_chart(title, *chart, [video.per_frame for video in measured.values()])
+            for title, chart in CHARTS.items()
+        ],
+        conditions=to_yaml(run.conditions),
+        masks=masks,
+        settings=to_yaml(run.settings),
+        provenance=to_yaml(manifest),
+    )
+
+
+def draw_masks(masks: Mapping[int, PairMasks]) -> np.ndarray:
+    """Return an (H, W, 3) uint8 image with one row of :func:`mask_panels` per frame."""
+    rows = [mask_panels(pair) for pair in masks.values()]
+    images = torch.stack([image for row in rows for image in row.values()])
+    grid = make_grid(images, nrow=len(rows[0]), padding=4, pad_value=0.5)
+    return grid.mul(255).round().byte().permute(1, 2, 0).numpy()
+
+
+def mask_panels(pair: PairMasks) -> dict[str, Tensor]:
+    """Return images (3, S, S) in [0, 1] by title. Out-of-domain there is no perceptual difference mask.
+
+    The hue of the flow shows its direction, and the saturation its magnitude relative to the frame's maximum.
+    """
+    images = {"frame": (pair.image.clamp(-1, 1) + 1) / 2, "flow to the anchor": flow_to_image(pair.flow) / 255}
+    masks = {"visibility": pair.visible, "perceptual difference": pair.difference, "fused mask": pair.fused}
+    return images | {title: mask.expand(3, -1, -1) for title, mask in masks.items() if mask is not None}
+
+
+def to_yaml(value: Mapping[str, Any]) -> str:
+    """Format nested settings as YAML."""
+    return yaml.safe_dump(json.loads(json.dumps(value, default=str)), sort_keys=False, allow_unicode=True)
+
+
+def table(rows: Mapping[str, Mapping[str, Any]], columns: Sequence[str], baseline: str) -> dict[str, dict[str, str]]:
+    """Format metrics as text, by display name and column."""
+    return {title_of(name): texts for name, texts in cells(rows, columns, baseline).items()}
+
+
+def build_chart(title: str, key: str, factor: float, variants: Iterable[Iterable[Mapping]]) -> dict[str, Any]:
+    """Return a chart with one SVG polyline per variant. x is the frame; y runs from 100 (value 0) to 0 (top)."""
+    lines = [[(t, row[key]) for t, row in enumerate(rows) if row.get(key) is not None] for rows in variants]
+    top = 1.05 * max((value for line in lines for _, value in line), default=0) or 1
+    points = [" ".join(f"{t},{100 - 100 * value / top:.2f}" for t, value in line) for line in lines]
+    return {"title": title, "top": f"{factor * top:.3g}", "lines": points}

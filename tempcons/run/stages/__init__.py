@@ -1,0 +1,4 @@
+"""The stages that ``pipeline`` calls: set up a job, edit each person, deliver the video, and evaluate it.
+
+It may import all folders of a run except ``sweep``.
+"""

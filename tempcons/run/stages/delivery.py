@@ -1,0 +1,91 @@
+"""Writing the outputs of a run: the edited video or photo, the filter, and the report."""
+
+import logging
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from tempcons.base.cache import write_json
+from tempcons.base.runtime.new_files import all_or_nothing
+from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
+from tempcons.base.settings.help import program
+from tempcons.run.metrics.delivered import FRAME_GAPS
+from tempcons.run.report.report import Run, print_tables, provenance, write_report
+from tempcons.run.stages.each_person import PersonResult, composited_clip
+from tempcons.run.stages.job import Job
+from tempcons.run.stages.saved_filter import save_run_filter
+from tempcons.video.buffer import Frame
+from tempcons.video.output import Targets, write_edited, write_full
+
+log = logging.getLogger(__name__)
+
+
+def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
+    """Write the edited video or photo and the first person's filter, and return the files by name.
+
+    A dry run writes nothing, and neither does a run that ends with the aligned crops.
+    """
+    config, first = job.config, edits[0].composited
+    if first is None or config.dry_run:
+        return {}
+    targets, title = Targets(job.folder), f"{config.edit.name}, draft" if config.draft else config.title
+
+    def edit(frames: Iterator[Frame]) -> Iterator[Frame]:
+        for composite in (edit.composited.composite for edit in edits if edit.composited):
+            frames = composite.render(prefetch(frames), job.clip)
+        return frames
+
+    if not job.is_photo and any(person.config.edit.domain == "out" for person in edits):
+        # Added to subsampled planes, a change of all colours would leave fringes of the old ones.
+        files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
+    else:
+        with opencv_in_one_thread():
+            files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
+    weights = provenance(config, job.clip, job.context)["weights"]
+    files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
+    if not job.is_direct:
+        log.info("%s is finished; now it is measured", files["full"])
+    return files
+
+
+def save_report(
+    report: Run | None, edits: Sequence[PersonResult], files: Mapping[str, Path], job: Job
+) -> dict[str, Path]:
+    """Write the report and log the results, and return ``files`` with the new ones. A photo or draft has no report.
+
+    ``manifest.json`` is written in either case.
+    """
+    if report is None:
+        manifest = {**provenance(job.config, job.clip, job.context), "settings": job.config.composed}
+        write_json(job.folder / "manifest.json", manifest)
+        return dict(files)
+    phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
+    with all_or_nothing(job.folder):
+        job.run_log.log_epochs(phase_folders, job.context.cache.reused)
+        all_files = write_report(job.folder, report, files)
+    job.run_log.log_results(report.logged, all_files)
+    return all_files
+
+
+def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:
+    """Print the metrics, and the paths of the main outputs."""
+    if report is not None:
+        for phase, fractions in job.run_log.gradient_fractions().items():
+            print(f"gradient of {phase}:", ", ".join(f"{term} {value:.1%}" for term, value in fractions.items()))
+        print_tables(report)
+        print(f"video: {files.get('full', files['side_by_side'])}\nreport: {job.folder / 'report.html'}")
+        if job.config.edit.domain == "out" and report.full:
+            print(f"frame by frame, next to the result: {files['side_by_side']}")
+            for name in FRAME_GAPS:
+                direct, result = (report.face[video][name] for video in ("direct", "result"))
+                if direct is not None and result is not None:
+                    print(f"{name}: {direct:.2f} frame by frame, {result:.2f} after the phases (the source has 1)")
+        if not job.composites:
+            command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
+            print(f"phase={job.config.phase} ends with the face crops. For the whole video, run: {command}")
+    elif job.is_photo:
+        print(f"picture: {files['full']}")
+    else:
+        print(
+            f"draft: {files['full']}\nRun the same command without draft=true for the final video; it reuses the codes"
+        )

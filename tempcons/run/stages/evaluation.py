@@ -1,0 +1,89 @@
+"""Evaluating a run: the aligned reference frames against baselines, and the composited video against its ablation."""
+
+import logging
+from collections.abc import Sequence
+from pathlib import Path
+
+import numpy as np
+
+from tempcons.base.frames import Frames
+from tempcons.editing.inversion.latents import Latents
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.faces.geometry import Geometry
+from tempcons.networks.context import Context
+from tempcons.run.baselines.controls import controls, target_control
+from tempcons.run.config import Config
+from tempcons.run.metrics.crops import measure, neighbours_of
+from tempcons.run.metrics.drift import generator_drift
+from tempcons.run.metrics.full_frames import Metrics
+from tempcons.run.metrics.identity import with_identity
+from tempcons.run.metrics.kept_motion import with_kept_motion
+from tempcons.run.person import without_phases
+from tempcons.run.report.full_frames import compare_composited, compared_range
+from tempcons.run.report.report import Run, StepResults, collect_report
+from tempcons.run.stages.each_person import PersonResult, composited_clip
+from tempcons.run.stages.job import Job
+from tempcons.run.stages.measured_frames import measured_indices, measured_part
+from tempcons.run.stages.phases import run_recipe
+
+log = logging.getLogger(__name__)
+
+
+def evaluate(edits: Sequence[PersonResult], job: Job) -> Run | None:
+    """Measure the first person's edit, and return the contents of the report. Photos and drafts are not measured."""
+    if job.is_direct:
+        return None
+    results = evaluate_references(edits[0], job)
+    composited = evaluate_composited(results, edits, job) if job.composites else {}
+    return collect_report(job.config, results, composited, job.context)
+
+
+def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
+    """Measure the direct edit, the phases, the baselines and the controls on the aligned crops."""
+    config, context = edit.config, job.context
+    whole, person = edit.references, edit.person
+    geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
+    indices = measured_indices(whole.edited, geometry, config)
+    edited, phases = measured_part(whole, indices)
+    geometry, gaps = geometry.select(indices), (np.flatnonzero(np.diff(indices) > 1) + 1).tolist()
+    videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
+    baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
+    measured = {**videos, **baselines}
+    if config.metrics.controls:
+        measured |= controls(edited, context) | (target_control(edited, config.recipe, context) if phases else {})
+    metrics = measure(edited, measured, context, gaps)
+    if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
+        pairs = neighbours_of(edited, gaps)
+        metrics = with_kept_motion(metrics, measured, geometry, pairs, edited.aligned, context.cache)
+    if "phase2" in phases:
+        metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
+    if job.face_network is not None:
+        device = context.family.device
+        metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
+    if gaps:  # a sample is no video to watch
+        log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
+        videos = {"direct": whole.edited.frames, "phase2": whole.last.frames}
+        metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}
+        return StepResults(person, whole.edited, phases, videos, metrics, len(indices))
+    return StepResults(person, edited, phases, {**baselines, **videos}, metrics, len(indices))
+
+
+def evaluate_composited(results: StepResults, edits: Sequence[PersonResult], job: Job) -> dict[Path, Metrics]:
+    """Measure the composited video ("result"), and the same video with layers baked from the direct edit ("direct")."""
+    direct, context, span = job.clip, job.context.without_logging(), compared_range(results, job.config.every_frame)
+    for config, _, _, composited in edits:
+        assert composited is not None
+        direct = without_phases(composited, config, direct, context, job.clip.frame_ids[span])
+    return compare_composited(results, {"direct": direct, "result": composited_clip(edits, job)}, span, job.context)
+
+
+def run_baselines(
+    config: Config, edited: EditedCrops, geometry: Geometry, latents: Latents, context: Context
+) -> dict[str, Frames]:
+    """Run the baselines and the recipe in ``config.compare``, and return their frames by name."""
+    videos = {name: method.frames(edited, latents, config.recipe, context) for name, method in config.baselines.items()}
+    if config.compare is not None:
+        phase = "both" if config.phase == "direct" else config.phase
+        compared = run_recipe(phase, edited, geometry, config.compare, config, context)
+        videos[f"recipe_{config.compare.recipe}"] = compared.last.frames
+    return videos

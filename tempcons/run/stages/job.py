@@ -1,0 +1,82 @@
+"""Setting up a run: checks, the clip, the networks, the cache and the loggers."""
+
+import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from tempcons.base.cache import Cache
+from tempcons.editing.prompts import log_prompts
+from tempcons.networks.context import Context
+from tempcons.networks.device import explain_memory
+from tempcons.networks.family import load_family
+from tempcons.networks.training.gpu import describe_device
+from tempcons.networks.training.run_log import RunLog
+from tempcons.run.config import Config
+from tempcons.run.metrics.identity import FaceNetwork, load_face_network
+from tempcons.run.planning.unused_settings import warn_of_unused_settings
+from tempcons.run.preflight import prepare_run, time_left
+from tempcons.run.stages.style_size import family_for_styles
+from tempcons.video.clip import read_clip
+from tempcons.video.clip_frames import Clip
+
+log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True)
+class Job:
+    """The inputs and resources of one run."""
+
+    config: Config
+    folder: Path  # for the outputs
+    clip: Clip
+    context: Context
+    run_log: RunLog
+    face_network: FaceNetwork | None  # for the identity metrics, if they are enabled
+
+    @property
+    def is_photo(self) -> bool:
+        """Whether the input has a single frame."""
+        return len(self.clip.frames) == 1
+
+    @property
+    def is_direct(self) -> bool:
+        """Whether the direct edit is delivered without phases or metrics, as for a photo or a draft."""
+        return self.is_photo or self.config.draft
+
+    @property
+    def composites(self) -> bool:
+        """Whether the edit is composited into the source. Otherwise the run ends with the aligned crops."""
+        return self.is_direct or self.config.phase == "full"
+
+
+@contextmanager
+def open_job(config: Config, folder: Path) -> Iterator[Job]:
+    """Read the clip, load the networks and start the loggers. Checks that can fail come before any slow stage.
+
+    Raises:
+        TempconsError: invalid input or settings, missing weights, or a GPU that runs out of memory inside the context.
+    """
+    device = prepare_run(config, folder)
+    cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
+    source = read_clip(config.clip, cache)
+    family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
+    budget = config.composed["budget"].get("name")
+    log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
+    face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
+    is_photo = len(source.frames) == 1
+    warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")
+    # Without phases there is nothing to log, and W&B takes seconds to start.
+    loggers = [] if is_photo or config.draft or config.dry_run else config.logger
+    trainer = replace(config.trainer, root_dir=str(folder))
+    with explain_memory(config.trainer.name), RunLog(loggers, folder, config.composed) as run_log:
+        context = Context(family, cache, trainer, config.seed, run_log.loggers, config.metrics.every_epochs)
+        context = replace(context, log_id=run_log.id, log_gradients=config.metrics.gradients)
+        config.edit.span.check(source.timestamps_s)
+        for person_config in (config, *config.others):
+            log_prompts(person_config.edit)
+        if is_photo:
+            log.info("%s is a photo, so the phases and the metrics are skipped", source.source.name)
+        with time_left(config, source):
+            yield Job(config, folder, source, context, run_log, face_network)

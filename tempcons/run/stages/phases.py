@@ -1,0 +1,54 @@
+"""The phases on a face, with what a recipe does around them: choosing anchors, and fitting the motion again."""
+
+from dataclasses import replace
+
+import numpy as np
+
+from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
+from tempcons.consistency.edited_video import anchor_windows
+from tempcons.consistency.settings import Recipe
+from tempcons.faces import mesh
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.faces.geometry import Geometry
+from tempcons.networks.context import Context
+from tempcons.run.cached_phases import run_phases
+from tempcons.run.config import Config
+from tempcons.run.person import PhaseResults
+from tempcons.run.stages.measured_frames import measured_indices
+from tempcons.run.stages.reference_frames import source_motion
+
+
+def run_recipe(
+    phase: str, edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config, context: Context
+) -> PhaseResults:
+    """Run the phases that ``phase`` selects on a direct edit, given the geometry of its frames."""
+    edited = with_anchors(edited, geometry, recipe, config)
+    phases = run_phases(phase, edited, recipe, context, measured_indices(edited, geometry, config))
+    if recipe.refit_motion and "phase2" in phases and edited.domain == "out" and edited.displacement is not None:
+        phases["phase2"] = source_motion(geometry, config, context).for_phase(phases["phase2"])
+    return PhaseResults(edited, phases)
+
+
+def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:
+    """Return a direct edit with the recipe's anchors, given the geometry of its frames. A user's anchor stays."""
+    chosen = None if config.anchor is None else edited.frame_ids.tolist().index(config.anchor)
+    windows = anchor_windows(edited.scenes, config.anchor_window, chosen)
+    if recipe.typical_anchor:
+        windows = tuple(
+            window
+            if window.anchor == chosen
+            else replace(window, anchor=window.frames[typical_frame(geometry.select(window.frames))])
+            for window in windows
+        )
+    return replace(edited, windows=windows)
+
+
+def typical_frame(geometry: Geometry) -> int:
+    """Return the index of a still, unoccluded frame with open eyes, whose pose and mouth are near the median.
+
+    All frames are pulled towards the anchor, so its blink or blur would spread.
+    """
+    views = np.array([geometry.pose(index).view[:2] for index in range(len(geometry))]) / FRONTAL_SINE
+    features = np.column_stack([2 * views, mesh.expression(geometry.points)])
+    distances = np.square(features - np.median(features, axis=0)).sum(1)
+    return int(np.argmax(frame_quality(geometry) / (1 + distances)))

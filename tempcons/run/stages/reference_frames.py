@@ -1,0 +1,87 @@
+"""Choosing reference frames, and their direct edit."""
+
+from dataclasses import replace
+
+import numpy as np
+
+from tempcons.compositing.image_ops import blur
+from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
+from tempcons.compositing.replacement.propagation import dense_references
+from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask
+from tempcons.compositing.settings import LayerSpec
+from tempcons.editing.config import EditConfig
+from tempcons.editing.edit import edit
+from tempcons.editing.residual_motion import GRID, SourceMotion, free_entries
+from tempcons.faces.edited_crops import EditedCrops
+from tempcons.faces.geometry import Geometry
+from tempcons.faces.opening_masks import OpeningMasks
+from tempcons.faces.openings import measure_openings, opening_rarity
+from tempcons.networks.context import Context
+from tempcons.run.config import Config
+from tempcons.run.person import Person
+
+DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
+FACE_MARGIN, FACE_FEATHER = 0.05, 0.03  # of the region that follows the source, as fractions of the side
+
+
+def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
+    """Return the indices of the aligned frames to render for a layer. They include a user-chosen anchor."""
+    indices = np.arange(len(person.aligned.frame_ids))
+    if config.renders_every_frame:
+        return indices
+    if spec.kind == "replacement":
+        chosen = dense_references(person.aligned, person.clip.fps, spec.part, DRAFT_SPACING if config.draft else 1.0)
+    else:
+        count = 1 if config.draft else min(MAX_PER_SCENE, config.excerpt_frames or MAX_PER_SCENE)
+        chosen = select_references(person.geometry, count)
+    return np.union1d(chosen, indices[person.aligned.frame_ids == config.anchor])
+
+
+def direct_edit(
+    person: Person,
+    edit_config: EditConfig,
+    indices: np.ndarray,
+    config: Config,
+    context: Context,
+    for_layer: bool = True,
+    replaces_face: bool = False,
+) -> EditedCrops:
+    """Edit the aligned frames at ``indices`` frame by frame, and add what the phases need to know of the face.
+
+    Args:
+        for_layer: also render them without the edit, as a layer is baked from both.
+        replaces_face: the layer shows the generator's eyes and mouth; one on the mesh keeps the source's.
+    """
+    references = person.select(indices)
+    is_whole = config.renders_every_frame and len(indices) == len(person.geometry) and not config.draft
+    follows_source = is_whole and config.residual_motion > 0 and free_entries(person.latents.generator) > 0
+    with_unedited = for_layer or (follows_source and edit_config.domain == "in")
+    edited = edit(
+        references.latents,
+        references.inverted,
+        edit_config,
+        context,
+        config.anchor,
+        config.anchor_window,
+        with_unedited,
+    )
+    if follows_source:
+        edited = source_motion(references.geometry, config, context).for_direct_edit(edited)
+    if config.phase == "direct":
+        return replace(edited, domain=config.domain)
+    openings = measure_openings(references.geometry)
+    shows_openings = edited.domain == "out" or is_whole or replaces_face
+    edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
+    return replace(edited, masks=OpeningMasks(openings)) if shows_openings else edited
+
+
+def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:
+    """Return what gives renderings of all frames the motion of their face."""
+
+    def face(index: int) -> np.ndarray:
+        region = dilated(region_mask(geometry, index, GRID, "face"), FACE_MARGIN)
+        occluded = dilated(occlusion_mask(geometry, index, GRID) > 0.5, FACE_MARGIN)  # it must not follow a hand
+        return blur((region & ~occluded).astype(np.float32), FACE_FEATHER * GRID)
+
+    faces = np.stack([face(index) for index in range(len(geometry))])
+    return SourceMotion(geometry.aligned, faces, config.residual_motion, context.cache)

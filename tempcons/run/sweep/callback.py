@@ -1,0 +1,95 @@
+"""Hydra callback that runs before and after a sweep."""
+
+import os
+import sys
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+from hydra.core.global_hydra import GlobalHydra
+from hydra.core.override_parser.overrides_parser import OverridesParser
+from hydra.experimental.callback import Callback
+from omegaconf import DictConfig, flag_override
+
+from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.migration import renew
+from tempcons.errors import ConfigError, InputError
+from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
+from tempcons.run.sweep.names import sweep_arguments
+
+
+class SweepCallback(Callback):
+    """Checks a sweep before it starts. Afterwards, prints a summary and writes the sweep's report.
+
+    Hydra turns exceptions in callbacks into warnings, so fatal errors are raised as ``SystemExit``.
+    """
+
+    def on_multirun_start(self, config: DictConfig, **kwargs: Any) -> None:
+        """Exit with an error if the launcher or sweeper isn't installed, or the grid has no jobs."""
+        with report_errors():
+            renew_grid(config)
+            require_plugin(config, "launcher", "cluster")
+            require_plugin(config, "sweeper", "sweeps")
+            if config.hydra.sweeper._target_.endswith(".BasicSweeper"):
+                check_grid(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
+        if config.hydra.launcher._target_.endswith(".LocalLauncher"):  # submitit hides all GPUs from its jobs
+            os.environ[JOB_GPUS_ENV] = visible_gpus()
+        elif config.hydra.launcher._target_.endswith(".BasicLauncher") and (count := count_gpus(config)) > 1:
+            remedy = f"hydra/launcher=joblib hydra.launcher.n_jobs={count}"
+            print(f"sweep: jobs run one at a time, on one of {count} GPUs; to use all, add {remedy}", file=sys.stderr)
+        print(f"sweep: {config.hydra.sweep.dir}", flush=True)
+
+    def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
+        """Print which jobs failed and write the sweep's page; exit code 1 unless all jobs are done."""
+        # Imported here because they load pandas and matplotlib, which --help doesn't need.
+        from tempcons.run.sweep.page import write_sweep_page
+        from tempcons.run.sweep.results import count_states, describe_job, read_jobs
+
+        folder = Path(config.hydra.sweep.dir)
+        with report_errors():
+            jobs = read_jobs(folder, latest=True)
+        for _, job in jobs[jobs.state == "failed"].iterrows():
+            print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
+        print(f"sweep {folder}: {count_states(jobs)}", file=sys.stderr)
+        try:
+            print(f"report: {write_sweep_page(folder)}", flush=True)
+        except (InputError, OSError) as error:
+            print(f"no report: {error}", file=sys.stderr)
+        finally:
+            if any(jobs.state != "done"):
+                print("repeat the command to run only the unfinished jobs", file=sys.stderr)
+                sys.exit(1)
+
+
+def renew_grid(config: DictConfig) -> None:
+    """Translate the settings of earlier releases in the grid of an experiment's file, in place."""
+    grid = sweep_arguments(config.hydra.sweeper.get("params"), [])
+    if (renewed := renew(grid)) != grid:
+        with flag_override(config.hydra, "readonly", False):
+            config.hydra.sweeper.params = dict(argument.split("=", 1) for argument in renewed)
+
+
+def count_gpus(config: DictConfig) -> int:
+    """Count the GPUs that a sweep's jobs may use."""
+    return 0 if config.trainer.accelerator == "cpu" else len(list(filter(None, visible_gpus().split(","))))
+
+
+def check_grid(arguments: list[str]) -> None:
+    """Raise ConfigError if a swept setting has no values, or infinitely many."""
+    hydra = GlobalHydra.instance()
+    parser = OverridesParser.create(hydra.config_loader() if hydra.is_initialized() else None)
+    for override in parser.parse_overrides(arguments):
+        if override.is_interval_sweep():
+            raise ConfigError("sweep", f"{override.input_line} is no grid", "use range(), or hydra/sweeper=pareto")
+        if override.is_sweep_override() and next(override.sweep_string_iterator(), None) is None:
+            raise ConfigError("sweep", f"{override.input_line} has no values", "--help lists the options of each group")
+
+
+def require_plugin(config: DictConfig, kind: str, extra: str) -> None:
+    """Raise ConfigError unless the chosen launcher or sweeper can be imported."""
+    module = config.hydra[kind]._target_.rpartition(".")[0]
+    try:
+        import_module(module)
+    except ImportError as error:
+        hint = f'pip install "tempcons[{extra}]"'
+        raise ConfigError(kind, f"{module} can't be imported ({error})", hint) from error

@@ -1,0 +1,147 @@
+"""Runs one job of a sweep and records its status."""
+
+import json
+import logging
+import os
+import traceback
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from filelock import FileLock
+from hydra.core.hydra_config import HydraConfig
+from omegaconf import DictConfig, OmegaConf
+
+from tempcons.base.cache import component_key, hash_file, make_key, write_json
+from tempcons.base.cache.installation import installation_key
+from tempcons.base.runtime.collector import uncollected_imports
+from tempcons.base.runtime.exit_codes import explain_unwritable
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.components import components_in
+from tempcons.base.settings.folders import CONF, PACKAGE, folder_of, make_importable
+from tempcons.base.settings.old_names import ENDS
+from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE
+from tempcons.errors import ConfigError, TempconsError, near_names
+from tempcons.networks.training.job_log import begin_attempt
+from tempcons.run.sweep.gpu import reserve_gpu
+from tempcons.run.sweep.names import hash_files, run_name
+
+log = logging.getLogger(__name__)
+
+STATUS, METRICS = "status.json", "metrics.json"
+Objectives = float | tuple[float, ...]
+
+
+def run_job(config: DictConfig, folder: Path) -> Objectives | None:
+    """Run a job unless it is finished, and return the metrics named in ``sweep.objectives`` for the sweeper.
+
+    A job that fails records its error and returns None, so that the other jobs continue.
+    """
+    try:
+        with explain_unwritable():
+            metrics = run_once(config, folder)
+    except Exception as error:
+        is_known = isinstance(error, TempconsError)
+        text = str(error) if is_known else f"{type(error).__name__}: {error}"
+        log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
+        write_json(folder / STATUS, {"state": "failed", "error": text, "traceback": traceback.format_exc()})
+        return None
+    return select_objectives(metrics, config.sweep.objectives)
+
+
+def run(config: DictConfig, folder: Path) -> dict[str, float]:
+    """Check the configuration and that the clip exists, then run the pipeline."""
+    # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
+    from tempcons.run.config import parse
+    from tempcons.video.clip import DEMO, find_source
+
+    settings = parse(config, user_folders())
+    if settings.clip.path != DEMO:  # which may have to be downloaded first
+        find_source(settings.clip)
+    with uncollected_imports():
+        from tempcons.run import pipeline
+
+    return pipeline.run_pipeline(settings, folder)
+
+
+def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
+    """Run the job in ``folder`` unless it is finished, and return its metrics.
+
+    The folder is locked because a job on a cluster may outlive the command that started it.
+
+    Raises:
+        ConfigError: the job asks for several devices; a sweep runs one job per device.
+    """
+    if config.trainer.devices != 1:
+        raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
+    with FileLock(folder / ".lock"):
+        status, code = read_status(folder), code_key(config)
+        if status["state"] == "done":
+            if status.get("code") == code:
+                log.info("%s is already finished, skipping it", folder.name)
+                return status["metrics"]
+            log.info("%s was finished by another version of the code, running it again", folder.name)
+        (folder / STATUS).unlink(missing_ok=True)
+        if "project" in config.logger and not config.logger.get("group", "absent"):
+            OmegaConf.update(config, "logger.group", folder.parent.name)
+        name_after_settings(config, folder)
+        begin_attempt(folder, code)
+        with reserve_gpu(config.trainer.accelerator):
+            metrics = run(config, folder)
+        write_json(folder / STATUS, {"state": "done", "code": code, "metrics": metrics})
+        return metrics
+
+
+def name_after_settings(config: DictConfig, folder: Path) -> None:
+    """Name the W&B run of the job in ``folder`` after its swept settings, unless it has a name."""
+    if "project" in config.logger and not config.logger.get("name", "absent"):
+        config.logger.name = run_name(folder)
+
+
+def user_folders() -> list[Path]:
+    """Return the config folders that Hydra searches in this job, apart from its own and the bundled one."""
+    sources = HydraConfig.get().runtime.config_sources if HydraConfig.initialized() else []
+    folders = [
+        folder_of(f"{item.schema}://{item.path}") for item in sources if item.provider not in ("hydra", "schema")
+    ]
+    return [folder for folder in folders if folder and folder != CONF.resolve()]
+
+
+def code_key(config: DictConfig) -> str:
+    """Hash our code, weights and libraries, the edit files (a stack only names them), and users' code and effects."""
+    files = [
+        path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(PACKAGE.rglob(pattern))
+    ]
+    catalogue = Catalogue(tuple(user_folders()))
+    hashes = {str(path.relative_to(PACKAGE.parent)): hash_file(path) for path in files}
+    hashes |= {f"edit={name}": hash_file(path) for name, path in catalogue.files("edit").items()}
+    settings = [OmegaConf.to_container(config, resolve=True), catalogue.listing("edit")]
+    components = [component for component in components_in(settings) if not component.target.startswith("tempcons.")]
+    make_importable((component.target for component in components), catalogue.folders)
+    hashes |= {component.where: make_key("component", component_key(component)) for component in components}
+    hashes["installation"] = make_key("installation", installation_key())
+    own_effects = os.environ.get(OWN_FILE_VARIABLE)
+    return make_key("code", hashes | (hash_files(Path(own_effects)) if own_effects else {}))
+
+
+def read_status(folder: Path) -> dict[str, Any]:
+    """Read a job's status. ``state`` is "missing" if the job didn't end or its files are damaged."""
+    try:
+        name = next((name for name in (STATUS, *ENDS) if (folder / name).exists()), STATUS)
+        status = json.loads((folder / name).read_text(encoding="utf-8"))
+        status["state"] = ENDS.get(name) or status["state"]
+        if status["state"] == "done":
+            json.loads((folder / METRICS).read_text(encoding="utf-8"))["direct"]
+        return status
+    except (OSError, ValueError, KeyError, TypeError):
+        return {"state": "missing"}
+
+
+def select_objectives(metrics: dict[str, float], objective_names: Sequence[str]) -> Objectives | None:
+    """Return the metric or metrics that a sweeper optimises; None if one of them wasn't measured."""
+    for name in objective_names:
+        if name not in metrics:
+            log.warning("sweep.objectives: no metric %r; %s", name, near_names(name, metrics))
+            return None
+    values = tuple(metrics[name] for name in objective_names)
+    return values[0] if len(values) == 1 else values

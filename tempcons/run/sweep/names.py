@@ -1,0 +1,91 @@
+"""Folder names of runs, sweeps and jobs. A sweep's depends only on its settings, so a restart finds its results."""
+
+import secrets
+import warnings
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from hydra.core.override_parser.overrides_parser import OverridesParser
+from omegaconf import DictConfig, OmegaConf
+
+from tempcons.base.cache import hash_file, make_key
+from tempcons.base.settings.help import edits, program
+from tempcons.base.settings.quoting import FILES
+from tempcons.base.settings.saved_run import find_saved_config, load_saved_run
+from tempcons.errors import TempconsError
+
+# Groups of settings that don't affect results.
+NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
+
+
+def job_key(config: DictConfig) -> str:
+    """Hash all settings that affect a job's result, and the contents of the files they name, to 16 hex digits."""
+    relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
+    paths = [OmegaConf.select(config, name) for name in FILES]
+    paths += [value for value in (config.get("baselines") or {}).values() if isinstance(value, str)]
+    files = [hash_files(Path(path)) for path in paths if path and isinstance(path, str)]
+    return make_key("job", {"settings": OmegaConf.to_container(relevant, resolve=True), "files": files})
+
+
+def hash_files(path: Path) -> dict[str, str]:
+    """Return the SHA-256 of a file, or of each file in a folder, by file name."""
+    path = path.expanduser()
+    files = path.iterdir() if path.is_dir() else [path]
+    return {file.name: hash_file(file) for file in files if file.is_file()}
+
+
+def setting_name(override: str) -> str:
+    """Return the setting or group that an override changes."""
+    return override.lstrip("-+~").partition("=")[0]
+
+
+def swept_settings(arguments: Sequence[str]) -> list[str]:
+    """Return the names of the settings that have several values. A later argument replaces an earlier one."""
+    overrides = OverridesParser.create().parse_overrides(list(arguments))
+    is_swept = {setting_name(str(override.input_line)): override.is_sweep_override() for override in overrides}
+    return [name for name in is_swept if is_swept[name]]
+
+
+def run_name(folder: Path) -> str | None:
+    """Name a job after its swept settings, as in "lambda_r=50,alpha=0.04"; None if it has no saved overrides.
+
+    Where they are unknown, as in a search, all overrides that affect the result are listed.
+    """
+    if find_saved_config(folder) is None:
+        return None
+    overrides = load_saved_run(folder).overrides
+    try:
+        swept = swept_settings(load_saved_run(folder.parent).overrides)
+    except TempconsError:  # only a grid saves its command
+        swept = []
+    relevant = [override for override in overrides if not setting_name(override).startswith(NOT_IN_KEY)]
+    named = [override for override in relevant if setting_name(override) in swept] or relevant
+    return ",".join(override.lstrip("+") for override in named) or None
+
+
+def sweep_arguments(grid: Mapping[str, Any] | None, task: Sequence[str]) -> list[str]:
+    """Return the ``setting=values`` arguments of a sweeper's grid, followed by those of the command line."""
+    return [*(f"{key}={value}" for key, value in (grid or {}).items()), *task]
+
+
+def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, task: Sequence[str]) -> str:
+    """Return ``ROOT/sweeps/NAME``. The default name lists the swept settings and a hash of the arguments."""
+    if name is None:
+        arguments = sweep_arguments(grid, task)
+        relevant = sorted(a for a in arguments if not a.lstrip("+").startswith(("output.", "sweep.", "logger.")))
+        parsed = OverridesParser.create().parse_overrides(arguments)
+        swept = sorted({override.key_or_group for override in parsed if override.is_sweep_override()})
+        name = "-".join([*swept[:3], make_key("sweep", {"arguments": relevant})[:8]]).replace("/", ".")
+    return f"{root}/sweeps/{name}"
+
+
+# Resolvers used in conf/. The first two are cached: a run must keep one id, and all jobs must resolve to the same sweep
+# folder although their arguments differ.
+OmegaConf.register_new_resolver("run_id", lambda: secrets.token_hex(3), use_cache=True, replace=True)
+OmegaConf.register_new_resolver("sweep_folder", sweep_folder, use_cache=True, replace=True)
+OmegaConf.register_new_resolver("job_key", lambda *, _root_: job_key(_root_), replace=True)
+OmegaConf.register_new_resolver("program", program, replace=True)
+OmegaConf.register_new_resolver("edits", edits, replace=True)
+# Hydra warns because the files in conf/hydra/launcher have the same names as the launchers that they configure.
+warnings.filterwarnings("ignore", message=r"\s*'hydra/launcher/\w+' is validated against ConfigStore")

@@ -1,0 +1,156 @@
+"""Reads a sweep's folder into pandas tables: its jobs, and the metrics of the finished ones."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pandas as pd
+import yaml
+from omegaconf import DictConfig, OmegaConf
+
+from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
+from tempcons.base.settings.saved_run import load_saved_run
+from tempcons.errors import InputError
+from tempcons.networks.training.logger_settings import CURVES_FILE
+from tempcons.run.sweep.job import METRICS, read_status
+from tempcons.run.sweep.names import NOT_IN_KEY
+
+# change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
+# distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
+METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
+METRIC_COLUMNS += ["followed", "blinks"]
+# Swept settings that tables average over, or have a column for.
+SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
+
+
+def read_jobs(folder: Path, latest: bool = False) -> pd.DataFrame:
+    """Return a sweep's jobs, indexed by folder name. Jobs that were never started have the index "".
+
+    Args:
+        latest: return only the jobs of the latest command, if its sweeper plans them in advance.
+
+    Returns:
+        ``state`` ("done", "failed" or "missing"), ``error``, and every setting that differs between jobs.
+
+    Raises:
+        InputError: no sweep in ``folder``.
+    """
+    files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
+    # A job that was killed while Hydra wrote its settings leaves an empty file.
+    started = {
+        tuple(yaml.safe_load(path.read_text(encoding="utf-8"))): path.parent.parent
+        for path in files
+        if path.stat().st_size
+    }
+    rows = []
+    planned = planned_jobs(folder)
+    for overrides in dict.fromkeys(planned if latest and planned else [*planned, *started]):
+        run = started.get(overrides)
+        status = read_status(run) if run else {"state": "missing"}
+        row = {"job": run.name if run else "", "state": status["state"], "error": status.get("error", "")}
+        rows.append(row | dict(override.lstrip("+~").partition("=")[::2] for override in overrides))
+    if not rows:
+        raise InputError("sweep", f"no jobs in {folder}", "give the folder that a sweep printed at its start")
+    jobs = pd.DataFrame(rows).set_index("job")
+    relevant = [name for name in jobs.columns[2:] if re.split("[./]", name)[0] not in NOT_IN_KEY]
+    swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
+    return jobs[["state", "error", *swept]]
+
+
+def read_command(folder: Path) -> Any:
+    """Return the ``hydra`` section of the config of a sweep's latest command; None if there is none."""
+    path = folder / "multirun.yaml"
+    return OmegaConf.load(path).hydra if path.exists() else None
+
+
+def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
+    """Return the jobs that the latest command asked for; empty if its sweeper chooses them adaptively."""
+    command = read_command(folder)
+    if command is None or not command.sweeper._target_.endswith(".BasicSweeper"):
+        return []
+    saved = load_saved_run(folder)
+    return expand_jobs(saved.overrides, saved.search_path)
+
+
+def command_line(folder: Path) -> str:
+    """Return the command that runs the sweep."""
+    command = read_command(folder)
+    arguments = command.overrides.task if command else []
+    return f"python train.py -m {shlex.join(a for a in arguments if not a.startswith('output.'))}"
+
+
+def count_states(jobs: pd.DataFrame) -> str:
+    """Count the jobs by state, as in '4 done, 1 failed'."""
+    return ", ".join(f"{number} {state}" for state, number in jobs.state.value_counts().sort_index().items())
+
+
+def describe_job(job: pd.Series) -> str:
+    """Format the swept settings in a row of :func:`read_jobs`, as in 'lambda_r=50 alpha=0.04'."""
+    settings = job.drop(["state", "error"]).dropna()
+    return " ".join(f"{name}={value}" for name, value in settings.items())
+
+
+def read_metrics(folder: Path) -> pd.DataFrame:
+    """Return the metrics of every method in every finished job.
+
+    Returns:
+        ``job``, ``edit``, ``domain``, ``phase``, ``clip``, ``seed`` and ``settings`` (the other swept settings);
+        ``method`` (a key of metrics.json) and ``is_result``, true for the run's final video; ``METRIC_COLUMNS``.
+
+    Raises:
+        InputError: no sweep in ``folder``, or nothing finished.
+    """
+    jobs = read_jobs(folder)
+    done = jobs[jobs.state == "done"].drop(columns=SETTINGS_WITH_COLUMNS, errors="ignore")
+    if done.empty:
+        raise InputError("sweep", f"none of {len(jobs)} jobs is finished", "run the same command again")
+    runs = ((folder / str(name), describe_job(job)) for name, job in done.iterrows())
+    metrics = pd.DataFrame([row for run, settings in runs for row in job_rows(run, settings)])
+    direct = metrics[metrics.method == "direct"].set_index("job").e_warp
+    metrics[METRIC_COLUMNS] = metrics[METRIC_COLUMNS].astype(float)  # unmeasured values are None, and become NaN
+    return metrics.assign(change=metrics.e_warp / metrics.job.map(direct) - 1)
+
+
+def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
+    """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
+    config: Any = OmegaConf.load(run / "config" / "config.yaml")
+    job_info = {
+        "job": run.name,
+        "edit": config.edit.name,
+        "domain": job_domain(run, config),
+        "phase": config.phase,
+        "clip": config.clip.path,
+        "seed": config.seed,
+        "settings": settings,
+    }
+    document = json.loads((run / METRICS).read_text(encoding="utf-8"))
+    methods = {**document, **document.get("controls", {})}
+    result = next(name for name in ("phase2", "phase1", "direct") if name in methods)
+    for name, values in methods.items():
+        if "e_warp" in values:
+            second_flow_errors = [flow["e_warp"] for flow in values.get("second_flow", {}).values()]
+            measured = {key: values.get(key) for key in METRIC_COLUMNS} | {
+                "e_warp_2": second_flow_errors[0] if second_flow_errors else None,
+                "lpips": values.get("distance"),
+            }
+            yield {**job_info, "method": name, "is_result": name == result, **measured}
+
+
+def job_domain(run: Path, config: DictConfig) -> str:
+    """Return the domain that a job ran in. Its manifest has it, or else the edit's ``kind`` tells it."""
+    manifest = run / "manifest.json"
+    settings = json.loads(manifest.read_text(encoding="utf-8")).get("settings", {}) if manifest.exists() else {}
+    if "domain" in settings or "domain" in config:
+        return "out" if settings.get("domain", config.get("domain"))["name"] == "out" else "in"
+    kinds = {source.get("kind") for source in config.edit.values() if isinstance(source, DictConfig)}
+    return "out" if kinds & OUT_OF_DOMAIN_KINDS else "in"
+
+
+def read_curves(folder: Path, jobs: pd.DataFrame) -> dict[str, pd.DataFrame]:
+    """Return the training curves of the finished ``jobs`` that have any, by their swept settings."""
+    files = {describe_job(job): folder / str(name) / CURVES_FILE for name, job in jobs[jobs.state == "done"].iterrows()}
+    return {settings: pd.read_csv(path) for settings, path in files.items() if path.exists()}

@@ -1,0 +1,97 @@
+"""Tables of a sweep: one row per job, or the paper's tables with its published numbers next to ours.
+
+``paper.csv`` holds E_warp and LPIPS to the direct edit as printed in Xu, AlBahar, Huang, "Temporally Consistent
+Semantic Video Editing", ECCV 2022, Tables 1 to 3. The printed average of dvp in Table 2 differs from the mean of its
+rows, which is 0.1998.
+"""
+
+from pathlib import Path
+
+import pandas as pd
+
+from tempcons.errors import InputError
+from tempcons.run.baselines.control_names import CONTROLS
+from tempcons.run.sweep.results import METRIC_COLUMNS
+
+PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
+DOMAINS = {"1": "out", "2": "in"}
+FORMATS = ("md", "tex", "csv")
+
+
+def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
+    """Return the swept settings of each finished job, with the metrics of its result."""
+    results = metrics[metrics.is_result].set_index("job")[METRIC_COLUMNS]
+    settings = jobs.drop(columns=["state", "error"])
+    return settings.join(results, how="inner").reset_index()
+
+
+def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFrame:
+    """Average each method's metrics per edit and over all edits; for the paper's Table 3, per domain and phase.
+
+    Seeds are averaged first, then edits, then clips.
+
+    Args:
+        number: a table of the paper. Keeps only the rows that belong to it, and adds the published numbers.
+
+    Returns:
+        ``METRIC_COLUMNS``; with several clips also ``e_warp_sem``, the standard error of the mean.
+
+    Raises:
+        InputError: the sweep has nothing that belongs to the table.
+    """
+    group = "domain" if number == "3" else "edit"
+    selected = select_methods(metrics, number)
+    if selected.empty:
+        raise InputError("sweep", f"nothing for the paper's Table {number}", f"run experiment=table{number}")
+    rows = group_means(selected, ["edit", "domain", "settings", "method", "clip"])
+    if group == "edit" and rows.edit.nunique() > 1:
+        rows = pd.concat([rows, rows.assign(edit="average")])
+    clips = group_means(rows, [group, "settings", "method", "clip"])
+    table = group_means(clips, [group, "settings", "method"])
+    if clips["clip"].nunique() > 1:
+        table["e_warp_sem"] = clips.groupby([group, "settings", "method"], sort=False).e_warp.sem().values
+    if number is not None:
+        paper = PAPER[PAPER.table == number].drop(columns="table")
+        paper.columns = [group, "method", "e_warp (paper)", "LPIPS (paper)"]
+        # With compare=paper, the row of the paper's recipe gets the published numbers too.
+        paper = pd.concat([paper, paper[paper.method == "ours"].assign(method="recipe_paper")])
+        table = table.merge(paper, "left")
+    return table if table.settings.any() else table.drop(columns="settings")
+
+
+def group_means(rows: pd.DataFrame, keys: list[str]) -> pd.DataFrame:
+    """Average the metrics of rows with the same keys, keeping the order of the keys."""
+    return rows.groupby(keys, sort=False)[METRIC_COLUMNS].mean().reset_index()
+
+
+def select_methods(metrics: pd.DataFrame, number: str | None) -> pd.DataFrame:
+    """Select the rows that belong to one of the paper's tables, and relabel the results.
+
+    In Table 3 a result is labelled with its run's phases. Elsewhere it is "ours", plus the phase if that was swept.
+    """
+    phases = metrics.phase.replace("full", "both")
+    if number == "3":
+        selected = metrics[metrics.is_result | metrics.method.isin(CONTROLS)]
+        return selected.assign(method=selected.method.mask(selected.is_result, phases))
+    selected = metrics if number is None else metrics[metrics.domain == DOMAINS[number]]
+    ours = selected.is_result & (selected.method != "direct")
+    names = "ours, " + phases if phases[selected.index[ours]].nunique() > 1 else "ours"
+    return selected.assign(method=selected.method.mask(ours, names))
+
+
+def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
+    """Format a table as Markdown ("md"), LaTeX booktabs ("tex") or full-precision CSV ("csv"), below its command."""
+    if kind == "csv":
+        return f"# {command}\n{table.to_csv(index=False)}"
+    if kind == "tex":
+        return f"% {command}\n{format_cells(table).to_latex(index=False, escape=True)}"
+    return f"`{command}`\n\n{format_cells(table).to_markdown(index=False, disable_numparse=True)}\n"
+
+
+def format_cells(table: pd.DataFrame) -> pd.DataFrame:
+    """Format cells as text: three significant digits, ``change`` in percent, and a dash for missing values."""
+    if {"distance", "lpips"} <= set(table):  # two names of one metric
+        table = table.drop(columns="lpips").rename(columns={"distance": "lpips"})
+    formats = {name: "{:+.0%}" if name == "change" else "{:.3g}" for name in table.select_dtypes("number")}
+    texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}
+    return pd.DataFrame(texts).fillna("-")

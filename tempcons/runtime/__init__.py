@@ -1,1 +1,0 @@
-"""Run-time support: threads, memory and progress."""

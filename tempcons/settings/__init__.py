@@ -1,1 +1,0 @@
-"""Reading settings: the command line, YAML files, text prompts, and the names of earlier releases."""

@@ -1,1 +1,0 @@
-"""How a text becomes edits, for runs, filters and the page. It needs no network."""

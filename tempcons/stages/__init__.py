@@ -1,1 +1,0 @@
-"""The stages that :func:`tempcons.pipeline.run` lists: set up a job, edit each person, deliver the video, evaluate."""

@@ -1,1 +1,0 @@
-"""Sweeps: ``python train.py -m lambda_r=50,100`` runs one, and ``tempcons sweep`` reads its results."""

@@ -1,0 +1,5 @@
+"""The commands that need no generator: ``apply``, ``frame`` and ``paint``, ``steady``, and ``compare``.
+
+It may import ``run`` and the folders below it. Within it, each of ``comparison``, ``deflicker``, ``keyframes`` and
+``filters`` may import those that follow it here.
+"""

@@ -1,0 +1,65 @@
+"""Find and undo the crop of an edited video. It would misplace the face, which spoils every score."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+import cv2
+import numpy as np
+
+from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
+from tempcons.tools.deflicker.pair import resized
+from tempcons.tools.keyframes.matching import align
+from tempcons.video.clip_frames import Clip
+
+SAMPLES = 7  # frames that are registered
+TOLERANCE_PX = 1.5  # in the smaller video; encoders drop an odd row or column
+
+
+def find_margins(edited: Clip, source: Clip) -> np.ndarray | None:
+    """Return how many of the source's pixels an edit of the same frames lacks; None if it shows the whole frame.
+
+    Returns:
+        (4,) left, top, right and bottom; negative for padding.
+    """
+    size = min(edited.frames.size, source.frames.size)
+    corners, offsets = np.array([[-0.5, -0.5, 1], [size[1] - 0.5, size[0] - 0.5, 1]]), []
+    for index in evenly_spaced(len(source.frames), SAMPLES):
+        matrix = align(resized(edited.frames.take(index), size), resized(source.frames.take(index), size))
+        offsets.append((corners @ matrix.T - corners)[:, :2])
+    offset = np.median(offsets, axis=0)
+    # An edit that reshapes the face biases the fit too, but differently in each frame.
+    deviation = np.median(np.abs(offsets - offset), axis=0)
+    if (np.abs(offset) <= TOLERANCE_PX + 3 * deviation).all():
+        return None
+    return np.rint(offset * np.divide(source.frames.size, size)[::-1] * [[1], [-1]]).astype(int).ravel()
+
+
+def describe_margins(margins: np.ndarray) -> str:
+    """Describe a result of :func:`find_margins`."""
+    kind = "cropped" if margins.min() >= 0 else "padded" if margins.max() <= 0 else "shifted"
+    return "it is {} by {} px at the left, {} at the top, {} at the right and {} at the bottom".format(
+        kind, *abs(margins)
+    )
+
+
+def uncrop(edited: Clip, source: Clip, margins: np.ndarray) -> Clip:
+    """Put an edit's frames back into their place in the source's, which fill the margins."""
+    (height, width), (left, top, right, bottom) = source.frames.size, margins.tolist()
+    size, shift = (height - top - bottom, width - left - right), np.array([[1.0, 0, left], [0, 1, top]])
+
+    def decode(first: int) -> Iterator[np.ndarray]:
+        streams = (clip.frames.select(range(first, len(clip.frames))).stream() for clip in (edited, source))
+        for frame, whole in zip(*streams, strict=True):
+            yield cv2.warpAffine(
+                resized(frame, size), shift, (width, height), whole.copy(), cv2.INTER_NEAREST, cv2.BORDER_TRANSPARENT
+            )
+
+    frames = Frames(StreamedFrames((len(source.frames), height, width), decode))
+    return replace(edited, frames=frames, key=f"{edited.key}-{margins.tolist()}")
+
+
+def uncropped_size(edited: Clip, source: Clip, margins: np.ndarray) -> tuple[int, int]:
+    """Return the (H, W) that the whole frame would have at an edit's resolution."""
+    shown = source.frames.size - (margins[:2] + margins[2:])[::-1]
+    height, width = np.multiply(edited.frames.size, source.frames.size) / shown
+    return round(height), round(width)

@@ -1,0 +1,161 @@
+"""Temporal alignment: match each edited frame to its frame of the original, by content.
+
+A straight line through the similarities of both videos' frames gives the rate. Dynamic programming then follows that
+line, and jumps where frames were dropped.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import numpy as np
+
+from tempcons.base.frames import evenly_spaced
+from tempcons.errors import InputError
+from tempcons.video.clip_frames import Clip
+
+ASPECT_TOLERANCE = 0.03  # relative; tools round sides to multiples of 8 or 16
+MARGIN = 8  # frames
+JUMP_COST = 0.05  # cost of skipping frames or going back, in units of one frame's similarity
+MIN_SIMILARITY = 0.2  # the mean similarity of unrelated videos is lower
+SAMPLES = 64  # number of edited frames on which candidate lines are compared
+RATE_FACTORS = range(2, 11)  # by which tools skip or interpolate frames
+COMMON_FPS = (8, 10, 12, 15, 16, 24, 25, 30, 48, 50, 60)  # that tools resample to
+# Another rate than the nominal one must cut the mismatch to this fraction, and by more than this noise per frame.
+MAX_COST_RATIO, COST_NOISE = 0.5, 1e-4
+INTERPOLATED_STEP = 0.75  # original frames per edited frame below which the edit counts as interpolated
+
+
+@dataclass(frozen=True)
+class Alignment:
+    """The position of each edited frame in the original. Positions may be fractional, or lie beyond its ends.
+
+    Attributes:
+        line: (T,) positions at a constant rate from the first frame on.
+        positions: (T,) positions including the jumps.
+    """
+
+    line: np.ndarray
+    positions: np.ndarray
+
+    @property
+    def step(self) -> float:
+        """The number of original frames per edited frame."""
+        return float(self.line[-1] - self.line[0]) / max(len(self.line) - 1, 1)
+
+    @property
+    def is_interpolated(self) -> bool:
+        """Whether many edited frames lie between those of the original."""
+        return self.step < INTERPOLATED_STEP
+
+    def outside(self, count: int) -> int:
+        """Count the edited frames that lie before or after an original of ``count`` frames."""
+        return max(int(((path <= -1) | (path >= count)).sum()) for path in (self.line, self.positions))
+
+
+class Mismatch:
+    """The cost of matching an edited frame to an original one: the similarity lost relative to its best match."""
+
+    def __init__(self, edited: np.ndarray, original: np.ndarray) -> None:
+        self.edited, self.original = edited, original
+        blocks = np.array_split(edited, -(-len(edited) // SAMPLES))
+        self.best = np.concatenate([(block @ original.T).max(1) for block in blocks])
+        # A position beyond the original's ends costs half as much as a random frame: more than a correct match, less
+        # than a wrong one.
+        self.outside_cost = (self.best - edited @ original.mean(0)) / 2
+
+    def row(self, index: int, start: int, stop: int, max_outside_cost: float = np.inf) -> np.ndarray:
+        """Return the costs of an edited frame at the positions ``start`` to ``stop``, which may exceed the original."""
+        costs = np.full(stop - start, min(float(self.outside_cost[index]), max_outside_cost))
+        first, end = max(start, 0), min(stop, len(self.original))
+        if first < end:
+            costs[first - start : end - start] = self.best[index] - self.original[first:end] @ self.edited[index]
+        return costs
+
+
+def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_signatures: np.ndarray) -> Alignment:
+    """Align an edit with its original: it may start later, go on longer, lack frames, or have another rate.
+
+    Args:
+        edited_signatures, original_signatures: the clips' :func:`~tempcons.tools.deflicker.signatures.signatures`.
+
+    Raises:
+        InputError: their aspect ratios or their content differ.
+    """
+    (height, width), (original_height, original_width) = edited.frames.size, original.frames.size
+    if abs(width / height / (original_width / original_height) - 1) > ASPECT_TOLERANCE:
+        finding = (
+            f"{edited.source.name} is {width}x{height}, "
+            f"{original.source.name} {original_width}x{original_height}: another shape (aspect ratio)"
+        )
+        raise InputError("steady", finding, "crop the original like the edit, or leave it out")
+    mismatch = Mismatch(edited_signatures, original_signatures)
+    nominal, count = _nominal_positions(edited, original), len(original.frames)
+    line_cost, offset = _best_offset(mismatch, nominal)
+    cost, alignment = _best_path(mismatch, nominal, offset)
+    for rates in _other_rates(nominal, original):
+        (other_line_cost, offset), rate = min((_best_offset(mismatch, rate * nominal), rate) for rate in rates)
+        if other_line_cost < MAX_COST_RATIO * line_cost - COST_NOISE:
+            other_cost, other = _best_path(mismatch, rate * nominal, offset)
+            if other_cost < MAX_COST_RATIO * cost - COST_NOISE:
+                line_cost, cost, alignment = other_line_cost, other_cost, other
+    nearest = np.rint(alignment.positions).astype(np.int64)
+    inside = (nearest >= 0) & (nearest < count)
+    similarity = (original_signatures[nearest[inside]] * edited_signatures[inside]).sum(1)
+    if not inside.any() or similarity.mean() < MIN_SIMILARITY:
+        finding = f"{edited.source.name} doesn't show what {original.source.name} shows"
+        raise InputError("steady", finding, "give the video that the edit was made from, or leave it out")
+    return alignment
+
+
+def times_at(original: Clip, positions: np.ndarray) -> np.ndarray:
+    """Return the times (T,) in seconds at positions (T,) in a clip, extrapolating at its frame rate."""
+    inside = positions.clip(0, len(original.frames) - 1)
+    times = np.interp(inside, np.arange(len(original.frames)), original.timestamps_s)
+    return times + (positions - inside) / original.fps
+
+
+def _nominal_positions(edited: Clip, original: Clip) -> np.ndarray:
+    """Return the positions (T,) in the original by timestamp, or by index if either clip is a folder of images."""
+    if edited.source.is_dir() or original.source.is_dir():
+        return np.arange(len(edited.frames), dtype=np.float64)
+    times, original_times = (clip.timestamps_s - clip.timestamps_s[0] for clip in (edited, original))
+    past_end = (times - original_times[-1]).clip(0) * original.fps
+    return np.interp(times, original_times, np.arange(len(original_times))) + past_end
+
+
+def _other_rates(nominal: np.ndarray, original: Clip) -> Iterator[list[float]]:
+    """Yield candidate rate factors: integer ratios first, then those for equal duration and common frame rates."""
+    yield [float(factor**sign) for factor in RATE_FACTORS for sign in (1, -1)]
+    same_duration = len(original.frames) / max(nominal[-1], 1) * (len(nominal) - 1) / len(nominal)
+    yield [same_duration, *(original.fps / fps for fps in COMMON_FPS)]
+
+
+def _best_offset(mismatch: Mismatch, line: np.ndarray) -> tuple[float, int]:
+    """Return the lowest mean mismatch along a shifted line (T,) of positions, and that shift in frames."""
+    start, stop = -round(line[-1]), len(mismatch.original)
+    offsets, indices = np.arange(start, stop), evenly_spaced(len(line), SAMPLES)
+    costs = np.mean([mismatch.row(t, start + round(line[t]), stop + round(line[t])) for t in indices], 0)
+    best = int((costs + COST_NOISE * (offsets != 0)).argmin())
+    return float(costs[best]), int(offsets[best])
+
+
+def _best_path(mismatch: Mismatch, line: np.ndarray, offset: int) -> tuple[float, Alignment]:
+    """Find the best path along a line (T,) with jumps (Viterbi); return its cost per frame and the alignment."""
+    spare = len(mismatch.original) - 1 - round(line[-1])
+    start, stop = min(offset, 0) - MARGIN, max(offset, spare, 0) + MARGIN + 1
+    shifts = np.arange(start, stop)
+    costs = np.abs(shifts) * COST_NOISE  # breaks the tie in a static video
+    came_from = np.empty((len(line), len(shifts)), np.int32)
+    for t, position in enumerate(np.rint(line).astype(int).tolist()):
+        best = int(costs.argmin())
+        jumps = costs > costs[best] + JUMP_COST
+        came_from[t] = np.where(jumps, best, np.arange(len(shifts)))
+        # Positions beyond the ends must cost less than a jump, or the path would keep jumping back to the last frame.
+        row = mismatch.row(t, position + start, position + stop, max_outside_cost=0.9 * JUMP_COST)
+        costs = np.where(jumps, costs[best] + JUMP_COST, costs) + row
+    path, state = np.empty(len(line), np.int64), int(costs.argmin())
+    for t in reversed(range(len(line))):
+        path[t], state = shifts[state], came_from[t, state]
+    nearest = (np.rint(line).astype(int) + path).tolist()
+    cost = sum(mismatch.row(t, index, index + 1)[0] for t, index in enumerate(nearest))
+    return float(cost + JUMP_COST * np.count_nonzero(np.diff(path))) / len(line), Alignment(line + path[0], line + path)

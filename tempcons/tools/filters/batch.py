@@ -1,0 +1,124 @@
+"""Apply a filter to many files. A file that fails doesn't stop the others, and finished results are skipped."""
+
+import hashlib
+import json
+import logging
+import os
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from itertools import count
+from pathlib import Path
+
+from filelock import FileLock
+
+from tempcons.base.cache import write_json
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.stack import encode_layer
+from tempcons.errors import InputError, TempconsError, WeightsError
+from tempcons.tools.filters.apply import apply_filter
+from tempcons.tools.filters.folders import list_sources
+from tempcons.tools.filters.settings import ApplySettings
+from tempcons.video.images import image_paths
+from tempcons.video.output import Targets
+from tempcons.video.read import check_source
+
+log = logging.getLogger(__name__)
+
+FOLDER = "applied"  # in ``output.root``
+RECORDS = ".records"  # next to the results; it records the source and settings of each
+STEM_BYTES, FILTER_BYTES = 150, 40  # limits for the parts of a result's name; file systems allow 255 bytes
+
+
+@dataclass(frozen=True)
+class Applied:
+    """The outcome for one video or photo."""
+
+    source: Path
+    result: Path | None = None  # None if it failed
+    layer: Path | None = None  # the edit as a separate layer, with ``render.layer``
+    was_finished: bool = False  # the result of an earlier run was reused
+    error: TempconsError | None = None
+
+
+def apply_to_all(filter_: Filter, sources: Iterable[Path], settings: ApplySettings) -> Iterator[Applied]:
+    """Apply a filter to each video and photo, including those in folders, and yield each outcome when it is ready.
+
+    Raises:
+        WeightsError: a network is missing, so that no file can be edited.
+    """
+    digest, folder = _hash_settings(filter_, settings), settings.root / FOLDER
+    for argument in dict.fromkeys(sources):
+        try:
+            clips = _list_clips(argument, folder, settings)
+        except InputError as error:
+            yield Applied(argument, error=error)
+            continue
+        for source, result_folder in clips:
+            try:
+                yield _apply_once(filter_, source, result_folder, settings, digest)
+            except WeightsError:
+                raise
+            except TempconsError as error:
+                yield Applied(source, error=error)
+
+
+def _list_clips(argument: Path, folder: Path, settings: ApplySettings) -> list[tuple[Path, Path]]:
+    """Expand a file or folder argument to its clips, each with the folder for its result."""
+    check_source(argument)
+    if not argument.is_dir() or settings.clip.fps is not None:
+        return [(argument, folder)]
+    files = list_sources(argument, folder)
+    return [(path, folder / argument.resolve().name / path.parent.relative_to(argument)) for path in files]
+
+
+def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySettings, digest: str) -> Applied:
+    """Reuse the finished result for this source and digest, or write a new one. No other result is overwritten."""
+    check_source(source)
+    versions = [(path.stat().st_size, path.stat().st_mtime_ns) for path in _source_files(source)]
+    key = hashlib.sha256(repr((str(source.resolve()), versions, digest)).encode(errors="replace")).hexdigest()
+    label = re.sub(r"[^\w+-]+", "_", filter_.name)
+    name = f"{truncate_name(source.resolve().name if source.is_dir() else source.stem, STEM_BYTES)}"
+    name += f"_{truncate_name(label, FILTER_BYTES)}"
+    (folder / RECORDS).mkdir(parents=True, exist_ok=True)
+    with FileLock(folder / RECORDS / f"{name}.lock"):  # concurrent runs may share a folder
+        for number in count(1):
+            stem = name if number == 1 else f"{name}_{number}"
+            record = folder / RECORDS / f"{stem}.json"
+            if (files := _read_record(record, key)) and all((folder / file).is_file() for file in files.values()):
+                return _to_outcome(source, {kind: folder / file for kind, file in files.items()}, was_finished=True)
+            if files or not any(path.stem in (stem, f"{stem}_layer") for path in folder.iterdir()):
+                break
+        written = apply_filter(filter_, source, Targets(folder, stem, f"{stem}_layer", source.name), settings)
+        write_json(record, {"key": key, "files": {kind: path.name for kind, path in written.items()}})
+    return _to_outcome(source, written)
+
+
+def _to_outcome(source: Path, files: dict[str, Path], was_finished: bool = False) -> Applied:
+    return Applied(source, files["full"], files.get("layer"), was_finished)
+
+
+def _source_files(source: Path) -> list[Path]:
+    return image_paths(source) if source.is_dir() else [source]
+
+
+def _read_record(record: Path, key: str) -> dict[str, str]:
+    """Return the file names recorded under a key; empty if the record has another key, or is missing or damaged."""
+    try:
+        values = json.loads(record.read_text(encoding="utf-8"))
+        return dict(values["files"]) if values["key"] == key else {}
+    except (OSError, ValueError, KeyError, TypeError):
+        return {}
+
+
+def truncate_name(text: str, length: int) -> str:
+    """Truncate a file name to at most ``length`` bytes."""
+    return os.fsencode(text)[:length].decode(errors="ignore")
+
+
+def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:
+    """Return the SHA-256 of everything that a result depends on, except its source."""
+    digest = hashlib.sha256(repr((replace(settings, root=Path()), filter_.commercial_use)).encode())
+    for kind, arrays in map(encode_layer, filter_.layers):
+        digest.update(b"".join([kind.encode(), *(array.tobytes() for array in arrays.values())]))
+    return digest.hexdigest()

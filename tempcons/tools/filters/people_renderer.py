@@ -1,0 +1,31 @@
+"""Render one filter on everybody, or each person's own on them."""
+
+from collections.abc import Mapping, Sequence
+
+from tempcons.compositing.filter import Filter
+from tempcons.compositing.renderer import Renderer
+from tempcons.faces.head import TrackedHead
+from tempcons.video.buffer import FrameBuffer
+
+
+class PeopleRenderer:
+    """Renders ``filter_`` on all heads or, if ``by_person`` has any, those filters on the people with their numbers."""
+
+    def __init__(self, filter_: Filter, by_person: Mapping[int, Filter], strength: float = 1.0) -> None:
+        self._shared = None if by_person else Renderer(filter_.scaled(strength).layers)
+        self._own = {person: Renderer(own.scaled(strength).layers) for person, own in by_person.items()}
+
+    def render(
+        self,
+        frame_id: int,
+        frame: FrameBuffer,
+        heads: Sequence[TrackedHead],
+        people: Sequence[int],
+        amount: float = 1.0,
+    ) -> None:
+        """Edit a frame in place; ``people`` has the person of each track."""
+        if self._shared:
+            self._shared.render(frame_id, frame, heads, amount)
+        for tracked in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest last
+            if renderer := self._own.get(people[tracked.track]):
+                renderer.render(frame_id, frame, [tracked], amount)

@@ -1,0 +1,65 @@
+"""Bake painted keyframes onto the UV chart. Unlike rendered keyframes, each may have marks that the others lack."""
+
+from collections.abc import Sequence
+from functools import cache
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, disc, ramp
+from tempcons.compositing.layers.displacement import Displacement
+from tempcons.compositing.layers.paint import Paint, estimate_white
+from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
+from tempcons.faces.raster import Raster, rasterise, signed_areas
+from tempcons.faces.template import append_rings, load_template
+from tempcons.tools.keyframes.keyframe import Keyframe
+
+MAX_BRIGHTEN = 32.0  # relative to the skin's intensity
+# Ramp on a triangle's area relative to its frontal area. At grazing angles, a pixel would be smeared over the
+# chart.
+GRAZING_RAMP = 0.1, 0.2
+# Ramp on the distance in texels between a texel and the one that is visible in its place, as behind the nose.
+OCCLUSION_RAMP = 16.0, 24.0
+SKIN_RAMP = 0.02, 0.3  # ramp on a keyframe's skin mask; rendering fades the paint at that edge again
+PAINT_RAMP = 0.01, 0.04  # ramp on the opacity or brightening at which a texel counts as painted
+OVERLAP = 11  # diameter in texels within which marks of two keyframes are the same mark
+VISIBILITY_POWER = 8  # exponent of the visibility in the keyframes' blending weights
+
+
+def bake_paint(keyframes: Sequence[Keyframe]) -> Paint:
+    """Merge the paint of all keyframes. Where they overlap, the keyframe with the best view dominates."""
+    textures, facing = (np.stack(part) for part in zip(*map(_unwrap, keyframes), strict=True))
+    presence = ramp(np.abs(textures).max(3), PAINT_RAMP)
+    near = np.stack([blur(cv2.dilate(mask, disc(OVERLAP)), 1.5) for mask in presence])
+    weights = (near + 1e-3) ** 2 * (facing + 0.3) ** VISIBILITY_POWER
+    mixed = ((weights / weights.sum(0))[..., None] * textures).sum(0).astype(np.float32)
+    darken, brighten = mixed[..., :3].clip(-1, 0), mixed[..., 3:].clip(0, MAX_BRIGHTEN)
+    return Paint(darken, brighten, Displacement.none(), keyframes[0].head.light, estimate_white(keyframes[0].frame))
+
+
+def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
+    """Unwrap a keyframe to ``darken`` and ``brighten`` (CHART, CHART, 6), and visibility (CHART, CHART) in [0, 1]."""
+    template, patch = load_template(), keyframe.face
+    points, scale = patch.view.local(append_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
+    positions, texels_per_px = _chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
+
+    def to_chart(image: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
+        return cv2.remap(image, positions, None, method)  # type: ignore[call-overload]
+
+    frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-6)
+    facing = blur(
+        _chart_raster().per_triangle((signed_areas(points, template.triangles) / scale**2 / frontal).clip(0, 1.5)), 3
+    )
+    visible_uv = to_chart(rasterise(points, template.triangles, patch.view.grid).interpolate(chart_points()))
+    offset = np.linalg.norm(visible_uv - _chart_raster().interpolate(chart_points()), axis=2)
+    weight = ramp(facing, GRAZING_RAMP) * (1 - ramp(offset, OCCLUSION_RAMP)) * ramp(to_chart(keyframe.skin), SKIN_RAMP)
+    light = blur(patch.frame, LIGHT_BLUR / texels_per_px) + DARK  # the same estimate as in Surface
+    parts = [patch.film.transmission - 1, patch.film.colour / light]
+    if texels_per_px < 1:  # anti-aliasing
+        parts = [blur(part, 0.4 * np.sqrt(texels_per_px**-2 - 1) + 0.1) for part in parts]
+    return np.dstack([to_chart(part) for part in parts]) * weight[..., None], blur(facing, 8) / 1.5
+
+
+@cache
+def _chart_raster() -> Raster:
+    return rasterise(chart_points(), load_template().triangles, (CHART, CHART))

@@ -1,0 +1,136 @@
+"""A picture in its frame: who is in it, and what of them it has changed."""
+
+import logging
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import islice
+
+import numpy as np
+
+from tempcons.base.runtime.progress import track
+from tempcons.compositing.layers.portrait.restyled import Restyled
+from tempcons.compositing.layers.portrait.restyled_frames import resized_frame, view_of, working_size
+from tempcons.compositing.viewport import Viewport
+from tempcons.errors import InputError, first_few
+from tempcons.faces.head import Head
+from tempcons.faces.tracking.selection import AMBIGUOUS_SIZE
+from tempcons.faces.tracking.tracker import Tracker
+from tempcons.tools.keyframes.extraction import PaintFilm
+from tempcons.tools.keyframes.footage import Footage
+from tempcons.tools.keyframes.keyframe import OVERVIEW_PX, Keyframe
+from tempcons.tools.keyframes.matching import Match, resize_matrix
+from tempcons.tools.keyframes.picture import Picture
+from tempcons.tools.keyframes.restyled_keyframe import bake_restyled
+from tempcons.tools.keyframes.restyling import Change
+from tempcons.video.buffer import RgbBuffer
+
+log = logging.getLogger(__name__)
+
+MIN_PAINTED_AREA = 2e-4  # painted area, in squared eye distances
+RESTYLED_PX = 1280  # longest side at which a restyled picture is kept
+
+
+@dataclass(frozen=True)
+class MatchedPicture:
+    """A picture, its frame, and the heads in that by the number of their person."""
+
+    picture: Picture
+    match: Match
+    frame_id: int
+    frame: np.ndarray  # (H, W, 3) uint8
+    heads: dict[int, Head]
+
+    @cached_property
+    def change(self) -> Change:
+        """How the picture differs from its frame, at a low resolution."""
+        size = working_size(self.frame.shape, OVERVIEW_PX)
+        frame, heads = resized_frame(self.frame, list(self.heads.values()), size)
+        picture, is_shown = self._registered(size)
+        picture = PaintFilm.of_layer(picture).over(frame) if self.picture.is_layer else picture
+        return Change(np.where(is_shown[..., None], picture, frame), frame.astype(np.float32), is_shown, heads)
+
+    def as_restyled(self) -> Restyled:
+        """Bake the picture as a restyled frame; raise InputError if it is a layer, or shows another face."""
+        if self.picture.is_layer:
+            finding = f"{self.picture.path} is a transparent layer, not a restyled frame"
+            raise InputError("paint", finding, "flatten it onto the picture that it belongs to")
+        if self.change.has_other_face:
+            raise self._other_face()
+        log.info(
+            "paint: %s is frame %d, restyled as a whole; restyled=false takes only its edits of the person",
+            self.picture.path.name,
+            self.frame_id,
+        )
+        size = working_size(self.frame.shape, RESTYLED_PX)
+        return bake_restyled(*self._registered(size), view_of(self.frame, list(self.heads.values()), size))
+
+    def as_paint(self) -> tuple[dict[int, Keyframe], list[str]]:
+        """Return a keyframe for each painted person, and the locations of the paint that is left out.
+
+        Raises:
+            InputError: there is no face, another face, or no paint on anybody.
+        """
+        path, frame = self.picture.path, RgbBuffer(self.frame)
+        if not self.heads:
+            finding = f"{path} is frame {self.frame_id}, in which the face isn't found"
+            raise InputError("paint", finding, "paint on what tempcons frame writes; check align.face")
+        largest, keyframes = max(head.pose.scale for head in self.heads.values()), {}
+        for (person, head), small in zip(self.heads.items(), self.change.heads, strict=True):
+            if head.pose.scale < largest and not self.change.touches(small):
+                continue
+            others = tuple(other for other in self.heads.values() if other is not head)
+            keyframe = Keyframe(self.picture, self.match.to_frame, frame, head, others)
+            if keyframe.likeness.is_own_face:
+                keyframes[person] = keyframe
+            elif head.pose.scale > AMBIGUOUS_SIZE * largest:  # image models garble a small bystander, who is left out
+                raise self._other_face()
+        painted = {
+            person: keyframe
+            for person, keyframe in keyframes.items()
+            if keyframe.painted_area > MIN_PAINTED_AREA or keyframe.separation.regions
+        }
+        first, *rest = (painted or keyframes).values()
+        locations = first.left_out(rest)
+        if not painted:
+            finding = f"{path} has no paint on the person in frame {self.frame_id}"
+            remedy = "edit the face, hair or clothes; restyled=true takes the whole picture, with a new background"
+            raise InputError("paint", finding + f" (only {first_few(locations)})" * bool(locations), remedy)
+        log.info("paint: %s is frame %d", path.name, self.frame_id)
+        if locations:
+            log.warning("paint: these edits of %s are left out: %s", path.name, first_few(locations))
+            log.info("paint: restyled=true takes the whole picture, with its background")
+        if overlays := [location for keyframe in painted.values() for location in keyframe.overlays()]:
+            log.warning(
+                "paint: an edit of %s runs from the background across the person, and moves with them (%s). "
+                "If it is a player's controls or a caption, paint on what tempcons frame writes",
+                path.name,
+                first_few(overlays),
+            )
+        return painted, locations
+
+    def _registered(self, size: tuple[int, int]) -> tuple[np.ndarray, np.ndarray]:
+        to_frame = resize_matrix(self.frame.shape, size)[:2] @ np.vstack([self.match.to_frame, [0, 0, 1]])
+        return self.picture.on_grid(to_frame, Viewport(0, 0, size))
+
+    def _other_face(self) -> InputError:
+        finding = f"the face in {self.picture.path} is not that of frame {self.frame_id}, or is painted over entirely"
+        return InputError("paint", finding, "tempcons swaps no faces: keep the person's own eyes, nose and mouth")
+
+
+def with_heads(footage: Footage, matches: Sequence[tuple[Picture, Match]]) -> tuple[list[MatchedPicture], Tracker]:
+    """Track the people up to the last matched frame. Unless the user has chosen one, those are all of them."""
+    tracker, clip = footage.tracker(), footage.clip
+    if tracker.choice.face == "auto" and not tracker.choice.is_named:
+        tracker = replace(tracker, choice=replace(tracker.choice, face="all"))
+    positions = [match.position for _, match in matches]
+    followed = track(islice(tracker(footage.frames()), max(positions) + 1), "following the face", max(positions) + 1)
+    heads = {
+        position: {tracker.people[number]: head for head, number in tracked}
+        for position, (_, tracked) in enumerate(followed)
+        if position in positions
+    }
+    return [
+        MatchedPicture(picture, match, int(clip.frame_ids[position]), clip.frames.take(position), heads[position])
+        for (picture, match), position in zip(matches, positions, strict=True)
+    ], tracker

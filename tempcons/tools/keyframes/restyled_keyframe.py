@@ -1,0 +1,115 @@
+"""Bake a picture that is restyled as a whole: its background, its people, and its analogy."""
+
+import cv2
+import numpy as np
+
+from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_holes, gray, grown, ramp
+from tempcons.compositing.keyframe_flow import spread
+from tempcons.compositing.layers.portrait.analogy import Analogy, View
+from tempcons.compositing.layers.portrait.drawn_face import DrawnFace
+from tempcons.compositing.layers.portrait.plate import Plate
+from tempcons.compositing.layers.portrait.restyled import Cel, Figure, Restyled
+from tempcons.compositing.layers.portrait.sprite import Sprite
+from tempcons.faces import mesh
+from tempcons.faces.head import Head
+from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.tools.keyframes.restyled_matte import matte_people, segment_both
+from tempcons.tools.keyframes.separation import EDGE
+
+DETAIL_PX, WINDOW_PX = 3.0, 3.0  # blur above which detail counts, and the window in which it is compared
+KEPT_RAMP = 0.5, 0.8  # correlation of that detail, over which the picture comes to keep the frame's
+GAIN_STIFFNESS = 100.0  # see ``spread``; a gain that varies within a strand of hair makes its edge ragged
+# Intensities of the tolerance: by which frames differ anyway; that the frame's own detail makes up for; and over which
+# a part counts as redrawn.
+NOISE, KEPT_TOLERANCE, REDRAWN_RAMP = 2.0, 4.0, (5.0, 8.0)
+OPENING_WEIGHT, RIDGE = 10.0, 4.0  # of eyes and mouth relative to skin; squared intensity, towards unchanged colours
+AFFINE_RAMP = 0.25, 0.35  # the analogy's error relative to an affine map's
+MAX_MESH_OFFSET = 0.12  # mean distance of the picture's mesh from the frame's, in eye distances, if it fits
+
+
+def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Restyled:
+    """Bake a picture (H, W, 3) float32 that is registered to a frame.
+
+    Args:
+        is_shown: (H, W) bool; the analogy fills in the rest, which the picture has cut off.
+    """
+    frame, scale = view.pixels.astype(np.float32), max((head.pose.scale for head in view.heads), default=1.0)
+    old, new = segment_both(frame, picture, view.heads)
+    gain, kept = _kept_detail(picture, frame, is_shown)
+    analogy = Analogy.fit(view, picture, is_shown & ((old > 0.5) == (new > 0.5)), float(gain.mean()))
+    rendered = analogy.render(view)
+    picture = np.where(is_shown[..., None], picture, rendered)
+    error, tolerance = channel_max(np.abs(picture - rendered)), _tolerance(picture, frame, rendered)
+    matte = matte_people(picture, old, new, error, ramp(tolerance, REDRAWN_RAMP), scale)
+    images = frame, picture, np.dstack([gain, tolerance + KEPT_TOLERANCE * np.abs(gain)])
+
+    def cel(source: np.ndarray, colours: np.ndarray, maps: np.ndarray, *masks: np.ndarray) -> Cel:
+        colour = np.dstack([colours - (maps[..., 0] * gray(source))[..., None], maps[..., 0]])
+        return Cel(colour, view.grid.downsample(source), view.grid.downsample(np.dstack([*masks, maps[..., 1]])))
+
+    distances = [distance_to(silhouette(head.points, old.shape) > 0.5) / head.pose.scale for head in view.heads]
+    people, added = [], matte.added * (1 - kept)  # stray hair that the frame has too is no addition
+    for head, distance in zip(view.heads, distances, strict=True):
+        share, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
+        sprite = Sprite(matte.opacity * share, np.zeros(2), head.points, uncovered, head.light, 255, 0, on_body=True)
+        own = cel(*images, (old > 0.5) & share, added)
+        face = DrawnFace(head.points, _drawn_mesh(picture, frame, head), *_colour_map(picture, frame, error, head))
+        people.append(Figure(own, sprite, face))
+    filled = (fill_holes(image, matte.is_free.astype(np.float32)) for image in images)
+    background = cel(*filled, matte.is_free, 0 * matte.added)
+    return Restyled(Plate.of(view.pixels, matte.is_free), background, tuple(people), analogy)
+
+
+def _tolerance(picture: np.ndarray, frame: np.ndarray, rendered: np.ndarray) -> np.ndarray:
+    """Return the change (H, W) of the source up to which the warped picture is likely to be better than the analogy.
+
+    The analogy's error is known, and a style amplifies a change as much as it does the source's contrast.
+    """
+    error, new, old = (
+        blur(channel_max(np.abs(difference)), 6 * WINDOW_PX)
+        for difference in (picture - rendered, rendered - blur(rendered, DETAIL_PX), frame - blur(frame, DETAIL_PX))
+    )
+    return NOISE + error * np.minimum((old + 2) / (new + 2), 1)
+
+
+def _kept_detail(picture: np.ndarray, frame: np.ndarray, is_shown: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
+    """Regress the detail of the picture's brightness on the frame's.
+
+    Returns:
+        (H, W) each: a smooth slope, which is 0 where the picture is redrawn; the weight of single edges that are kept.
+    """
+    new, old = (blur(gray(image), 0.7) - blur(gray(image), DETAIL_PX) for image in (picture, frame))
+    covariance, new_variance, variance = (blur(product, WINDOW_PX) + 1e-3 for product in (new * old, new**2, old**2))
+    values = np.dstack([(covariance / variance).clip(-3, 3), np.abs(covariance) / np.sqrt(variance * new_variance)])
+    evidence = (is_shown * variance + 1e-3) / (variance + 4)
+    overall = np.tensordot(evidence, values, 2) / evidence.sum()
+    slope, correlation = cv2.split(spread(values - overall, evidence, GAIN_STIFFNESS) + overall)
+    return slope * ramp(correlation, KEPT_RAMP), evidence * ramp(values[..., 1], KEPT_RAMP)
+
+
+def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head: Head) -> tuple[np.ndarray, float]:
+    """Fit the affine map (3, 4) of the face's colours; return it, and its weight against the analogy.
+
+    A keyframe shows few teeth or none, so the analogy takes them for lips. The map is fitted to skin, eyes and what
+    the mouth shows. It gives way if the analogy's ``error`` (H, W) on the face is far lower, as with lines.
+    """
+    face, lips = silhouette(head.points, error.shape), fill_polygon(head.points[mesh.OUTER_LIPS], error.shape)
+    mouth, *eyes = (fill_polygon(head.points[contour], error.shape) for contour in mesh.OPENINGS)
+    brightness = gray(frame) / (np.average(gray(frame), weights=face + 1e-9) + 1)
+    iris = sum(eyes) * (1 - ramp(brightness, (0.6, 0.9)))  # its hue must not reach the lashes or the throat
+    picture = picture + iris[..., None] * (gray(picture)[..., None] - picture)
+    weights = (face * (1 - lips) + OPENING_WEIGHT * (mouth + sum(eyes)))[face > 0] + 1e-6
+    colours = np.column_stack([frame[face > 0] - 128, np.full(len(weights), 128)]).astype(np.float64)
+    weighted, change = colours.T * (weights / (weights.sum() + 1e-6)), (picture - frame)[face > 0]
+    matrix = np.linalg.solve(weighted @ colours + RIDGE * np.eye(4), weighted @ change)
+    ratio = (weights @ error[face > 0] + 1) / (weights @ np.abs(colours @ matrix - change).max(1) + 1)
+    offset = 128 * (matrix[3] - matrix[:3].sum(0))
+    return np.column_stack([np.eye(3) + matrix[:3].T, offset]), float(ramp(ratio, AFFINE_RAMP))
+
+
+def _drawn_mesh(picture: np.ndarray, frame: np.ndarray, head: Head) -> np.ndarray:
+    """Return the mesh (468, 3) of the face as it is drawn; the frame's own where the network fails on the style."""
+    window = mesh.face_window(head.points)
+    old, new = (mesh.load_face_mesh()(image.astype(np.uint8), window)[0] for image in (frame, picture))
+    fits = np.linalg.norm((new - old)[:, :2], axis=1).mean() < MAX_MESH_OFFSET * head.pose.scale
+    return head.points + fits * (new - old)

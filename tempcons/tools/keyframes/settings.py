@@ -1,0 +1,56 @@
+"""Settings of ``tempcons frame`` and ``tempcons paint``: those of ``apply``, plus the choice of frames."""
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+
+from tempcons.errors import ConfigError, near_names
+from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_settings
+
+FOLDER = "painted"  # in ``output.root``
+PAINT_SETTINGS = {
+    "frame": "frame ids or times, such as 12,4.5s",
+    "poses": "true: also the head turned to either side",
+    "restyled": "true takes the whole picture, false only its edits of the person; auto decides",
+}
+RESTYLED = {"auto": None, "true": True, "false": False}
+EXPECTED = PAINT_SETTINGS | {name: expected for name, (_, expected) in SETTINGS.items()}
+FRAME_SETTINGS = [name for name in EXPECTED if not name.startswith(("edit.", "render.", "restyled"))]
+PAINT_COMMAND_SETTINGS = [name for name in EXPECTED if name != "poses"]
+
+
+@dataclass(frozen=True)
+class PaintSettings:
+    """The settings of either command."""
+
+    apply: ApplySettings
+    frames: tuple[int | str, ...] = ()  # ids or times
+    poses: bool = False
+    restyled: bool | None = None  # None: the pictures decide
+
+
+def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> PaintSettings:
+    """Parse NAME=VALUE arguments, whose names must be in ``known``.
+
+    Raises:
+        ConfigError: an unknown name or a wrong value.
+    """
+    values, apply_arguments = {}, []
+    for argument in arguments:
+        name, _, text = argument.partition("=")
+        if SHORT_NAMES.get(name, name) not in known:
+            raise ConfigError("config", f"this command has no setting {name!r}", near_names(name, known))
+        if name in PAINT_SETTINGS:
+            values[name] = text
+        else:
+            apply_arguments.append(argument)
+    items = [item.strip() for item in values["frame"].strip("[]").split(",")] if "frame" in values else []
+    if not all(items):
+        raise ConfigError("config", f"frame = {values['frame']}", f"{PAINT_SETTINGS['frame']} expected")
+    if (poses := values.get("poses", "false").lower()) not in ("true", "false"):
+        raise ConfigError("config", f"poses = {values['poses']}", "true or false expected")
+    if (restyled := values.get("restyled", "auto").lower()) not in RESTYLED:
+        raise ConfigError("config", f"restyled = {values['restyled']}", "auto, true or false expected")
+    if items and poses == "true":
+        raise ConfigError("config", "frame and poses both choose frames", "give one of them")
+    frames = tuple(int(item) if item.isdecimal() else item for item in items)
+    return PaintSettings(parse_settings(apply_arguments), frames, poses == "true", RESTYLED[restyled])

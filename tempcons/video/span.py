@@ -1,0 +1,63 @@
+"""The time range of a clip in which an edit is visible, and times as users write them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import numpy as np
+
+from tempcons.errors import ConfigError, check_number
+
+FADE_S = 0.5
+
+
+@dataclass(frozen=True)
+class Span:
+    """The time range in which an edit is visible, in seconds of the source video, with a fade at both ends."""
+
+    start_s: float | None = None  # None: from the first frame
+    end_s: float | None = None  # None: to the last
+    fade_s: float = FADE_S  # duration of the fade-in after ``start_s``, and of the fade-out before ``end_s``
+
+    def __post_init__(self) -> None:
+        for name, value in {"from": self.start_s, "to": self.end_s, "fade": self.fade_s}.items():
+            check_number(f"edit.{name}", value, 0)
+        if self.start_s is not None and self.end_s is not None and self.end_s <= self.start_s:
+            finding = f"edit.from = {self.start_s:g} s, edit.to = {self.end_s:g} s"
+            raise ConfigError("config", finding, "the edit must end after it begins")
+
+    def weights(self, times_s: np.ndarray) -> np.ndarray:
+        """Return the edit's weight (T,) float32 in [0, 1] at times (T,) in seconds."""
+        elapsed = times_s - (-np.inf if self.start_s is None else self.start_s)
+        remaining = (np.inf if self.end_s is None else self.end_s) - times_s
+        ramp = np.minimum(elapsed, remaining) / self.fade_s if self.fade_s else np.inf
+        return np.where((elapsed >= 0) & (remaining > 0), np.clip(ramp, 0, 1), 0).astype(np.float32)
+
+    def check(self, times_s: np.ndarray) -> None:
+        """Raise ConfigError if the edit is visible in none of a clip's frames, given their times (T,)."""
+        if not self.weights(times_s).any():
+            finding = f"no frame between edit.from and edit.to: the clip has {times_s[0]:.2f} s to {times_s[-1]:.2f} s"
+            raise ConfigError("edit", finding, "choose times within the clip")
+
+    @classmethod
+    def parse(cls, values: Mapping[str, Any]) -> Span:
+        """Parse ``edit.from``, ``edit.to`` and ``edit.fade``. Missing values get their defaults.
+
+        Raises:
+            ConfigError: a value is not a valid time, or the edit doesn't end after it begins.
+        """
+        start, end, fade = (parse_seconds(f"edit.{name}", values.get(name)) for name in ("from", "to", "fade"))
+        return cls(start, end, FADE_S if fade is None else fade)
+
+
+def parse_seconds(name: str, value: Any) -> float | None:
+    """Parse a setting such as 2, 2.5, "2s", "1:05" or "1:02:03" as seconds; raise ConfigError for anything else."""
+    if value is None:
+        return None
+    *larger, seconds = str(value).removesuffix("s").rsplit(":", 2)
+    try:
+        return sum(60**power * int(part or 0) for power, part in enumerate(reversed(larger), 1)) + float(seconds)
+    except ValueError as error:
+        raise ConfigError("config", f"{name} = {value}", "a time such as 2s, 0.5s, 1:05 or 1:02:03") from error

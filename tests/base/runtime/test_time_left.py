@@ -1,0 +1,126 @@
+"""The time left of a job, estimated from its events."""
+
+import logging
+import re
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+
+import numpy as np
+import pytest
+
+from tempcons.base.runtime.events import Event, LoopProgress, StageFinished, StageReused, StageStarted, emit
+from tempcons.base.runtime.time_left import INVERSION, Estimate, Stage, equivalent_frames, log_time_left, run_stages
+
+STAGES = [Stage(name, name, 600) for name in "abc"]
+
+
+def stage(name: str, start_s: float, end_s: float, *loop: tuple[float, int, int]) -> list[Event]:
+    progress = [LoopProgress(done, total, time_s=time_s) for time_s, done, total in loop]
+    return [StageStarted(name, time_s=start_s), *progress, StageFinished(name, time_s=end_s)]
+
+
+EVENTS = [
+    *stage("clip", 0, 2),
+    *stage("faces", 2, 9, (7, 19, 25)),
+    *stage("geometry", 9, 10),
+    *stage("align", 10, 11),
+    *stage("rough_codes", 11, 39, (24, 1, 2), (37, 2, 2)),
+    *stage("codes", 39, 66, (64, 1, 1)),
+    *stage("invert", 66, 100, (75, 1, 2), (83, 2, 2), (90, 1, 2), (97, 2, 2)),
+]
+
+
+def follow(estimate: Estimate, events: Sequence[Event]) -> tuple[np.ndarray, np.ndarray]:
+    """Return the estimated and the true time left in each second of a job."""
+    total, pending, left = int(events[-1].time_s), list(events), []
+    for now in range(total):
+        while pending[0].time_s <= now:
+            estimate.observe(pending.pop(0))
+        left.append(estimate.update(now).left_s)
+    return np.array(left), total - np.arange(total)
+
+
+def slowed(slowdown) -> list[Event]:
+    elapsed = np.cumsum([slowdown(second) for second in range(104)]) - slowdown(0)
+    return [replace(event, time_s=float(elapsed[int(event.time_s)])) for event in EVENTS]
+
+
+@pytest.mark.parametrize("factor", [1.0, 1.2])
+def test_time_left_counts_down_at_about_the_expected_speed(factor):
+    left, truth = follow(Estimate(INVERSION, 72, {}), slowed(lambda second: factor))
+    assert np.all(np.diff(left) < 0)
+    assert left[0] == pytest.approx(100, abs=1)
+    assert np.abs(left - truth)[len(left) // 2 :].max() < 0.1 * len(left)
+
+
+@pytest.mark.parametrize("slowdown", [lambda s: 3.0, lambda s: 1.0 + s // 20 % 3], ids=["slow", "varying"])
+def test_a_slower_machine_corrects_the_estimate(slowdown):
+    left, truth = follow(Estimate(INVERSION, 72, {}), slowed(slowdown))
+    assert np.abs(left - truth)[len(left) // 2 :].max() < 0.25 * len(left)
+    assert np.abs(left - truth)[-len(left) // 10 :].max() < 0.1 * len(left)
+
+
+def test_less_than_a_minute_is_not_shown_for_minutes():
+    left, _ = follow(Estimate(INVERSION, 72, {}), slowed(lambda second: 5.0))
+    assert (left < 60).sum() < 110
+
+
+def test_durations_are_learned_from_finished_stages():
+    events, first = slowed(lambda second: 3.0), Estimate(INVERSION, 72, {})
+    follow(first, events)
+    left, truth = follow(Estimate(INVERSION, 72, first.measured_s), events)
+    assert np.all(np.abs(left - truth) < 0.15 * len(left))
+
+
+def test_reused_and_skipped_stages_do_not_count():
+    estimate = Estimate(INVERSION, 72, {})
+    for event in (StageReused("clip", time_s=0), StageReused("codes", time_s=0)):
+        estimate.observe(event)
+    assert estimate.update(0).left_s == 34
+    estimate.observe(StageReused("invert", time_s=0))
+    assert estimate.update(0).left_s == 0
+
+
+@pytest.mark.parametrize(
+    ("layers", "label"), [([1], "Writing the video"), ([2], "Editing the face"), ([1, 1], "Finding the face")]
+)
+def test_layers_and_people_follow_each_other(layers, label):
+    estimate = Estimate(run_stages(layers), 72, {})
+    for event in stage("stitch", 0, 1):
+        estimate.observe(event)
+    assert estimate.update(1).step == label
+
+
+def test_a_photo_has_no_stages_of_a_video():
+    assert not [stage for stage in run_stages([1], is_photo=True) if re.search("video|flicker", stage.label)]
+
+
+def logged_minutes(caplog, file, is_typical=True, stage_s=600):
+    caplog.clear()
+    with caplog.at_level(logging.INFO), log_time_left(STAGES, 72, file, is_typical):
+        for index, name in enumerate("abc"):
+            for event in stage(name, time.time() + index * stage_s, time.time() + (index + 1) * stage_s):
+                emit(event)
+    return [int(minutes) for minutes in re.findall(r"about (\d+) minutes", caplog.text)]
+
+
+def test_time_left_is_logged_at_the_start_and_falls(tmp_path, caplog):
+    assert logged_minutes(caplog, tmp_path / "seconds.json") == [30, 20, 10]
+
+
+def test_an_untypical_run_logs_its_time_once_one_like_it_was_timed(tmp_path, caplog):
+    assert logged_minutes(caplog, tmp_path / "seconds.json", False, 120) == []
+    assert logged_minutes(caplog, tmp_path / "seconds.json", False, 120) == [6, 4, 2]
+
+
+def test_a_stopped_run_saves_no_durations(tmp_path):
+    with pytest.raises(KeyboardInterrupt), log_time_left(STAGES, 72, tmp_path / "seconds.json", True):
+        emit(StageFinished("a"))
+        raise KeyboardInterrupt
+    assert not (tmp_path / "seconds.json").exists()
+
+
+def test_larger_frames_count_more_and_smaller_ones_like_the_demos() -> None:
+    assert equivalent_frames(100, (360, 640)) == equivalent_frames(100, (90, 160)) == 100
+    assert 100 < equivalent_frames(100, (720, 1280)) < equivalent_frames(100, (1080, 1920)) < 200

@@ -1,0 +1,191 @@
+"""A user's classes and files: how they are found and checked, what they add to cache keys, and old spellings."""
+
+import importlib
+import sys
+
+import pytest
+import torch
+import yaml
+from command_line import train
+from lab import own_folder, write
+from small_family import phases_of, small_clip, small_context, small_family
+from tiny import tiny_edited, tiny_recipe
+
+from tempcons.api import compose
+from tempcons.base.cache import make_key
+from tempcons.consistency.checks import check_components
+from tempcons.editing.editors import Direction, Style
+from tempcons.editing.inversion.methods import PTI, Encoder, Joint, Projection
+from tempcons.editing.load import load_edit
+from tempcons.errors import ConfigError
+from tempcons.networks.family import load_flow
+
+OWN = """
+import torch
+from tempcons.editing.editor import Edit, Editor
+from tempcons.editing.inversion.interface import Inversion
+from tempcons.networks.flow import FlowNetwork
+
+class Plain(Editor):
+    domain = "out"
+    def __init__(self, refine=0, rows=None):
+        self.refine = refine
+    def load(self, family, strength):
+        return Edit(lambda codes, generator: (codes[:1], generator))
+
+class Mean(Inversion):
+    def __init__(self, growth):
+        self.growth = growth
+    def encode(self, frames, context):
+        return context.family.mean_code.expand(len(frames), -1, -1) + self.growth
+
+class Still(FlowNetwork):
+    def pair(self, a, b):
+        return (torch.zeros_like(a[:, :2]),) * 2
+"""
+
+
+@pytest.fixture
+def lab(tmp_path):
+    with own_folder(tmp_path) as flag:
+        write(tmp_path / "lab", {"own.py": OWN, "broken.py": "1 / 0", "conf/edit/plain.yaml": "_target_: own.Plain"})
+        yield flag
+
+
+def checked(*settings: str):
+    """Compose a run, and make the checks of its start."""
+    config = compose(*settings)
+    check_components(config.family, [config.recipe], config.trainer, config.logger)
+    return config
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        ("+speedup=2", "no setting speedup"),
+        ("lambda_photo={smile:1}", "lambda_photo = .*; a value of type float expected"),
+        ("+hardware_x=2", "no setting hardware_x"),
+        ("+edit.refinement=2", "no setting edit.refinement"),
+        ("edit=average +edit.row=1", "no setting edit.row; did you mean rows"),
+        ("edit=average edit.rows=many", "edit.rows = 'many'; a value of type int"),
+        ("edit=average edit._target_=average.Averge", "no attribute 'Averge'; did you mean Average"),
+        ("edit=average edit._target_=nowhere.Average", "No module named 'nowhere'; MODULE.CLASS expected"),
+        ("edit=average edit._target_=broken.Average", r"ZeroDivisionError: division by zero \(.*broken.py:1\)"),
+        ("edit=average edit._target_=decoder.Decoder", "is no Editor; derive it from tempcons.Editor"),
+        ("family=decoder edit=smile", "smile does not exist for family=decoder; choose family=mobile, family=ffhq"),
+        ("family=decoder edit=average +family.generator.depth=1", "no setting family.generator.depth"),
+        ("family.generator=none.pt", "no file and no weights called 'none.pt'"),
+        ("losses=l1 +losses.l1.scale=2", "no setting losses.l1.scale"),
+        ("losses=l1 +losses.l1.phases=[phase3]", "known: phase1, phase2"),
+        ("+losses.photo._target_=warped_l1.WarpedL1", "can't be called 'photo'"),
+        ("callbacks=early", "no callbacks named 'early'; add --config-dir"),
+        ("+losses._target_=warped_l1.WarpedL1", "losses._target_ has no name"),
+        ("+losses.mine.weight=1", "losses.mine names no class"),
+        ("+callbacks.stop._target_=pytorch_lightning.callbacks.EarlyStopping", "callbacks.stop.monitor is not set"),
+        ("+callbacks.loss._target_=warped_l1.WarpedL1", "is no Callback"),
+        ("+trainer.gradient_clip=1", "no setting trainer.gradient_clip; did you mean gradient_clip_val"),
+        ("+trainer.profiler=fast", "trainer: pytorch_lightning.Trainer can't be created"),
+        ("logger=csv +logger.csv.folder=a", "no setting logger.csv.folder"),
+        ("inversion.pivot=e5e", "inversion.pivot = 'e5e'; did you mean e4e"),
+    ],
+)
+def test_a_wrong_target_or_argument_is_one_error(lab, settings, message):
+    with pytest.raises(ConfigError, match=message) as caught:
+        checked(lab, *settings.split())
+    assert "\n" not in str(caught.value)
+
+
+def test_an_own_editor_works_alone_and_in_a_stack(lab):
+    [average, smile] = compose(lab, "edit=[average:0.5,smile]").edit.parts
+    assert (average.total_strength, average.editor.rows, smile.name) == (0.25, 2, "smile")
+    codes = torch.ones(3, 8, 16)
+    edited, _ = load_edit(compose(lab, "edit=average").edit, family := small_family()).apply(codes, family.generator)
+    assert edited[0, :, 0].tolist() == [0.5] * 2 + [1] * 6
+
+
+def test_a_stack_may_stand_before_the_flags(lab, capsys):
+    ended = train(["edit=[average,nada_elf]", *lab.split("="), "seed=1", "--cfg", "job"], capsys)
+    shown = yaml.safe_load(ended.out)
+    assert (shown["domain"]["name"], shown["phase2"]["steps"], shown["seed"]) == ("out", 80, 1)
+
+
+def test_an_own_editor_brings_its_domain_and_keeps_arguments_with_old_names(lab):
+    config = compose(lab, "edit=plain", "+edit.refine=3")
+    assert (config.edit.name, config.edit.editor.refine, config.domain) == ("Plain", 3, "out")
+    assert config.recipe.phase2.steps == compose("edit=nada_sketch").recipe.phase2.steps
+    with pytest.raises(ConfigError, match=r"Plain gave no codes of shape \(3, 8, 16\)"):
+        load_edit(config.edit, family := small_family()).apply(torch.ones(3, 8, 16), family.generator)
+
+
+def test_an_own_inversion_is_cached_by_its_arguments_and_can_be_a_pivot(lab, tmp_path):
+    write(tmp_path, {"lab/conf/inversion/mean.yaml": "{_target_: own.Mean, growth: 1}"})
+    aligned, context = small_clip(small_family())[1], small_context(tmp_path / "cache")
+    one, two = (compose(lab, "inversion=mean", f"inversion.growth={value}").inversion for value in (1, 2))
+    assert [method.invert(aligned, context).codes.unique().item() for method in (one, two, one)] == [1, 2, 1]
+    assert len(context.cache.records) == 2
+    assert compose(lab, "inversion.pivot=mean").inversion.pivot.growth == 1
+
+
+def test_an_own_flow_replaces_the_familys(lab, tmp_path):
+    write(tmp_path, {"lab/conf/flow/still.yaml": "_target_: own.Still"})
+    flow = checked(lab, "flow=still", "family.flow.size=64").family.flow
+    assert (load_flow(flow)[0].name, flow.size) == ("Still", 64)
+
+
+def test_the_source_of_a_loss_is_in_the_key_of_its_phase_only(lab, tmp_path):
+    def keys(*settings):
+        recipe = tiny_recipe(losses=checked(lab, "losses=l1", *settings).recipe.losses)
+        return [make_key(name, phases_of(tiny_edited(), recipe, tmp_path).key(name)) for name in ("phase1", "phase2")]
+
+    def edit(name, text):
+        with (tmp_path / "lab" / name).open("a", encoding="utf-8") as file:
+            file.write(text)
+
+    edit("factor.py", "FACTOR = 1\n"), edit("warped_l1.py", "import factor\n")
+    first = keys()
+    heavier = keys("losses.l1.weight=5")
+    assert heavier[0] == first[0] and heavier[1] != first[1]
+    edit("factor.py", "FACTOR = 2\n")
+    assert keys() == first, "the old code still runs"
+    importlib.reload(sys.modules["warped_l1"])
+    assert keys()[0] == first[0] and keys()[1] != first[1]
+
+
+def test_a_family_that_extends_the_official_one_keeps_pivotal_tuning(lab, tmp_path):
+    write(tmp_path, {"lab/conf/family/mine.yaml": "defaults: [ffhq]\ngenerator: stylegan2-ada-ffhq"})
+    inversion = compose(lab, "family=mine", "inversion=pti", "inversion.pivotal.lr=0.5").inversion
+    assert isinstance(inversion, PTI) and inversion.pivotal.lr == 0.5
+
+
+OLD_FILES = {
+    "edit/smirk.yaml": "{name: smirk, rows: [1], mobile: {kind: direction, weights: smile, strength: 2}}",
+    "edit/ink.yaml": "{name: ink, description: a, mobile: {kind: generator, weights: nada_sketch}}",
+    "recipe/old.yaml": """
+        defaults: [paper]
+        recipe: old
+        alpha: {in: 0.1, out: 0.2, smirk: 0.3}
+        phase1: {lr: {in: 0.7}}
+        phase2: {epochs: {in: 9, out: 8, mesh: 7, mobile: 6}}""",
+    "inversion/old.yaml": "{name: optimization, projection: {steps: 7}}",
+    "family/old.yaml": """
+        defaults: [mobile]
+        flow: {kind: dis, weights: null}
+        second_flow: {kind: farneback}""",
+}
+
+
+def test_files_with_kinds_and_tables_still_work(lab, tmp_path):
+    write(tmp_path / "lab" / "conf", OLD_FILES)
+    smirk = compose(lab, "edit=smirk", "recipe=old", "inversion=old", "family=old")
+    assert smirk.edit.editor == Direction(weights="smile", rows=[1], strength=2) and smirk.edit.total_strength == 2
+    assert (smirk.recipe.alpha, smirk.recipe.phase1.lr, smirk.recipe.phase2.epochs) == (0.3, 0.7, 6)
+    assert isinstance(smirk.inversion, Projection) and smirk.inversion.projection.steps == 7
+    assert [load_flow(flow)[0].name[:3] for flow in smirk.family.flows] == ["dis", "dis", "far"]
+    ink = compose(lab, "edit=ink", "recipe=old")
+    assert ink.edit.editor == Style(weights="nada_sketch")
+    assert (ink.domain, ink.recipe.alpha, ink.recipe.phase1.lr) == ("out", 0.2, 0.005), "the rest is the paper's"
+
+
+def test_the_name_of_an_inversion_still_chooses_it():
+    assert compose("family=ffhq", "inversion=e4e", "inversion.name=restyle_psp").inversion == Encoder("restyle_psp")
+    assert isinstance(compose("inversion.name=joint").inversion, Joint)

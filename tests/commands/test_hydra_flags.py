@@ -1,0 +1,116 @@
+"""Every flag that ``--hydra-help`` lists works through our command. A stand-in replaces the pipeline."""
+
+import re
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from command_line import ROOT, train
+from sweep_app import write_results
+
+PICKLES = "+hydra.callbacks.pickles._target_=hydra.experimental.callbacks.PickleJobInfoCallback"
+# A command, and a text that it prints. The stand-in prints the seed of each job.
+COMMANDS = {
+    "--help": "nada_sketch",
+    "-h seed=1": "nada_sketch",
+    "--hydra-help": "--shell-completion",
+    "--version": "Hydra 1.3",
+    "--cfg job seed=4": "\nseed: 4\n",
+    "-c all": "\nseed: 0\n",
+    "--cfg hydra": "launcher:",
+    "--cfg job --resolve": "thumbnails: true",
+    "--cfg hydra --resolve": "dir: outputs/",
+    "--cfg job --package phase2": "# @package phase2\nlr: 0.001\n",
+    "-c job -p alpha edit=eyeglasses": "0.12\n",
+    "--run seed=4": "ran with seed 4",
+    "-r": "ran with seed 0",
+    "--multirun seed=4,5": "ran with seed 5",
+    "seed=4,5 -m": "ran with seed 5",
+    "--shell-completion install=bash": "complete -o nospace",
+    "-sc query=bash": "edit=nada_sketch",
+    "--config-path own --config-name mine": "ran with seed 7",
+    "-cp own -cn mine": "ran with seed 7",
+    "--config-dir own experiment=mine": "ran with seed 8",
+    "-cd own experiment=mine": "ran with seed 8",
+    "--info": "Installed Hydra Plugins",
+    "-i all": "Config search path",
+    "--info config seed=4": "seed: 4",
+    "--info defaults edit=beard": "edit/beard",
+    "edit=beard --info defaults-tree": "edit: beard",
+    "--info plugins": "BasicSweeper",
+    "--info searchpath": str(ROOT / "conf"),
+}
+
+
+@pytest.fixture
+def run(tmp_path, capsys, monkeypatch):
+    def pipeline(config, folder: Path) -> dict[str, float]:
+        print(f"ran with seed {config.seed}")
+        return write_results(folder, config.recipe.lambda_r, config.recipe.alpha)
+
+    monkeypatch.setattr("tempcons.run.pipeline.run_pipeline", pipeline)
+    monkeypatch.setattr("tempcons.run.sweep.page.plot_url", lambda *_: "")
+    monkeypatch.setenv("COMP_LINE", "tempcons edit=nada_sk")
+    (tmp_path / "own" / "experiment").mkdir(parents=True)
+    (tmp_path / "own" / "experiment" / "mine.yaml").write_text("seed: 8", encoding="utf-8")
+    primary = f"defaults: [config, _self_]\nseed: 7\nhydra: {{searchpath: ['file://{ROOT / 'conf'}']}}"
+    (tmp_path / "own" / "mine.yaml").write_text(primary, encoding="utf-8")
+    return lambda command: train(shlex.split(command), capsys, tmp_path)
+
+
+@pytest.mark.parametrize("command", COMMANDS)
+def test_a_flag_works(run, command):
+    ended = run(command)
+    assert ended.code == 0 and COMMANDS[command] in ended.out, ended.err
+
+
+def test_a_pickled_job_is_run_again(run):
+    assert run(f"seed=4 hydra.run.dir=first {PICKLES}").code == 0
+    with pytest.warns(UserWarning, match="Experimental rerun"):
+        again = run("--experimental-rerun first/config/config.pickle")
+    assert again.code == 0 and "ran with seed 4" in again.out
+
+
+def test_every_listed_flag_is_tested(run):
+    listed = re.findall(r"^(-[\w,-]+) : ", run("--hydra-help").out, re.MULTILINE)
+    assert set(",".join(listed).split(",")) == {"--experimental-rerun"} | {
+        word for command in COMMANDS for word in command.split() if word.startswith("-")
+    }
+
+
+@pytest.mark.parametrize(
+    ("command", "message"),
+    [
+        ("--resolve", "add --cfg job"),
+        ("--cfg job --info", "--cfg and --info can't be combined"),
+        ("--cfg job --package nothing", "--package nothing has no value"),
+    ],
+)
+def test_a_misused_flag_is_one_error(run, command, message):
+    ended = run(command)
+    assert ended.code == 1 and len(ended.errors) == 1 and message in ended.errors[0]
+
+
+def test_only_one_module_imports_private_parts_of_hydra():
+    sources = (ROOT / "tempcons").rglob("*.py")
+    users = [path.name for path in sources if re.search(r"hydra\._|\._instances", path.read_text(encoding="utf-8"))]
+    assert users == ["hydra_internals.py"]
+
+
+def test_importing_the_command_leaves_hydra_as_it_is():
+    code = """
+import sys, hydra, hydra._internal.hydra
+
+def attributes():
+    modules = [module for name, module in sys.modules.items() if name.split(".")[0] == "hydra"]
+    owners = modules + [value for module in modules for value in vars(module).values() if isinstance(value, type)]
+    return {(owner, name): value for owner in owners for name, value in vars(owner).items() if callable(value)}
+
+before = attributes()
+import tempcons.commands.train
+after = attributes()
+sys.exit(str([key for key in before if after[key] is not before[key]] or "") or None)
+"""
+    subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True)

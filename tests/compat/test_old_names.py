@@ -1,0 +1,149 @@
+"""What the READMEs of earlier releases say to type still works, and what they left on disks opens."""
+
+import importlib
+import shutil
+from pathlib import Path
+from pkgutil import resolve_name
+
+import hydra
+import pytest
+import torch
+from command_line import train
+from composed import parsed
+from sweeps import write_job
+from tiny import ROOT
+
+from tempcons.base.cache import write_json
+from tempcons.base.settings.cli import CONF
+from tempcons.base.settings.migration import renew
+from tempcons.base.settings.old_names import EDITORS
+from tempcons.commands.sweep import main
+from tempcons.editing.inversion.methods import PTI, Joint
+from tempcons.run.arguments import compose
+from tempcons.run.config import parse
+
+pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
+
+STORED = ROOT.parent / "shared" / "stored" / "20c94c1" / "sweep"
+COMMANDS = """
+    edit=nada_sketch phase=both
+    phase=stitch
+    recipe=paper compare=false
+    phase=full compare=false
+    experiment=table1 compare=false
+    experiment=edits trainer.num_threads=1 metrics.every_epochs=0
+    experiment=table3 seed=0 inversion.pivotal.lambda_sharp=0
+    inversion=pti inversion.pivotal.steps=25 inversion.pivotal.noise_sizes=[16] inversion.pivotal.codes_lr=0
+    edit=happy edit.refine=0 edit.refine_generator=100
+    edit.stack=[surprised,happy:0.5]
+    edit=nada_elf
+    edit=nada_disney_princess
+    inversion=refined
+    inversion.pivot=refined
+    family=embedded
+    family=embedded_raft
+    +edit.embedded.strength=1.5
+    edit.embedded.strength=1.2
+    family=embedded family.alpha_interp=null
+    hardware=8gb speed=fast trainer.accelerator=cpu
+    trainer.devices=2 trainer.strategy=ddp
+    anchors.window=240 render.label=true
+    baselines=[dvp,wplus,released_code]
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", list(map(str.strip, COMMANDS.strip().splitlines())))
+def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr("tempcons.stages.job.prepare_run", lambda config, folder: torch.device("cpu"))
+    ended = train([*command.split(), "--dry-run", f"output.cache={tmp_path}"], capsys)
+    assert ended.code == 0 and "clip: not in the cache" in ended.out, ended.err
+
+
+def test_what_an_old_name_stands_for(capsys):
+    config = parse(compose(["edit=happy", "phase=stitch", "family=embedded", "compare=true"]))
+    assert (config.edit.name, config.phase, config.family.name) == ("smile", "full", "mobile")
+    assert config.compare == parsed("edit=smile", "recipe=paper").recipe
+    assert "edit=happy is edit=smile now" in capsys.readouterr().err
+
+
+def test_the_strength_of_an_edit_has_one_name(capsys):
+    assert parse(compose(["edit=beard", "edit.embedded.strength=1.2"])).edit.strength == 1.2
+    assert "edit.embedded.strength=1.2 is edit.strength=1.2 now" in capsys.readouterr().err
+
+
+def test_a_module_that_is_gone_names_its_successor():
+    with pytest.raises(ModuleNotFoundError, match=r"replaced by .*kept_noise"):
+        importlib.import_module("tempcons.editing.teach")
+
+
+def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
+    """On the command line, and in a file of settings, which no argument names."""
+    assert parse(compose(["inversion=pti", "inversion.pivotal.steps=9"])).inversion.noise.steps == 9
+    assert isinstance(parse(compose(["inversion=pti_ffhq", "edit.embedded.tuning=0.5"])).inversion, Joint)
+    official = parse(compose(["family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0"]))
+    assert isinstance(official.inversion, PTI)
+    composed = compose([])
+    composed.inversion = {"name": "pti", "pivot": "encoder"}
+    assert parse(composed).inversion == parse(compose([])).inversion
+    assert "inversion=joint takes its place" in capsys.readouterr().err
+
+
+@pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
+@pytest.mark.parametrize("command", ["status", "table --csv", "summary", "paper --table 2", "pareto", "report"])
+def test_a_stored_sweep_opens(command, tmp_path, capsys):
+    folder = shutil.copytree(STORED, tmp_path / "sweep")
+    name, *options = command.split()
+    main([name, str(folder), *options])
+    shown = capsys.readouterr()
+    assert "4 done" in shown.err and shown.out
+
+
+@pytest.mark.skipif(not STORED.exists(), reason="no stored sweep")
+def test_a_table_is_written_in_all_formats(tmp_path, capsys):
+    main(["paper", str(STORED), "--table", "2", "--out", str(tmp_path / "results")])
+    names = [Path(line).name for line in capsys.readouterr().out.splitlines()]
+    assert names == ["sweep.md", "sweep.tex", "sweep.csv"]
+    assert all((tmp_path / "results" / name).stat().st_size for name in names)
+
+
+def test_kinds_of_edits_that_are_out_of_domain():
+    kinds = resolve_name("tempcons.editing.config:KINDS")
+    assert {kind: resolve_name(target).domain for kind, target in EDITORS.items()} == kinds
+
+
+def test_calls_of_an_old_notebook_that_edits(monkeypatch):
+    monkeypatch.setattr(hydra, "compose", hydra.compose)  # the import changes it
+    from tempcons.schema import parse as old_parse
+
+    with hydra.initialize_config_dir(str(CONF), version_base=None):
+        composed = hydra.compose("config", overrides=["edit=happy", "compare=false"])
+    config = old_parse(composed)
+    assert (config.edit.name, config.compare, config.hyper.recipe) == ("smile", None, "tempcons")
+    assert config.metrics.controls  # the notebook reads them in metrics.json
+
+
+def test_calls_of_an_old_notebook_that_reads_a_sweep(tmp_path):
+    from tempcons.run.sweep.folder import count, read_sweep, require_whole, swept
+    from tempcons.run.sweep.pareto import draw
+    from tempcons.run.sweep.table import markdown
+
+    for at, alpha in enumerate(("0.04", "0.12", "0.4")):
+        write_job(tmp_path / f"job{at}", f"alpha={alpha}", "lambda_r=3")
+    # As that release said how a job ended.
+    for name, end in {"job1": "done.json", "job2": "failed.json"}.items():
+        (tmp_path / name / "status.json").unlink()
+        write_json(tmp_path / name / end, {"overrides": [], "error": "no face"})
+
+    jobs = read_sweep(tmp_path)
+    found = {(job.key, job.state, job.label(swept(jobs))) for job in jobs}
+    assert found == {("job0", "done", "alpha=0.04"), ("job1", "done", "alpha=0.12"), ("job2", "failed", "alpha=0.4")}
+    assert count(jobs) == "2 done, 1 failed"
+    finished = require_whole(jobs)
+    assert "| job0" in markdown(finished) and "job2" not in markdown(finished)
+    assert [point.settings for point in draw(finished, tmp_path / "pareto.svg")] == ["alpha=0.04", "alpha=0.12"]
+    assert "<svg" in (tmp_path / "pareto.svg").read_text(encoding="utf-8")
+
+
+def test_own_lips_is_still_accepted():
+    assert not parsed(*renew(["edit=beard", "edit.mobile.own_lips=false"])).edit.single.is_surface

@@ -1,0 +1,84 @@
+"""Warping errors and motion: small cases with known results, and averages over pairs."""
+
+import math
+
+import pytest
+import torch
+from torch import Tensor
+
+from tempcons.consistency.metrics.ewarp import NanMean, WarpError, e_warp, e_warp_lai2018, mean_motion, running_mean
+
+
+def still(batch: int = 1) -> tuple[Tensor, Tensor]:
+    """Flow and mask of pairs in which nothing moves and everything is visible."""
+    return torch.zeros(batch, 2, 4, 6), torch.ones(batch, 1, 4, 6)
+
+
+def noise(batch: int, seed: int = 0) -> Tensor:
+    return torch.rand(batch, 3, 4, 6, generator=torch.Generator().manual_seed(seed)) * 2 - 1
+
+
+def test_e_warp_by_hand():
+    # A row of gray pixels on [0, 1]: a = 0 .1 .2 .3, and b is a moved one pixel to the right, 0.1 brighter.
+    a = torch.tensor([0.0, 0.1, 0.2, 0.3]).expand(1, 3, 1, 4) * 2 - 1
+    b = torch.tensor([1.0, 0.1, 0.2, 0.3]).expand(1, 3, 1, 4) * 2 - 1
+    flow = torch.tensor([1.0, 0.0]).view(1, 2, 1, 1).expand(1, 2, 1, 4)
+    mask = torch.tensor([1.0, 1, 1, 0]).view(1, 1, 1, 4)
+    torch.testing.assert_close(e_warp(a, b, flow, mask), torch.tensor([3 * 0.01]))
+    # The last pixel leaves the image, where there is black.
+    everywhere = e_warp(a, b, flow, torch.ones_like(mask))
+    torch.testing.assert_close(everywhere, torch.tensor([(3 * 3 * 0.01 + 3 * 0.09) / 4]))
+
+
+def test_lai2018_averages_over_channels():
+    a, b = torch.full((1, 3, 4, 6), -1.0), torch.full((1, 3, 4, 6), -1.0)
+    b[:, 0] += 0.4
+    flow, mask = still()
+    torch.testing.assert_close(e_warp(a, b, flow, mask), torch.tensor([0.04]))
+    torch.testing.assert_close(e_warp_lai2018(a, b, flow, flow), torch.tensor([0.04 / 3]))
+
+
+def test_pairs_without_a_visible_pixel_are_left_out():
+    a, b = noise(2), noise(2, seed=1)
+    flow, mask = still(2)
+    mask[1] = 0
+    metric = WarpError()
+    assert running_mean(metric) is None
+    assert math.isnan(metric(a[1:], b[1:], flow[1:], mask[1:]))
+    assert running_mean(metric) is None
+    metric.update(a, b, flow, mask)
+    torch.testing.assert_close(metric.compute(), e_warp(a[:1], b[:1], flow[:1], mask[:1])[0])
+
+
+@pytest.mark.parametrize("measure", [e_warp, e_warp_lai2018])
+def test_mean_is_independent_of_batching(measure):
+    a, b = noise(4), noise(4, seed=1)
+    flow, mask = still(4)
+    last = mask if measure is e_warp else flow
+    whole, parts = NanMean(measure), NanMean(measure)
+    whole.update(a, b, flow, last)
+    for part in (slice(0, 1), slice(1, 4)):
+        parts.update(a[part], b[part], flow[part], last[part])
+    torch.testing.assert_close(whole.compute(), parts.compute())
+
+
+def test_motion_counts_only_visible_pixels():
+    flow, mask = still()
+    flow[:, 0, :2], flow[:, 1, :2] = 3, 4
+    assert mean_motion(flow, mask).item() == 2.5
+    mask[:, :, 2:] = 0
+    metric = NanMean(mean_motion)
+    metric.update(flow, mask)
+    assert metric.compute() == 5
+
+
+def test_bad_input_is_refused():
+    image, (flow, mask) = noise(1), still()
+    with pytest.raises(ValueError, match=r"a must lie in \[-1, 1\]"):
+        e_warp(127 * image, image, flow, mask)
+    with pytest.raises(ValueError, match="a must lie"):
+        e_warp(image * math.nan, image, flow, mask)
+    with pytest.raises(ValueError, match="mask must be"):
+        e_warp(image, image, flow, mask[..., :3])
+    with pytest.raises(ValueError, match="b must be"):
+        e_warp(image, image[..., :3], flow, mask)

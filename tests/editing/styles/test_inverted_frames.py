@@ -1,0 +1,57 @@
+"""Frames of an inverted clip in a style's training."""
+
+import copy
+
+import numpy as np
+import pytest
+import torch
+from tiny import tiny_lpips
+
+from experiments.weights.generated_faces import load_base
+from tempcons.editing.inversion.latents import Latents
+from tempcons.editing.styles.generated import NOISE_SIZES, NoisyGenerator
+from tempcons.editing.styles.inverted import CLOSED_FRAMES, OPEN_FRAMES, InvertedClip, InvertedPeople, choose_frames
+from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
+from tempcons.editing.styles.training import StyleTraining
+
+FRAMES, BLINK = 60, range(20, 26)
+
+
+@pytest.fixture(scope="module")
+def base():
+    generator, mean = load_base(256)
+    code = generator.sample_codes(1, torch.Generator().manual_seed(1), 0.5, mean)
+    return generator.requires_grad_(False), code, AlignedPortrait.of(NoisyGenerator(generator).render(code))
+
+
+@pytest.fixture(scope="module")
+def clip(base):
+    """An inversion whose noise maps move, with one blink."""
+    generator, code = copy.deepcopy(base[0]), base[1]
+    random = torch.Generator().manual_seed(0)
+    for maps in generator.learn_noises(NOISE_SIZES[:2], changes=2):
+        maps.data += 0.2 * torch.randn(maps.shape, generator=random)
+    codes = code + 0.1 * torch.randn(FRAMES, *code.shape[1:], generator=random)
+    latents = Latents(codes, np.arange(FRAMES), generator.requires_grad_(False))
+    return InvertedClip(latents, np.isin(np.arange(FRAMES), BLINK))
+
+
+def test_blinks_are_among_the_chosen_frames(clip):
+    frames = choose_frames(clip)
+    indices = [int((clip.latents.codes == frame.code).flatten(1).all(1).nonzero()) for frame in frames]
+    assert len(set(indices)) == OPEN_FRAMES + CLOSED_FRAMES
+    assert [frame.blinks for frame in frames] == [index in BLINK for index in indices]
+    assert sum(frame.blinks for frame in frames) == CLOSED_FRAMES
+
+
+def test_every_second_person_is_rendered_as_the_clips_generator_does(base, clip, tmp_path):
+    generator, code, portrait = base
+    portrait.save(tmp_path, 0)
+    frame = choose_frames(clip)[0]
+    inverted = InvertedPeople(tmp_path, [frame])
+    module = StyleTraining(generator, code, PortraitFolder(tmp_path), tiny_lpips(), steps=2, inverted=inverted)
+    with torch.no_grad():
+        generated, from_clip = (module.generator.network.synthesis(module.select(number)[0]) for number in (0, 1))
+        torch.testing.assert_close(from_clip, clip.latents.generator.synthesis(frame.code), atol=1e-4, rtol=0)
+        assert (from_clip - generator.synthesis(frame.code)).abs().mean() > 0.01, "the noise matters"
+        assert torch.equal(module.generator.network.synthesis(module.select(0)[0]), generated)

@@ -1,0 +1,43 @@
+"""Where lids or lips open, the phases see an occlusion and not flicker."""
+
+import pytest
+import torch
+from tiny import SIZE, ZeroFlow, tiny_lpips, tiny_recipe
+
+from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
+from tempcons.consistency.target import consistent_video
+from tempcons.faces.opening_masks import OpeningMasks
+
+LEFT, RIGHT = (..., slice(7, 9), slice(6, 10)), (..., slice(7, 9), slice(22, 26))
+
+
+def wink(frames: int) -> OpeningMasks:
+    """Return masks in which the left eye is closed in frame 1, and the right one jitters."""
+    openings = torch.tensor([[x, y, 0.1, 0.05, 0.05] for x, y in ((0.5, 0.8), (0.25, 0.25), (0.75, 0.25))])
+    openings = openings.repeat(frames, 1, 1)
+    openings[1, 1:, 4] = torch.tensor([0.01, 0.047])
+    return OpeningMasks(openings)
+
+
+def test_a_closed_eye_is_invisible_in_both_frames_of_a_pair():
+    pair = RenderedPair(torch.zeros(2, 3, SIZE, SIZE), SIZE, tiny_lpips())
+    openings = wink(2).unoccluded([0, 1], [1, 0], SIZE)
+    mask = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings).mask
+    assert mask[LEFT].max() == 0 and mask[RIGHT].min() > 0.9 and mask[..., 16:, :].min() > 0.9
+
+
+def test_the_target_keeps_a_wink_that_hardly_shows_in_dim_footage():
+    direct = torch.zeros(5, 3, SIZE, SIZE)
+    direct[1][LEFT] = direct[1][RIGHT] = 0.3
+    kept, damped = (consistent_video(direct, 0.02 * direct, 2, ZeroFlow(), 7.0, 0.7, lids) for lids in (wink(5), None))
+    assert kept[1][LEFT].mean() == pytest.approx(0.3, abs=0.02) and damped[1][LEFT].mean() < 0.15
+    torch.testing.assert_close(kept[RIGHT], damped[RIGHT])
+
+
+def test_a_closed_eye_is_no_difference_for_the_pixels_around_it():
+    images = torch.zeros(2, 3, SIZE, SIZE)
+    images[1][LEFT] = 0.8
+    pair = RenderedPair(images, SIZE, tiny_lpips())
+    openings = wink(2).unoccluded([0, 1], [1, 0], SIZE)
+    flow = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings)
+    assert pair.distance_map(flow.warped).max() < 1e-6

@@ -1,0 +1,39 @@
+"""Loading the networks of a family."""
+
+import pytest
+import torch
+from composed import parsed
+from safetensors.torch import save_file
+from tiny import tiny_generator
+from tiny_assets import random_weights
+
+from tempcons.errors import WeightsError
+from tempcons.networks.family import load_family, load_lpips
+
+
+def test_changing_the_flow_network_keeps_the_key_of_the_inversion(tmp_path):
+    with random_weights(tmp_path):
+        families = [
+            load_family(parsed(f"family.flow.kind={kind}").family, torch.device("cpu")) for kind in ("dis", "farneback")
+        ]
+    first, second = ([family.cache_key(part) for part in ("networks", "flow")] for family in families)
+    assert first[0] == second[0] and first[1] != second[1]
+
+
+def test_lpips_rejects_weights_of_another_network(tmp_path):
+    with random_weights(tmp_path) as folder:
+        save_file({"some.weight": torch.zeros(1)}, folder / "alexnet.safetensors")
+        with pytest.raises(WeightsError, match="no supported network"):
+            load_lpips()
+
+
+def test_the_generator_may_be_a_checkpoint_of_any_size_without_a_mean_code(tmp_path):
+    def loaded(seed: int):
+        torch.save({"g_ema": tiny_generator(seed).state_dict()}, path := tmp_path / "mine.pt")
+        return load_family(parsed(f"family.generator={path}").family, torch.device("cpu"))
+
+    with random_weights(tmp_path / "weights"):
+        first, second = loaded(1), loaded(2)
+    assert first.size == 32 and first.records[0]["name"] == "mine.pt" and first.thumbnail_head is None
+    torch.testing.assert_close(first.mean_code[0], tiny_generator(1).mean_code())
+    assert first.cache_key("networks") != second.cache_key("networks")

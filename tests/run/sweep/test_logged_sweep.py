@@ -1,0 +1,100 @@
+"""What W&B receives from whole runs of small random networks, read back from its offline files."""
+
+import json
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+
+import pandas as pd
+import pytest
+from command_line import train
+from tiny_assets import random_weights
+from tiny_family import face_clip
+from wandb_files import read_run
+
+from experiments.paper import dashboard
+from tempcons.run.sweep.plot import CURVES, plot_training
+from tempcons.run.sweep.results import describe_job, read_curves, read_jobs, read_metrics
+
+
+@pytest.fixture(scope="module")
+def quick(tmp_path_factory) -> Iterator[list[str]]:
+    folder = tmp_path_factory.mktemp("logged")
+    clip, points = face_clip(folder, 4)
+    with random_weights(folder / "weights"):
+        yield [
+            *(f"clip.path={clip}", f"align.landmarks_path={points}", f"output.cache={folder}/cache", "edit=smile"),
+            *("phase=both", "inversion=encoder", "trainer=cpu", "phase1.steps=4", "phase2.steps=6"),
+            *("phase1.epochs=2", "phase2.epochs=1"),
+        ]
+
+
+def metrics_of(folder: Path) -> dict:
+    return json.loads((folder / "metrics.json").read_bytes())
+
+
+@pytest.mark.journey
+def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
+    # So that the curves begin exactly at the direct edit, whose frames are otherwise clamped before their warp.
+    settings = [*quick, "mapper_init=zero", "residual_motion=0"]
+    ended = train(["-m", "lambda_r=50,200", "alpha=0.04,0.12", "sweep.name=s", *settings], capsys, tmp_path)
+    assert ended.code == 0, ended.err
+    sweep, first_phase = tmp_path / "outputs" / "sweeps" / "s", {}
+    jobs = read_jobs(sweep)
+    assert len(jobs) == 4
+    for name, job in jobs.iterrows():
+        run, metrics = read_run(sweep / name), metrics_of(sweep / name)
+        assert (run.info.display_name, run.info.run_group) == (f"lambda_r={job.lambda_r},alpha={job.alpha}", "s")
+        for stage in ("direct", "phase1", "phase2"):
+            assert run.summary[f"{stage}/e_warp"] == metrics[stage]["e_warp"]
+        before, after = metrics["direct"]["e_warp"], metrics["phase2"]["e_warp"]
+        assert run.summary["e_warp"] == after
+        assert run.summary["e_warp_reduction"] == pytest.approx(100 * (before - after) / before)
+        assert run.summary["lpips"] == run.summary["distance"] == metrics["phase2"]["distance"] > 0
+        assert run.summary["drift"] == metrics["phase2"]["drift"] > 0
+
+        history = pd.DataFrame(run.history)
+        assert history.dropna(subset="train/loss").step.tolist() == list(range(14))
+        estimates = history.dropna(subset=["estimate/e_warp", "estimate/lpips"])
+        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 2, 4, 6, 8], 2: [8, 9, 11, 12, 14]}
+        assert estimates["estimate/lpips"].iloc[0] == pytest.approx(0, abs=1e-5), "before the first step"
+        curve = history[history["train/phase"] == 1][["step", *CURVES]].reset_index(drop=True)
+        assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
+
+        bars = [key for keys in dashboard.BARS.values() for key in keys]
+        assert {*dashboard.METRICS, *dashboard.COSTS, *bars} - set(run.summary) == {"blinks"}
+        assert metrics["phase2"]["blinks"] is None, "nobody blinks in this clip"
+        assert set(dashboard.SETTINGS) <= set(run.config)
+        assert {*CURVES, *dashboard.MEDIA, "phase1-epoch", "phase1-e_warp", "phase2-lpips"} <= set(history)
+
+    settings = {name: describe_job(job) for name, job in jobs.iterrows()}
+    figure = plot_training(read_curves(sweep, jobs), read_metrics(sweep), settings)
+    assert [len(axes.lines) for axes in figure.axes] == [4, 8, 8, 8]
+    html = (sweep / "report.html").read_text(encoding="utf-8")
+    assert html.count("<picture>") == 3 and ">lpips<" in html and ">distance<" not in html
+
+
+def test_the_last_line_after_the_crops_makes_the_whole_video(quick, tmp_path, capsys):
+    ended = train([*quick, "metrics.controls=true", "metrics.gradients=true"], capsys, tmp_path)
+    assert "gradient of phase1: photo " in ended.out and "gradient of phase2: photo " in ended.out
+    command = ended.out.splitlines()[-1].partition("python train.py ")[2]
+    assert train(shlex.split(command), capsys, tmp_path).code == 0
+    folder = tmp_path / "outputs" / "latest"
+    run, metrics = read_run(folder), metrics_of(folder)
+    assert [run.summary[key] for key in dashboard.DELIVERED] == [
+        row["e_warp"] for row in metrics["full_frames"].values()
+    ]
+    assert run.summary["smoothed_codes/e_warp"] == metrics["controls"]["smoothed_codes"]["e_warp"]
+    assert (folder / "full.mp4").exists() and "full" in run.history[-1]
+
+
+def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, capsys, monkeypatch):
+    for name, value in {"PROJECT": "p", "ENTITY": "e", "NAME": "n", "RUN_GROUP": "g", "MODE": "disabled"}.items():
+        monkeypatch.setenv(f"WANDB_{name}", value)
+    latest, settings = tmp_path / "outputs" / "latest", [*quick, "phase=direct"]
+    assert train(settings, capsys, tmp_path).code == 0 and not (latest / "wandb").exists()
+    for given, expected in (([], "peng"), (["logger.project=P", "logger.name=N"], "PeNg")):
+        train([*settings, "logger.wandb=offline", "--lambda_r=7", "--anchor=None", *given], capsys, tmp_path)
+        run = read_run(latest)
+        assert run.info.project + run.info.entity + run.info.display_name + run.info.run_group == expected
+        assert (run.config["lambda_r"], run.config["anchor"]) == (7, None)

@@ -1,0 +1,89 @@
+"""A sweep's job that runs again, after an interruption or a change of the code: W&B gets each point once."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from unittest.mock import Mock
+
+import pandas as pd
+import pytest
+import wandb
+from command_line import train
+from tiny_assets import random_weights
+from tiny_family import face_clip
+from wandb_files import read_run
+
+from tempcons.consistency.generator_phase import GeneratorTunePhase
+from tempcons.run.sweep import job
+
+
+@pytest.fixture(scope="module")
+def sweep(tmp_path_factory) -> Iterator[list[str]]:
+    folder = tmp_path_factory.mktemp("repeated")
+    clip, points = face_clip(folder, 3)
+    with random_weights(folder / "weights"):
+        yield [
+            *("-m", "sweep.name=s", f"clip.path={clip}", f"align.landmarks_path={points}", "edit=smile"),
+            *("phase=both", "inversion=encoder", "trainer=cpu", f"output.cache={folder}/cache"),
+            *("phase1.epochs=2", "phase1.steps=2", "phase2.epochs=3", "phase2.steps=2"),
+            "residual_motion=0",
+        ]
+
+
+def interrupt(arguments: list[str], capsys: pytest.CaptureFixture[str], folder: Path) -> None:
+    """Run a sweep until the middle of the second epoch of phase 2."""
+    step = GeneratorTunePhase.training_step
+
+    def stopping_step(self, *arguments):
+        if self.global_step == 3:
+            raise KeyboardInterrupt
+        return step(self, *arguments)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(GeneratorTunePhase, "training_step", stopping_step)
+        assert train(arguments, capsys, folder).code == 130
+
+
+def assert_each_point_once(rows: list[dict]) -> None:
+    history = pd.DataFrame(rows)
+    assert history.dropna(subset="train/loss").step.tolist() == list(range(10))
+    assert not history.dropna(subset="train/phase").duplicated(["train/phase", "step"]).any()
+    assert history["phase1-epoch"].dropna().tolist() == [0, 1]
+    assert history["phase2-epoch"].dropna().tolist() == [0, 1, 2]
+    assert history["phase2-step"].dropna().tolist() == [2, 4, 6]
+
+
+def test_offline_a_job_leaves_one_log_with_the_whole_curves(sweep, tmp_path, capsys, monkeypatch):
+    interrupt(sweep, capsys, tmp_path)
+    [folder] = (path.parent for path in tmp_path.glob("outputs/sweeps/s/*/wandb"))
+    stopped = read_run(folder)
+    assert train(sweep, capsys, tmp_path).code == 0
+    resumed = read_run(folder)
+    assert resumed.info.run_id == stopped.info.run_id
+    assert_each_point_once(resumed.history)
+
+    monkeypatch.setattr(job, "code_key", lambda config: "changed")
+    assert train(sweep, capsys, tmp_path).code == 0
+    changed = read_run(folder)
+    assert changed.info.run_id != resumed.info.run_id
+    assert_each_point_once(changed.history)
+    assert len(list(folder.glob("wandb/superseded/*/run-*.wandb"))) == 2
+
+
+def test_online_a_job_adds_what_its_run_lacks(sweep, tmp_path, capsys, monkeypatch):
+    """The last rows of a job that is killed may never arrive."""
+    server: dict[str, list[dict]] = {}
+
+    def init(**settings) -> Mock:
+        rows = server.setdefault(settings["id"], [])
+        summary = {key: value for row in rows for key, value in row.items()}
+        return Mock(log=rows.append, summary=summary, resumed=bool(rows) and settings["resume"] == "allow")
+
+    monkeypatch.setattr(wandb, "init", init)
+    for media in ("Image", "Video"):
+        monkeypatch.setattr(wandb, media, Mock())
+    arguments = [*sweep, "logger.wandb=online", "lambda_r=4"]  # a phase 2 that isn't cached
+    interrupt(arguments, capsys, tmp_path)
+    [rows] = server.values()
+    del rows[-3:]
+    assert train(arguments, capsys, tmp_path).code == 0 and len(server) == 1
+    assert_each_point_once(rows)

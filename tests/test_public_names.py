@@ -1,0 +1,53 @@
+"""The names that ``tempcons`` offers: they load lazily, type checkers see them, and the manual uses no others."""
+
+import ast
+import re
+import subprocess
+import sys
+
+import pytest
+from composed import parsed
+from tiny import ROOT
+
+import tempcons
+
+PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted((ROOT / "notebooks").glob("*.ipynb"))]
+
+
+@pytest.mark.parametrize("name", tempcons.__all__)
+def test_a_public_name_is_defined_documented_and_in_the_reference(name):
+    value = getattr(tempcons, name)
+    assert value.__name__ == name and value.__doc__ and name in dir(tempcons)
+    assert f"`{name}`" in (ROOT / "docs" / "reference.md").read_text(encoding="utf-8")
+
+
+def test_type_checkers_see_the_same_objects():
+    nodes = ast.walk(ast.parse((ROOT / "tempcons" / "__init__.py").read_bytes()))
+    imported = {alias.name: node.module for node in nodes if isinstance(node, ast.ImportFrom) for alias in node.names}
+    for name in tempcons.__all__:
+        assert imported[name] == getattr(tempcons, name).__module__
+    assert (ROOT / "tempcons" / "py.typed").is_file()
+
+
+def test_importing_the_package_loads_no_large_library():
+    code = "import sys, tempcons; tempcons.edit, tempcons.make_consistent, tempcons.api.compose; print(*sys.modules)"
+    modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
+    assert not {"torch", "numpy", "hydra"} & set(modules)
+
+
+def test_an_unknown_name_is_an_attribute_error():
+    with pytest.raises(AttributeError, match="no attribute 'LatentPhase'"):
+        _ = tempcons.LatentPhase
+
+
+def test_a_public_name_can_be_a_target():
+    flow = parsed("family.flow._target_=tempcons.DISFlow", "family.flow.weights=null", "family.flow.updates=null")
+    assert isinstance(flow.family.flow.network.build(tempcons.FlowNetwork), tempcons.DISFlow)
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_the_manual_uses_only_public_names(page):
+    text = page.read_text(encoding="utf-8")
+    used = set(re.findall(r"(?<![\w/.])tempcons\.(\w+)", text))
+    used.update(*(names.split(", ") for names in re.findall(r"from tempcons import (\w+(?:, \w+)*)", text)))
+    assert used <= set(tempcons.__all__)

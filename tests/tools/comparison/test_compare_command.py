@@ -1,0 +1,118 @@
+"""``tempcons compare`` on a small clip, with random networks."""
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+import cv2
+import numpy as np
+import pandas as pd
+import pytest
+from command_line import train
+from PIL import Image
+from tiny_assets import random_weights
+from tiny_family import face_frames
+from torch.nn.functional import normalize
+
+from tempcons.commands.compare import names_of
+from tempcons.networks.weights import registry
+from tempcons.run.metrics import identity
+
+FRAMES, DROPPED_OUT = 10, 6
+
+
+def save(folder: Path, frames: np.ndarray | list[np.ndarray]) -> None:
+    """Save frames as lossless images."""
+    folder.mkdir()
+    for index, frame in enumerate(frames):
+        Image.fromarray(frame).save(folder / f"{index:03}.png")
+
+
+@pytest.fixture(scope="module")
+def videos(tmp_path_factory) -> Iterator[Path]:
+    folder = tmp_path_factory.mktemp("videos")
+    source, points = face_frames(FRAMES)
+    np.save(folder / "points.npy", points)
+    steady = (0.8 * source).astype(np.uint8)
+    flickering = steady.copy()
+    flickering[DROPPED_OUT] = source[DROPPED_OUT]
+    larger = [cv2.resize(frame, None, fx=2, fy=2, interpolation=cv2.INTER_NEAREST) for frame in steady]
+    edits = {"steady": steady, "flickering": flickering, "early": steady[1:], "larger": larger}
+    for name, frames in {"talk": source, **edits, "square": source[:, :, :48]}.items():
+        save(folder / name, frames)
+    with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TORCH_HOME", str(folder / "torch"))
+        yield folder
+
+
+@pytest.fixture
+def compare(videos, tmp_path, capsys):
+    def run(*arguments: str):
+        settings = "align.landmarks_path=points.npy", "output.cache=cache", f"output.root={tmp_path}", "trainer=cpu"
+        return train(["compare", *arguments, *settings], capsys, videos)
+
+    return run
+
+
+def results(root: Path) -> tuple[Path, dict]:
+    [path] = root.glob("*/*/metrics.json")
+    return path.parent, json.loads(path.read_bytes())
+
+
+def test_flicker_and_drop_outs_are_scored_and_shown(compare, tmp_path):
+    outcome = compare("--names", "<b>ours</b>", "[theirs]", "--", "talk", "steady", "flickering")
+    assert outcome.code == 0, outcome.err
+    folder, metrics = results(tmp_path)
+    source, ours, theirs = (metrics["videos"][name] for name in ("source", "<b>ours</b>", "[theirs]"))
+    assert ours["flicker_1"] < source["flicker_1"] == 1 < theirs["flicker_1"]
+    assert theirs["weakest"] == 0 and ours["weakest"] > 0.9
+    assert metrics["notes"] == [] and "tl_id" not in ours
+    rows = pd.read_csv(folder / "per_frame.csv").query("video == '[theirs]'").set_index("frame_id")
+    assert rows["change"].idxmin() == DROPPED_OUT
+    page = (folder / "report.html").read_text(encoding="utf-8")
+    assert page.count("<video ") == 3 and 'class="wipe"' in page
+    assert "&lt;b&gt;ours" in page and "<b>ours" not in page and "[theirs]" in outcome.out
+
+
+def test_frame_offset_and_size_do_not_change_scores(compare, tmp_path):
+    assert compare("talk", "steady", "early", "larger").code == 0
+    folder, metrics = results(tmp_path)
+    assert metrics["videos"]["early"] == metrics["videos"]["steady"] == metrics["videos"]["larger"]
+    early, left_out, sizes = metrics["notes"]
+    assert early.startswith("early: its frame 0 shows the source's frame 1") and left_out.startswith("9 of")
+    assert "larger 128x96" in sizes and sizes in (folder / "report.html").read_text(encoding="utf-8")
+
+
+def test_identity_is_scored_if_its_network_is_downloaded(compare, tmp_path, monkeypatch, request):
+    request.addfinalizer((weights := registry.entry("facenet-vggface2").path).unlink)
+    weights.touch()
+    monkeypatch.setattr(identity, "load_face_network", lambda device: lambda faces: normalize(faces.mean((2, 3))))
+    assert compare("talk", "steady", "flickering").code == 0
+    source, steady, flickering = (row["tl_id"] for row in results(tmp_path)[1]["videos"].values())
+    assert source == 1 and flickering < steady
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["talk"], "no edited video given"),
+        (["talk", "missing.mp4"], "missing.mp4"),
+        (["talk", "square"], "another shape"),
+        (["talk", "steady/000.png"], "a single picture"),
+        (["talk", "steady", "clip.start=50"], "0 of the chosen frames of talk are in all videos: steady shows 0 to 9"),
+        (["talk", "steady", "edit=smile"], "nor a setting of this command"),
+        (["talk", "steady", "align.face=all"], "one face is scored at a time"),
+        (["talk", "steady", "steady"], "give each a unique name"),
+        (["--names", "source", "--", "talk", "steady"], "other than 'source'"),
+    ],
+)
+def test_bad_input_gives_one_error_and_no_output(compare, tmp_path, arguments, message):
+    outcome = compare(*arguments)
+    assert outcome.code == 1 and len(outcome.errors) == 1 and message in outcome.errors[0]
+    assert not list(tmp_path.iterdir())
+
+
+def test_equal_file_names_are_distinguished_by_folder():
+    assert names_of(["a.mp4", "x/b.mp4"]) == ["a", "b"]
+    assert names_of(["runs/1/full.mp4", "runs/2/full.mp4"]) == ["1/full.mp4", "2/full.mp4"]
+    assert names_of(["edits/source.mp4"]) == ["source.mp4"]

@@ -1,0 +1,26 @@
+"""The time range in which an edit is visible."""
+
+import numpy as np
+import pytest
+
+from tempcons.errors import ConfigError
+from tempcons.video.span import Span
+
+TIMES = np.arange(7.0)
+
+
+def test_edit_has_full_weight_without_a_time_range():
+    assert Span().weights(TIMES).tolist() == [1] * 7
+
+
+def test_edit_fades_in_and_out_within_its_time_range():
+    assert Span(1, 5, 2).weights(TIMES).tolist() == [0, 0, 0.5, 1, 0.5, 0, 0]
+    assert Span(None, 4, 2).weights(TIMES).tolist() == [1, 1, 1, 0.5, 0, 0, 0]
+    assert Span(2, 4, 0).weights(TIMES).tolist() == [0, 0, 1, 1, 0, 0, 0]
+
+
+def test_edit_that_is_never_visible_is_rejected():
+    with pytest.raises(ConfigError, match="must end after"):
+        Span(3, 3)
+    with pytest.raises(ConfigError, match=r"0\.00 s to 6\.00 s"):
+        Span(9).check(TIMES)
