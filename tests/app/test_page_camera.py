@@ -67,7 +67,7 @@ def test_a_recording_is_saved_with_its_filter_and_sound(app, tmp_path, output_ro
     assert saved == pytest.approx(shown, abs=5)
     assert video.suffix == ".mp4" and blue_pixels(read_all(video)[-1]) > 200
     with av.open(str(video)) as container:
-        assert container.streams.audio and "EditedCrops" in container.metadata["comment"]
+        assert container.streams.audio and "Edited" in container.metadata["comment"]
     assert (output_root / app.page.get_attribute("#save", "href").removeprefix("/outputs/")).is_file()
     app.page.keyboard.press("Escape")
 

@@ -1,4 +1,4 @@
-"""Writing several files that belong together, such as those of a report."""
+"""New output: a folder for each run, and files that are written together or not at all."""
 
 import re
 import secrets

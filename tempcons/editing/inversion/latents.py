@@ -11,7 +11,7 @@ import numpy as np
 from tempcons.base.cache import make_key
 from tempcons.base.frames import Positions
 
-if TYPE_CHECKING:  # filters use clips and spans without torch
+if TYPE_CHECKING:  # settings are checked before PyTorch is loaded
     from torch import Tensor
 
     from tempcons.networks.image_generator import ImageGenerator

@@ -1,22 +1,18 @@
 """Measures the face crops of a run against its direct edit, and caches each video's metrics."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.progress import track
 from tempcons.base.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD
+from tempcons.consistency.metrics.evaluate import LONG_STEP, Evaluator, VideoMetrics
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
-
-if TYPE_CHECKING:  # measuring other tools' videos needs no family
-    from tempcons.networks.family import Family
-from tempcons.consistency.metrics.evaluate import LONG_STEP, Evaluator, VideoMetrics
+from tempcons.networks.family import Family
 
 log = logging.getLogger(__name__)
 

@@ -25,7 +25,7 @@ from tempcons.video.output import is_deep
 from tempcons.video.write import write_video
 
 COLUMNS = ("e_warp", "e_long", "sharpness")
-TITLES = {"original": "Original", "edited": "EditedCrops", "steady": "Without flicker"}
+TITLES = {"original": "Original", "edited": "Edited", "steady": "Without flicker"}
 
 
 def run(edited: str, original: str | None, folder: Path, output: OutputConfig) -> dict[str, float]:
