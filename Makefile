@@ -42,7 +42,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick test-all lint figures venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all lint figures bytecode venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -85,16 +85,20 @@ $(WITH_EXTRAS): $(INSTALLED)
 demo: $(RUNNABLE)
 	$(RUN)/python train.py $(DEMO_ARGS)
 
+# The tests start many processes. Where PYTHONDONTWRITEBYTECODE is set, each would compile the package again.
+bytecode: $(INSTALLED)
+	$(RUN)/python -m compileall -q tempcons
+
 # One thread for each process: more would fight over the cores.
 PYTEST := OMP_NUM_THREADS=1 $(RUN)/python -m pytest -n 2 --dist loadfile
 
-test: $(INSTALLED)
+test: $(INSTALLED) bytecode
 	$(PYTEST) -m "not slow or journey" $(PYTEST_ARGS)
 
-test-quick: $(INSTALLED)
+test-quick: $(INSTALLED) bytecode
 	$(PYTEST) -m "not slow" $(PYTEST_ARGS)
 
-test-all: $(WITH_EXTRAS)
+test-all: $(WITH_EXTRAS) bytecode
 	$(PYTEST) $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)

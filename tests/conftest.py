@@ -1,8 +1,11 @@
 """Setup for all tests: offline W&B, a fixed random seed, shared work, and which files are slow."""
 
+# ruff: noqa: E402
+
 import gc
 import multiprocessing
 import os
+import runpy
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,13 +13,17 @@ os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB
 if os.environ.get("OMP_NUM_THREADS") == "1":  # as make sets it; OpenCV has a variable of its own
     os.environ.setdefault("OPENCV_FOR_THREADS_NUM", "1")
 
+TESTS = Path(__file__).parent
+SITE = TESTS / "helpers" / "site"
+runpy.run_path(str(SITE / "sitecustomize.py"))
+os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [str(SITE), os.environ.get("PYTHONPATH")]))
+
 import pytest
 import torch
-from shared_work import share_composition, share_tracking
+from shared_work import share_composition, share_generator, share_tracking
 
 from tempcons.base.runtime.allocator import keep_freed_memory, release_freed_memory
 
-TESTS = Path(__file__).parent
 # Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
 # many frames. They count as marked ``slow``.
 SLOW_FILES = """
@@ -42,8 +49,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker(pytest.mark.slow)
 
 
-def pytest_collection_finish() -> None:
-    """Keep the garbage collector away from all that was imported and collected, or each collection takes a second."""
+def pytest_runtest_logstart() -> None:
+    """Keep the garbage collector away from all that outlives a test, or each collection takes a second."""
     gc.collect()
     gc.freeze()
 
@@ -53,6 +60,7 @@ def shared_work() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         share_composition(patch)
         share_tracking(patch)
+        share_generator(patch)
         yield
 
 

@@ -18,9 +18,9 @@ pytestmark = pytest.mark.slow
 
 CLIP = "clip.start=10", "clip.stride=3", "clip.num_frames=6"
 SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu", "metrics.every_epochs=0"
-RECIPES = {  # shortened
+RECIPES = {  # shortened; the paper's makes up for its few steps with longer ones
     "tempcons": ("phase2.steps=20",),
-    "paper": ("phase1.epochs=1", "phase2.epochs=8"),
+    "paper": ("phase1.epochs=1", "phase2.epochs=3", "phase2.lr=4e-3"),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
@@ -75,5 +75,5 @@ def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
 @pytest.mark.journey
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
-    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false")
+    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false", "phase2.steps=4")
     assert scores.e_warp == pytest.approx(1, abs=0.05)

@@ -12,6 +12,7 @@ import numpy as np
 
 from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
+from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.folders import folders_in
 from tempcons.compositing.filter import Filter
@@ -30,8 +31,9 @@ Arguments = tuple[str, ...]
 def prepare(arguments: Arguments) -> None:
     """Check the settings, fetch the generator, and import what the first edit needs."""
     config = compose(*arguments)
-    from tempcons.app import editor  # noqa: F401
-    from tempcons.run.preflight import fetch_files
+    with uncollected_imports():
+        from tempcons.app import editor  # noqa: F401
+        from tempcons.run.preflight import fetch_files
 
     fetch_files(config)
 

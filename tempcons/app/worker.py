@@ -15,6 +15,7 @@ from filelock import FileLock
 
 from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
+from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.events import subscribe
 from tempcons.base.runtime.json_file import write_json
 from tempcons.base.settings.cli import report_errors
@@ -26,7 +27,8 @@ IDLE = 19  # the niceness of a job that may use only idle cores
 
 def invert(*settings: str) -> None:
     """Invert a clip into the cache."""
-    from tempcons.app.editor import open_editor
+    with uncollected_imports():
+        from tempcons.app.editor import open_editor
 
     open_editor(compose(*settings))
 
@@ -34,7 +36,8 @@ def invert(*settings: str) -> None:
 def run(folder: str, *settings: str) -> None:
     """Run the pipeline into a folder."""
     config = compose(*settings)
-    from tempcons.run import pipeline
+    with uncollected_imports():
+        from tempcons.run import pipeline
 
     pipeline.run_pipeline(config, Path(folder))
 

@@ -28,8 +28,13 @@ def address(tmp_path_factory, output_root) -> Iterator[str]:
     pytest.importorskip("aiohttp", reason='the page needs the extra "app"')
     demo_clip()
     folder, temporary = tmp_path_factory.mktemp("app"), tmp_path_factory.mktemp("temporary")
-    command = [sys.executable, "-m", "tempcons.app", "--port=0", f"output.root={output_root}", *QUICK]
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "TMPDIR": str(temporary)}
+    server_script = ROOT / "tests" / "helpers" / "page_server.py"
+    command = [sys.executable, server_script, "--port=0", f"output.root={output_root}", *QUICK]
+    environment = {
+        **os.environ,
+        "PYTHONPATH": os.pathsep.join([str(ROOT), os.environ["PYTHONPATH"]]),
+        "TMPDIR": str(temporary),
+    }
     # Under nohup, the server would inherit that SIGHUP is ignored.
     heed_hangup = (lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)) if os.name == "posix" else None
     with subprocess.Popen(

@@ -40,7 +40,6 @@ def test_tiles_show_the_users_face_with_each_filter(app):
 
 @pytest.mark.parametrize(("width", "height", "rows"), [(1366, 768, 3), (375, 667, 2)])
 def test_keyframe_buttons_tiles_and_three_edits_show_at_once(app, width, height, rows):
-    """This comes before the tests that start an inversion, whose progress takes room in the panel."""
     app.toggle("glasses", "goatee", "lipstick")
     app.page.set_viewport_size({"width": width, "height": height})
     app.evaluate("document.querySelector('#panel').scrollTop = 0")

@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 from app_page import AppPage, changed
+from page_server import REFINED
 from safetensors.numpy import save_file
 from videos import demo_clip, encode, read_all
 
@@ -19,7 +20,7 @@ FRAMES = 3
 
 @pytest.fixture(scope="module")
 def source(tmp_path_factory):
-    return encode(tmp_path_factory.mktemp("clip") / "me.mp4", read_all(demo_clip())[:FRAMES])
+    return encode(tmp_path_factory.mktemp("clip") / REFINED, read_all(demo_clip())[:FRAMES])
 
 
 @pytest.fixture(scope="module")
@@ -87,7 +88,7 @@ def test_best_quality_runs_the_pipeline_adds_the_filters_and_keeps_no_unedited_f
     app.page.locator("#stop").click()
     app.page.locator("#best:enabled").click()
     video = app.result(tmp_path)
-    assert video.name == "me (smile, sunglasses).mp4"
+    assert video.name == "talk (smile, sunglasses).mp4"
     assert min(changed(*pair) for pair in zip(read_all(video), read_all(source), strict=True)) > 1000
     assert "edit.stack=[smile:1]" in app.page.text_content("#command")
     folder = output_root / "app" / app.page.get_attribute("#save", "href").split("/")[-2]
@@ -111,7 +112,7 @@ def test_a_style_file_becomes_a_tile_that_a_run_saves(app, tmp_path, source, out
     assert changed(plain, app.picture(name)) > 10_000
     app.click("#go")
     video = app.result(tmp_path)
-    assert video.name == "me (my ink).mp4" and np.ptp(read_all(video), axis=-1).mean() < 12, "a sketch has no colour"
+    assert video.name == "talk (my ink).mp4" and np.ptp(read_all(video), axis=-1).mean() < 12, "a sketch has no colour"
     command = shlex.split(app.page.text_content("#command"))
     [part] = compose(*command[1:]).edit.parts
     assert (

@@ -3,11 +3,14 @@
 import copy
 import hashlib
 from functools import cache
+from pathlib import Path
 
 import numpy as np
 import pytest
+from hydra._internal import defaults_list
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra._internal.config_repository import ConfigRepository
+from hydra.core.config_store import ConfigStore
 from omegaconf import grammar_parser
 
 from tempcons.base.settings.folders import CONF
@@ -45,6 +48,13 @@ def share_composition(patch: pytest.MonkeyPatch) -> None:
             merged[key] = merge(loader, defaults, copies)
         return copy.deepcopy(merged[key])
 
+    def map_if_needed(overrides, defaults, self_added):
+        """Hydra builds this map for each file, and reads it only for a default such as ``${edit}``."""
+        return create_map(overrides, defaults, self_added) if any(d.is_interpolation() for d in defaults) else None
+
+    create_map = defaults_list._create_interpolation_map
+    patch.setattr(defaults_list, "_create_interpolation_map", map_if_needed)
+    patch.setattr(ConfigStore, "__deepcopy__", lambda store, memo: store, raising=False)  # it copies what it loads
     for module in ("base", "_utils"):
         patch.setattr(f"omegaconf.{module}.parse", parse)
     patch.setattr(ConfigRepository, "load_config", load_once)
@@ -70,3 +80,17 @@ def share_tracking(patch: pytest.MonkeyPatch) -> None:
         return [output.copy() for output in result]
 
     patch.setattr(LiteNetwork, "__call__", run_once)
+
+
+def share_generator(patch: pytest.MonkeyPatch) -> None:
+    """Unpack the published generator once for each size, and give each run its own copy."""
+    from tempcons.networks import family  # imports PyTorch, which the stand-in application of sweeps does without
+
+    load, loaded = family.load_mobile_generator, {}
+
+    def load_once(path: Path, size: int):
+        if (key := (path, path.stat().st_mtime_ns, size)) not in loaded:
+            loaded[key] = load(path, size)
+        return copy.deepcopy(loaded[key])
+
+    patch.setattr(family, "load_mobile_generator", load_once)

@@ -111,10 +111,11 @@ def run(tmp_path_factory):
 
     with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        # None of these has a setting, and together they would take a quarter of the time.
+        # None of these has a setting, and together they would take a third of the time.
         patch.setattr("tempcons.run.metrics.kept_motion.SIZE", 32)
         patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as the tiny weights say
         patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
+        patch.setattr("tempcons.run.report.report.render_run", lambda *_: "")  # the page, which isn't compared
         patch.setattr("tempcons.run.stages.job.load_family", load_once)
         yield run_once
 

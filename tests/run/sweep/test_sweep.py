@@ -43,7 +43,7 @@ def compose(*overrides: str) -> Any:
 
 def start(root: Path, *arguments: str, **environment: str) -> subprocess.Popen[str]:
     """Start a sweep of the stand-in application, in its own process group."""
-    paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers")])
+    paths = os.pathsep.join([str(ROOT), str(ROOT / "tests" / "helpers"), os.environ["PYTHONPATH"]])
     # Ray stays on this machine. Without this file in the home folder, it would ask the metadata addresses of clouds.
     (root / "ray_bootstrap_config.yaml").write_text("{}", encoding="utf-8")
     environment |= {"HOME": str(root), "RAY_AUTH_MODE": "disabled", "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}
