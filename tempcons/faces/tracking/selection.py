@@ -21,7 +21,7 @@ class PersonChoice:
     """Which people to track, from ``align.face`` and ``align.face_box``."""
 
     # "auto" (the most prominent person of the first scene), "largest" (that of each scene), "all", or the number of a
-    # person; see :class:`~.people.People`
+    # person; see :class:`~.reidentification.People`
     face: str = "auto"
     box: Sequence[float] | None = None  # left, top, right, bottom around the face where it is first seen
     # appearance descriptors from an earlier pass; if there are any, only faces that match one are tracked

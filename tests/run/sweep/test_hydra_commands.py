@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from command_line import ROOT, train
+from composed import parsed
 from lab import own_folder, write
 from omegaconf import OmegaConf
 from sweep_app import write_results
@@ -130,6 +131,15 @@ def test_sweeps_of_earlier_releases_open_repeat_and_resume(run, release, tmp_pat
     assert [(job.recipe.lambda_r, job.recipe.alpha) for job in jobs] == [(50, 0.5), (200, 0.5)]
     run("-m", "lambda_r=50,200", "alpha=0.04,0.12", "clip.num_frames=8", f"hydra.sweep.dir={sweep}")
     assert train(["sweep", "report", str(sweep)], capsys).err == "4 done\n"
+
+
+@pytest.mark.skipif(not STORED.exists(), reason="needs the sweeps of earlier releases")
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+def test_a_job_whose_components_have_moved_is_repeated_without_consent(run):
+    job = min((STORED / "604e33f" / "sweep").glob("*/config")).parent
+    [again], saved, today = run("repeat", str(job)), OmegaConf.load(job / "config" / "config.yaml"), parsed()
+    assert saved.inversion._target_ != today.composed["inversion"]["_target_"]
+    assert (again.inversion, again.family, again.recipe.alpha) == (today.inversion, today.family, saved.alpha)
 
 
 @pytest.mark.parametrize(
