@@ -67,6 +67,6 @@ def residual_loss(residual: Tensor) -> Tensor:
 def outside_mask_loss(distance_to_input: Tensor, difference: Tensor, power: float = 1.0) -> Tensor:
     """L_M (Eq. 6): distance to the aligned input outside the edited region, weighted by (1 - M^PD)^p.
 
-    This is a masked mean, as in the released code, so it doesn't depend on how much of the face is edited.
+    This is a masked mean, as in the released code, so it doesn't depend on how much of the image is edited.
     """
     return 2 * masked_mean(distance_to_input, (1 - difference).pow(power))

@@ -24,7 +24,7 @@ from tempcons.consistency.checks import adapt_generator, check_components, check
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.metrics.evaluate import Evaluator, with_reduction
-from tempcons.consistency.settings import PHASES, RECIPE, MetricsConfig, build_recipe
+from tempcons.consistency.settings import PHASES, RECIPE, build_recipe
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import load_family
@@ -109,7 +109,9 @@ def set_up(
     composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, ["custom"])
     recipe, family = build_recipe(composed), build_dataclass(FamilyConfig, composed["family"], "family")
     trainer = TrainerConfig.from_settings(composed["trainer"], composed["callbacks"])
-    loggers, metrics = parse_loggers(composed["logger"]), build_dataclass(MetricsConfig, composed["metrics"], "metrics")
+    loggers = parse_loggers(composed["logger"])
+    every_epochs = convert_value(int, composed["metrics"]["every_epochs"], "metrics.every_epochs")
+    check_number("metrics.every_epochs", every_epochs, 0)
     anchor, window, seed = (
         convert_value(int | None, composed[name], name) for name in ("anchor", "anchor_window", "seed")
     )
@@ -144,8 +146,8 @@ def set_up(
         networks=networks,
         trainer=trainer,
         seed=seed or 0,
-        metrics_every=metrics.every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the estimates
-        log_gradients=metrics.gradients,
+        metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the estimates
+        log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
     return Method(phases, composed["phase"], loggers, composed)
 

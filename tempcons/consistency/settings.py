@@ -10,7 +10,7 @@ from tempcons.networks.training.settings import Schedule
 
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
-PHASES = ("direct", "latent", "generator", "both", "full")
+PHASES = ("direct", "latent", "generator", "both", "full")  # the values of the setting ``phase``
 
 
 @dataclass(frozen=True)
@@ -112,22 +112,6 @@ class Recipe:
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")
-
-
-@dataclass(frozen=True)
-class MetricsConfig:
-    """Settings of the evaluation."""
-
-    every_epochs: int  # epochs between measurements during training; 0 disables them
-    controls: bool  # also measure trivial methods that lower the warping error
-    slice_row: float  # row of the x-t slices, as a fraction of the height
-    identity: bool = False  # measure whether the face stays the same person (run/metrics/identity.py)
-    gradients: bool = False  # measure each loss term's part of the gradient
-
-    def __post_init__(self) -> None:
-        check_number("metrics.every_epochs", self.every_epochs, 0)
-        if not 0 <= self.slice_row <= 1:
-            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a fraction from 0 to 1")
 
 
 RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings

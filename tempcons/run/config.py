@@ -19,7 +19,7 @@ from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.compositing.settings import StitchConfig
 from tempcons.consistency.edited_video import Domain
-from tempcons.consistency.settings import PHASES, RECIPE, MetricsConfig, Recipe, build_recipe
+from tempcons.consistency.settings import PHASES, RECIPE, Recipe, build_recipe
 from tempcons.editing.config import EditConfig
 from tempcons.editing.editors import AdaptedGenerator
 from tempcons.editing.inversion.interface import Inversion
@@ -39,6 +39,22 @@ from tempcons.video.output import RenderConfig
 
 DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
 DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
+
+
+@dataclass(frozen=True)
+class MetricsConfig:
+    """Settings of the evaluation."""
+
+    every_epochs: int  # epochs between measurements during training; 0 disables them
+    controls: bool  # also measure trivial methods that lower the warping error
+    slice_row: float  # row of the x-t slices, as a fraction of the height
+    identity: bool = False  # measure whether the face stays the same person (run/metrics/identity.py)
+    gradients: bool = False  # measure each loss term's part of the gradient
+
+    def __post_init__(self) -> None:
+        check_number("metrics.every_epochs", self.every_epochs, 0)
+        if not 0 <= self.slice_row <= 1:
+            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a fraction from 0 to 1")
 
 
 @dataclass(frozen=True)
