@@ -73,7 +73,7 @@ def released_memory() -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def same_start() -> None:
     """Seed torch and set up the allocator, so that a test doesn't depend on those that ran before it."""
-    torch.manual_seed(0)
+    torch.default_generator.manual_seed(0)
     keep_freed_memory()  # as in a run; the functions of the API switch it off when they return
 
 

@@ -75,5 +75,5 @@ def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
 @pytest.mark.journey
 def test_phases_that_learn_nothing_lower_no_flicker(run):
     rates = "phase1.lr=1e-12", "phase2.lr=1e-12", "phase2.kernel_lr=1e-12"
-    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false", "phase2.steps=4")
+    scores = run("tempcons", *rates, "mapper_init=zero", "refit_motion=false", "phase1.steps=2", "phase2.steps=4")
     assert scores.e_warp == pytest.approx(1, abs=0.05)

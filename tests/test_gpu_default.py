@@ -84,10 +84,10 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
 
 @pytest.mark.slow
 def test_the_real_networks_run_on_a_gpu_and_the_first_lines_say_how(tmp_path, caplog):
-    patches = "phase1.patch=0.25", "phase2.patch=0.25"
+    """At half of a GPU's default size, which the test of the documented settings checks."""
     with caplog.at_level("INFO"), pretended_gpu():
-        metrics = run(tmp_path, "clip.num_frames=2", "metrics.every_epochs=0", *patches, *EDITS["zombie"])
-    assert "device: cuda (pretended, 24 GB), generator: 512 px, budget: thorough" in caplog.messages[:4]
+        metrics = run(tmp_path, "clip.num_frames=2", "metrics.every_epochs=0", "family.size=256", *EDITS["zombie"])
+    assert "device: cuda (pretended, 24 GB), generator: 256 px, budget: thorough" in caplog.messages[:4]
     assert metrics["phase2"]["lpips"] > 0 and metrics["full_frames"]["result"]["change"] > 1
 
 

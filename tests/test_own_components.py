@@ -78,7 +78,7 @@ def test_they_reach_other_processes(folder, train):
 
 @pytest.mark.slow
 def test_a_sweep_runs_again_what_a_changed_loss_affects(folder, train):
-    sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1 metrics.every_epochs=0"
+    sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1 metrics.every_epochs=0 trainer=cpu"
     command = [sys.executable, command_line.PROGRAM, *sweep.split(), "hydra/launcher=joblib"]
     assert subprocess.check_output(command, cwd=folder, encoding="utf-8").count("phase1: done") == 1
     path = folder / "lab" / "warped_l1.py"

@@ -4,6 +4,7 @@ import pickle
 import re
 import runpy
 import sys
+from functools import cache
 from importlib import import_module
 from pkgutil import resolve_name
 
@@ -20,13 +21,17 @@ pytestmark = pytest.mark.filterwarnings("ignore::DeprecationWarning")
 NAMES = [(module, old, new) for module, names in RENAMED.items() for old, new in names.items()]
 
 
+@cache
+def has_file(module: str) -> bool:
+    path = ROOT.joinpath(*module.split("."))
+    return path.with_suffix(".py").exists() or (path / "__init__.py").exists()
+
+
 @pytest.fixture(autouse=True)
 def old_modules_are_forgotten():
     """Only the first import of a path warns."""
-    for name in list(sys.modules):
-        module = name.removeprefix("tempcons.")
-        if name.startswith("tempcons.") and (current_module(module) or module in ADAPTED):
-            del sys.modules[name]
+    for name in [name for name in sys.modules if name.startswith("tempcons.") and not has_file(name)]:
+        del sys.modules[name]
 
 
 def warns_of(old: str, new: str):

@@ -195,7 +195,7 @@ def test_settings_are_accepted(line):
 def test_command_has_its_options(command, monkeypatch, capsys):
     module, *arguments = command.split()
     monkeypatch.setattr(sys, "argv", ["python", *arguments, "--help"])
-    if module != "tempcons":  # a new process has not imported it yet
+    if module == "tempcons.weights_command":  # an alias, which a new process has not imported yet
         monkeypatch.delitem(sys.modules, module, raising=False)
     with pytest.raises(SystemExit, match="0"):
         runpy.run_module(module, run_name="__main__")

@@ -66,8 +66,10 @@ def _value(key: str, tensor: Tensor, rule: Mapping[str, Any]) -> Tensor:
     if kind == "abs":
         x = np.abs(x)
     elif kind == "fan_in":
-        x = x / np.sqrt(np.prod(shape[1:]))
-    return torch.from_numpy(np.asarray(mean + std * x, dtype=np.float64)).float()
+        x /= np.sqrt(np.prod(shape[1:]))
+    x *= std
+    x += mean
+    return torch.from_numpy(np.asarray(x)).float()
 
 
 def filled(network: Network, rule: Mapping[str, Any]) -> Network:

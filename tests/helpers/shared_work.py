@@ -1,7 +1,12 @@
-"""Pure functions that hundreds of tests call with the same arguments. Each process computes their results only once."""
+"""Shortcuts for work that hundreds of tests repeat, such as composing the settings. They change no result.
+
+Those for Hydra use its private parts. The tests that start a new process run Hydra without them.
+"""
 
 import copy
 import hashlib
+import pickle
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
@@ -11,7 +16,7 @@ from hydra._internal import defaults_list
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra._internal.config_repository import ConfigRepository
 from hydra.core.config_store import ConfigStore
-from omegaconf import grammar_parser
+from omegaconf import DictConfig, grammar_parser
 
 from tempcons.base.settings.folders import CONF
 from tempcons.networks.lite import LiteNetwork
@@ -52,7 +57,15 @@ def share_composition(patch: pytest.MonkeyPatch) -> None:
         """Hydra builds this map for each file, and reads it only for a default such as ``${edit}``."""
         return create_map(overrides, defaults, self_added) if any(d.is_interpolation() for d in defaults) else None
 
-    create_map = defaults_list._create_interpolation_map
+    def copy_quickly(config: DictConfig, memo: dict) -> DictConfig:
+        """Pickling copies a whole configuration several times as fast. It would also copy the parent of a section."""
+        if config._get_parent() is None:
+            with suppress(pickle.PicklingError):  # the schemas of Hydra's plugins are imported twice
+                return pickle.loads(pickle.dumps(config))
+        return deep_copy(config, memo)
+
+    create_map, deep_copy = defaults_list._create_interpolation_map, DictConfig.__deepcopy__
+    patch.setattr(DictConfig, "__deepcopy__", copy_quickly)
     patch.setattr(defaults_list, "_create_interpolation_map", map_if_needed)
     patch.setattr(ConfigStore, "__deepcopy__", lambda store, memo: store, raising=False)  # it copies what it loads
     for module in ("base", "_utils"):

@@ -74,6 +74,7 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setenv(registry.CACHE_VARIABLE, str(folder))
         patch.setattr(registry, "entries", lambda: known)
         patch.setattr("tempcons.networks.family.load_mobile_generator", load_tiny)
+        patch.setattr("tempcons.base.cache.stages.release_freed_memory", lambda: None)  # there is little to return
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()
         for name, path in tracking.items():

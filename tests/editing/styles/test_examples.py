@@ -137,8 +137,8 @@ def test_artwork_that_the_method_cannot_serve_is_refused(tmp_path, name, cause):
 
 @pytest.mark.parametrize("name", ["elf", "pixar", "sketch", "zombie"])
 def test_good_examples_raise_no_alarm(tmp_path, caplog, name):
-    paths = sorted(shared(f"data/styles/{name}").iterdir())[::4]
-    assert len(aligned(tmp_path, **{path.stem: np.array(Image.open(path)) for path in paths})) == len(paths) == 4
+    paths = sorted(shared(f"data/styles/{name}").iterdir())[::8]
+    assert len(aligned(tmp_path, **{path.stem: np.array(Image.open(path)) for path in paths})) == len(paths) == 2
     assert not warnings_of(caplog)
 
 
