@@ -1,6 +1,6 @@
 """Shortcuts for work that hundreds of tests repeat, such as composing the settings. They change no result.
 
-Those for Hydra use its private parts. The tests that start a new process run Hydra without them.
+Those for Hydra use its private parts. A test that starts the real command in a new process runs without them.
 """
 
 import copy
