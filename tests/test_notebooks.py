@@ -52,8 +52,8 @@ def test_it_runs(name, tmp_path, monkeypatch):
     notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
     settings = next(cell for cell in notebook.cells if cell.id == "settings")
     settings.source += f"\nQUICK = {TINY[name]}"
-    for cell in notebook.cells:  # a Trainer of the reader's own doesn't know QUICK
-        cell.source = cell.source.replace('"max_epochs": 1', '"max_steps": 2')
+    for cell in notebook.cells:  # neither the reader's own Trainer nor the number of jobs follows QUICK
+        cell.source = cell.source.replace('"max_epochs": 1', '"max_steps": 2').replace("alpha=0.01,", "alpha=")
     resources = {"metadata": {"path": str(FOLDER)}}
     nbclient.NotebookClient(notebook, timeout=TIMEOUT_S, resources=resources).execute(env=dict(os.environ))
     assert "Traceback" not in printed_text(notebook)

@@ -16,6 +16,7 @@ from tempcons.editing.styles.file import save_style
 from tempcons.faces.masks.choice import tracking_weights
 from tempcons.networks.face_encoder import FEATURES, FaceEncoder
 from tempcons.networks.head_parser import HeadParser
+from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.weights import arrays, assets, registry
 from tempcons.networks.weights.assets import save_asset
 from tempcons.networks.weights.load import LoadedGenerator
@@ -63,6 +64,17 @@ def load_tiny(path: Path, size: int) -> LoadedGenerator:
     return LoadedGenerator(saved_generator(path), torch.zeros(STYLE_DIM))
 
 
+def narrow_lpips(alexnet: dict[str, torch.Tensor], channels: int = 16) -> FeatureDistance:
+    """Keep a few channels of each layer. At its full width, LPIPS takes longer than all other tiny networks."""
+    lpips = FeatureDistance(alexnet)
+    for index, layer in enumerate(layer for layer in lpips.trunk if hasattr(layer, "weight")):
+        layer.weight.data = layer.weight[:channels, : channels if index else None].clone()
+        layer.bias.data = layer.bias[:channels].clone()
+    for scale in lpips.channel_scales:
+        scale.data = scale[:, :channels].clone()
+    return lpips
+
+
 @contextmanager
 def random_weights(folder: Path) -> Iterator[Path]:
     """A random generator, encoder, edits and LPIPS; yields the folder of downloads, where only names count."""
@@ -74,6 +86,8 @@ def random_weights(folder: Path) -> Iterator[Path]:
         patch.setenv(registry.CACHE_VARIABLE, str(folder))
         patch.setattr(registry, "entries", lambda: known)
         patch.setattr("tempcons.networks.family.load_mobile_generator", load_tiny)
+        patch.setattr("tempcons.networks.family.FeatureDistance", narrow_lpips)
+        patch.setattr("tempcons.run.metrics.kept_motion.SIZE", 32)  # as small as the tiny generator's images
         patch.setattr("tempcons.base.cache.stages.release_freed_memory", lambda: None)  # there is little to return
         trunk = registry.entry("alexnet").path
         trunk.parent.mkdir()

@@ -18,7 +18,6 @@ from videos import demo_clip, encode
 
 from tempcons.base.cache import Cache, code_hash
 from tempcons.networks.family import load_family
-from tempcons.networks.perceptual import FeatureDistance
 from tempcons.run import pipeline
 from tempcons.video.read import probe, read_pyav
 
@@ -86,15 +85,6 @@ SAMPLE = {(STYLE, "refit_motion=false"), *random.Random(0).sample(CASES, 5)}  # 
 WITH_TIMES = {"manifest.json", "report.html", "epochs.csv"}
 
 
-def narrow(lpips: FeatureDistance, channels: int = 16) -> None:
-    """Keep a few channels of each layer. At its full width, LPIPS takes longer than all other tiny networks."""
-    for index, layer in enumerate(layer for layer in lpips.trunk if hasattr(layer, "weight")):
-        layer.weight.data = layer.weight[:channels, : channels if index else None].clone()
-        layer.bias.data = layer.bias[:channels].clone()
-    for scale in lpips.channel_scales:
-        scale.data = scale[:, :channels].clone()
-
-
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
     """Runs the pipeline once for each configuration and cache, and returns the output folder."""
@@ -111,7 +101,6 @@ def run(tmp_path_factory):
     def load_once(*arguments):
         if (key := repr(arguments)) not in families:
             families[key] = load_family(*arguments)
-            narrow(families[key].perceptual)
         return families[key]
 
     @cache
@@ -122,8 +111,7 @@ def run(tmp_path_factory):
 
     with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        # None of these has a setting, and together they would take a third of the time.
-        patch.setattr("tempcons.run.metrics.kept_motion.SIZE", 32)
+        # None of these has a setting, and together they would take a quarter of the time.
         patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as the tiny weights say
         patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
         patch.setattr("tempcons.run.report.report.render_run", lambda *_: "")  # the page, which isn't compared
