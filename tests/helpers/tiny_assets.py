@@ -77,7 +77,10 @@ def narrow_lpips(alexnet: dict[str, torch.Tensor], channels: int = 16) -> Featur
 
 @contextmanager
 def random_weights(folder: Path) -> Iterator[Path]:
-    """A random generator, encoder, edits and LPIPS; yields the folder of downloads, where only names count."""
+    """Use a random generator, encoder and edits, and a narrow random LPIPS. Kept motion is measured at 32 px.
+
+    Yields the folder of downloads, where only names count.
+    """
     known = {name: replace(e, sha256=None, resolution=None) for name, e in registry.entries().items()}
     tracking = {name: registry.entry(name).path for name in tracking_weights(commercial_use=True)}
     with pytest.MonkeyPatch.context() as patch:

@@ -111,7 +111,7 @@ def run(tmp_path_factory):
 
     with random_weights(folder / "weights"), pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
-        # None of these has a setting, and together they would take a quarter of the time.
+        # None of these has a setting, so leaving out their work hides no stale result.
         patch.setattr("tempcons.faces.attributes.detect_attributes", lambda *_: [])  # as the tiny weights say
         patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
         patch.setattr("tempcons.run.report.report.render_run", lambda *_: "")  # the page, which isn't compared
