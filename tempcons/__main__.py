@@ -18,7 +18,8 @@ def main() -> None:
     tolerate_closed_pipes()
     logging.raiseExceptions = False  # a log file on a full disk would print a traceback for each line
     arguments = sys.argv[1:]
-    if arguments[:1] in (["apply"], ["paint"]):  # their matrices are small, and OpenBLAS's idle threads spin
+    # The matrices of these commands are small, and OpenBLAS's idle threads spin.
+    if arguments[:1] in (["apply"], ["paint"], ["steady"]):
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     with exit_on_error():
         if arguments in (["--help"], ["-h"]):

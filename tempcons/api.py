@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
@@ -14,6 +15,8 @@ if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.run.config import Config
     from tempcons.tools.filters.batch import Applied
     from tempcons.tools.keyframes.run import Painted
+
+Video = TypeVar("Video")
 
 
 @dataclass(frozen=True)
@@ -71,31 +74,52 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     return Result(output_folder, video, output_folder / "report.html", metrics)
 
 
-@preserve_training_state()
-def steady(*videos: str | Path, folder: str | Path | None = None) -> Result:
+@overload
+def steady(*arguments: str | Path, folder: str | Path | None = None) -> Result: ...  # type: ignore[overload-overlap]
+
+
+@overload
+def steady(video: Video, /, *arguments: Any) -> Video: ...
+
+
+@preserve_environment()
+def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
     """Remove the flicker from any tool's edit, as ``tempcons steady ORIGINAL EDITED`` does.
 
+    The videos may also be in memory: arrays or tensors (T, H, W, C) or (T, C, H, W), or lists of their frames. These
+    are uint8, or floats in [0, 1] or [-1, 1]. They need the same number of frames, and take only the setting
+    "strength".
+
     Args:
-        videos: the original and the edited video, or only the edited one. Either may be a folder of images.
-            "output.root=..." and "output.cache=..." may follow, as on the command line.
+        arguments: the original and the edited video, or only the edited one. Either may be a folder of images. Settings
+            may follow, as on the command line: "strength=0.5", "clip.end=4s", "output.root=FOLDER".
         folder: the output folder. Defaults to a new one in ``output.root``.
+
+    Returns:
+        The files of the result. For videos in memory, the steady frames in the form of the edited ones.
 
     Raises:
         TempconsError: invalid input or settings.
     """
     from tempcons.errors import ConfigError
+    from tempcons.tools.deflicker.settings import is_setting, parse_steady_settings
 
-    settings = [str(value) for value in videos if str(value).startswith("output.")]
-    *original, edited = [str(value) for value in videos if str(value) not in settings] or [""]
-    if len(original) > 1 or not edited:
-        finding = f"{len(original) + 1} videos" if edited else "no video"
+    videos, settings = [value for value in arguments if not is_setting(value)], list(filter(is_setting, arguments))
+    if len(videos) not in (1, 2):
+        finding = f"{len(videos)} videos" if videos else "no video"
         raise ConfigError("steady", f"{finding} given", "give the original and the edit, or only the edit")
-    output = compose(*settings).output
+    original, edited, config = videos[0] if len(videos) == 2 else None, videos[-1], parse_steady_settings(settings)
+    if not all(isinstance(video, str | PathLike) for video in videos):
+        from tempcons.tools.deflicker.in_memory import steady_in_memory
+
+        if folder is not None or any(not setting.startswith("strength=") for setting in settings):
+            raise ConfigError("steady", "videos in memory take only the setting strength", "leave the others out")
+        return steady_in_memory(edited, original, config.strength)
     from tempcons.tools.deflicker.run import run
 
-    output_folder = Path(folder or new_folder(output.root, "steady"))
-    metrics = run(edited, original[0] if original else None, output_folder, output)
-    return Result(output_folder, output_folder / "steady.mp4", output_folder / "report.html", metrics)
+    output_folder = Path(folder or new_folder(str(config.root), "steady"))
+    video, metrics = run(str(edited), None if original is None else str(original), output_folder, config)
+    return Result(output_folder, video, output_folder / "report.html", metrics)
 
 
 @preserve_environment()

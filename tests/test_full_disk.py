@@ -22,10 +22,10 @@ RUN = "clip.path=talk.mp4 align.landmarks_path=points.npy inversion=encoder phas
         pytest.param(
             "steady talk.mp4",
             {
-                "tempcons.tools.deflicker.steps.reference_colours": [],
-                "tempcons.tools.deflicker.steps.colour_corrections": [],
+                "tempcons.tools.deflicker.steps.write_frames": [],
+                "tempcons.tools.deflicker.steps.make_plan": [],
                 "tempcons.tools.deflicker.run.write_video": [],
-                "tempcons.tools.deflicker.run.table": ["steady.mp4"],
+                "tempcons.tools.deflicker.run.write_report": ["steady.mp4"],
             },
             id="steady",
         ),

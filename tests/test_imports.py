@@ -16,7 +16,7 @@ ORDER = {
     "": "errors base networks consistency video faces compositing editing run tools compat api app commands __main__",
     "base": "runtime settings cache",
     "networks": "weights training",
-    "consistency": "metrics",
+    "consistency": "solver metrics",
     "faces": "masks tracking",
     "compositing": "effect_settings layers replacement style_layer baking",
     "compositing.layers": "portrait",

@@ -73,22 +73,28 @@ def timed_process(command: Sequence[str], code: Path = ROOT) -> dict[str, float]
     return {WHOLE: time.time() - start, PROCESSOR: usage.ru_utime + usage.ru_stime, MEMORY: usage.ru_maxrss / 1024}
 
 
+def timed_transcode(clip: str, folder: Path) -> dict[str, float]:
+    """Time FFmpeg as it transcodes a clip into a folder, with our encoder's settings; see :func:`timed_process`."""
+    if not shutil.which("ffmpeg"):
+        raise ConfigError("bench", "the program ffmpeg is missing", "install it, to time a transcode")
+    encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
+    return timed_process(["ffmpeg", "-nostdin", "-v", "error", "-y", "-i", clip, *encoder, str(folder / "plain.mp4")])
+
+
 def timed_filter(name: str, settings: Sequence[str], runs: int) -> pd.DataFrame:
     """Time ``tempcons apply`` and FFmpeg with the same encoder settings on ``clip.path``; see :func:`medians`."""
     clips = [setting.partition("=")[2] for setting in settings if setting.startswith("clip.path=")]
-    if not clips or not shutil.which("ffmpeg"):
-        raise ConfigError("bench", "--apply needs a clip and the program ffmpeg", "give --clip or clip.path=VIDEO")
+    if not clips:
+        raise ConfigError("bench", "--apply needs a clip", "give --clip or clip.path=VIDEO")
     others = [setting for setting in settings if not setting.startswith("clip.path=")]
-    encoder = ["-c:v", "libx264", "-preset", H264["preset"], "-crf", str(VideoSettings.crf), "-c:a", "copy"]
     command = ["paint", clips[0], name] if Path(name).suffix == ".png" else ["apply", name, clips[0]]
     applied, transcoded = [], []
     compile_package(ROOT)
     for _ in range(runs):
         with TemporaryDirectory() as folder:
             apply = [sys.executable, str(ROOT / "train.py"), *command, *others, f"output.root={folder}"]
+            transcoded.append(pd.Series(timed_transcode(clips[0], Path(folder))))
             applied.append(pd.Series(timed_process(apply)))
-            transcode = ["ffmpeg", "-nostdin", "-v", "error", "-i", clips[0], *encoder, f"{folder}/plain.mp4"]
-            transcoded.append(pd.Series(timed_process(transcode)))
     return medians(applied, transcoded).rename(columns={"seconds": "apply", "other": "transcode"})
 
 

@@ -1,41 +1,43 @@
-"""Compare ``tempcons steady`` with other deflickering methods (the table in docs/results.md).
+"""Compare ``tempcons steady`` with other ways to remove flicker (the table in docs/results.md).
 
-"colour" is the distance of the mean colours of 12 x 8 regions from the edit's, as an intensity (0 to 255).
+python -m experiments.benchmarks.compare_deflicker original.mp4 edited.mp4 --published STIT=stit.mp4
 
-python -m experiments.benchmarks.compare_deflicker original.mp4 edited.mp4 --frames 60
+``steady_scores`` explains the columns. "transcodes" is the processor time of the whole command, divided by that of
+FFmpeg transcoding the edit with the same encoder.
 """
 
 import argparse
+import sys
 import tempfile
 from collections.abc import Iterator
 from fractions import Fraction
 from pathlib import Path
 
 import av
-import cv2
 import numpy as np
 import pandas as pd
 import torch
 
-from tempcons.api import compose
-from tempcons.base.cache import Cache
+from experiments.benchmarks import bench
+from experiments.benchmarks.steady_scores import SteadyScorer
+from experiments.folders import ROOT
+from experiments.table import markdown
+from tempcons.api import compose, setting
 from tempcons.base.frames import Frames, reduced_size
-from tempcons.consistency.metrics.ewarp import safe_ratio
+from tempcons.base.settings.cli import report_errors
+from tempcons.consistency.solver.arrays import resized
 from tempcons.networks.family import load_lpips
 from tempcons.run.baselines.dvp import DeepVideoPrior, fit_video_prior
 from tempcons.run.baselines.methods import DeepVideoPriorBaseline
-from tempcons.run.metrics.table import print_table
-from tempcons.tools.deflicker.pair import resized
-from tempcons.tools.deflicker.run import full_frame_metrics
+from tempcons.tools.deflicker.settings import parse_steady_settings
 from tempcons.tools.deflicker.steps import remove_flicker
-from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.encode import VideoSettings
 from tempcons.video.write import write_video
 
 # FFmpeg's filter name, its options, and the number of frames that it drops at each end.
 FILTERS = {"ffmpeg deflicker": ("deflicker", "", 0), "ffmpeg tmedian": ("tmedian", "radius=2", 2)}
-COLUMNS = ("e_warp", "e_long", "sharpness", "colour")
-REGIONS = (12, 8)  # columns, rows
+OURS = "tempcons steady"
 
 
 def apply_ffmpeg_filter(frames: np.ndarray, name: str, options: str, margin: int) -> Iterator[np.ndarray]:
@@ -56,11 +58,6 @@ def apply_ffmpeg_filter(frames: np.ndarray, name: str, options: str, margin: int
         yield output.to_ndarray(format="rgb24")
 
 
-def region_colours(frames: np.ndarray) -> np.ndarray:
-    """Return the mean colour (8, 12, 3) of each region of a video, from 0 to 255."""
-    return np.mean([cv2.resize(frame, REGIONS, interpolation=cv2.INTER_AREA).astype(float) for frame in frames], 0)
-
-
 def apply_video_prior(edited: np.ndarray, original: np.ndarray, folder: Path) -> np.ndarray:
     """Apply Deep Video Prior to (T, H, W, 3) uint8 frames, with the settings of ``baselines=[dvp]``."""
     config = compose("baselines=[dvp]")
@@ -71,41 +68,61 @@ def apply_video_prior(edited: np.ndarray, original: np.ndarray, folder: Path) ->
     return Frames.open(folder / "frames.npy").take(slice(None))
 
 
+def read_frames(path: str | Path, count: int | None = None) -> np.ndarray:
+    """Return the first frames (T, H, W, 3) of a video."""
+    return np.stack(list(open_clip(ClipConfig(str(path), num_frames=count)).frames.stream()))
+
+
+def shortened(path: str, count: int | None, side: int | None, copy: Path) -> str:
+    """Return a lossless copy of a video's first frames at a reduced size, or the video itself if neither is asked."""
+    if count is None and side is None:
+        return path
+    clip = open_clip(ClipConfig(path, num_frames=count))
+    frames = (resized(frame, reduced_size(clip.frames.size, side)) for frame in clip.frames.stream())
+    return str(write_video(copy, frames, VideoSettings(clip.fps, lossless=True)))
+
+
+def compare(args: argparse.Namespace, scratch: Path) -> dict[str, dict[str, float]]:
+    """Return the scores of the edit and of each method's result."""
+    original, edited = (
+        shortened(getattr(args, name), args.frames, args.size, scratch / f"{name}.mkv")
+        for name in ("original", "edited")
+    )
+    folders = setting("output.root", scratch), setting("output.cache", scratch / "cache")
+    bench.compile_package(ROOT)
+    transcodes = [bench.timed_transcode(edited, scratch)[bench.PROCESSOR] for _ in range(3)]
+    seconds = bench.timed_process([sys.executable, str(ROOT / "train.py"), "steady", original, edited, *folders])
+    result = remove_flicker(edited, original, parse_steady_settings(folders))  # from the cache, for its paired frames
+    assert result.original is not None
+    size, edit = result.edit.frames.size, np.stack(list(result.edit.frames.stream()))
+    source = np.stack(list(result.original.frames(size)))
+    scorer = SteadyScorer(source, edit)
+    rows = {"edit": scorer.score(edit)}
+    for name, filter_ in FILTERS.items():
+        rows[name] = scorer.score(np.stack(list(apply_ffmpeg_filter(edit, *filter_))))
+    if args.dvp:
+        rows["deep video prior"] = scorer.score(apply_video_prior(edit, source, scratch))
+    [video] = (scratch / "latest").glob("steady.*")
+    rows[OURS] = scorer.score(read_frames(video)) | {"transcodes": seconds[bench.PROCESSOR] / np.median(transcodes)}
+    for name, _, path in (entry.partition("=") for entry in args.published):
+        rows[name] = scorer.flicker(read_frames(path, len(edit)))  # their edit is another one
+    return rows
+
+
 def main() -> None:
-    """Print a table of metrics for the original, the edit, and each method's result."""
-    parser = argparse.ArgumentParser(description=__doc__)
+    """Print a table of scores for the edit and for each method's result."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("original")
     parser.add_argument("edited")
-    parser.add_argument("--frames", type=int, default=60, help="number of frames, from the start")
+    parser.add_argument("--frames", type=int, help="number of frames, from the start; the default is all")
     parser.add_argument("--size", type=int, help="downscale to this longer side, in pixels")
     parser.add_argument("--dvp", action="store_true", help="also run Deep Video Prior (15 s per frame at 320 px)")
+    parser.add_argument("--published", nargs="*", default=[], metavar="NAME=VIDEO", help="other methods' results")
     parser.add_argument("--csv", type=Path, metavar="FILE", help="also save the table")
     args = parser.parse_args()
-    with tempfile.TemporaryDirectory() as scratch:
-        cache = Cache(Path(scratch))
-        for name in ("original", "edited"):
-            clip = read_clip(ClipConfig(getattr(args, name), num_frames=args.frames), cache)
-            small = (resized(frame, reduced_size(clip.frames.size, args.size)) for frame in clip.frames.stream())
-            write_video(Path(scratch) / f"{name}.mkv", small, VideoSettings(clip.fps, lossless=True))
-        result = remove_flicker(f"{scratch}/edited.mkv", f"{scratch}/original.mkv", cache)
-        pair = result.pair
-        original = np.stack([pair.source(position, pair.edited.size) for position in range(len(pair.edited))])
-        videos = {"original": original, "edited": pair.edited.take(slice(None))}
-        for name, filter_ in FILTERS.items():
-            videos[name] = np.stack(list(apply_ffmpeg_filter(videos["edited"], *filter_)))
-        if args.dvp:
-            videos["deep video prior"] = apply_video_prior(videos["edited"], original, Path(scratch))
-        videos["tempcons steady"] = np.stack(list(result.stream()))
-        rows = {}
-        for name, frames in videos.items():
-            metrics = full_frame_metrics(result)
-            for _ in metrics.watch(frames):
-                pass
-            change = np.abs(region_colours(frames) - region_colours(videos["edited"]))
-            rows[name] = {**metrics.compute(), "colour": float(change.mean())}
-    edit_sharpness = rows["edited"]["sharpness"]
-    rows = {name: {**row, "sharpness": safe_ratio(row["sharpness"], edit_sharpness)} for name, row in rows.items()}
-    print_table(Path(args.edited).name, rows, COLUMNS, baseline="original")
+    with report_errors(), tempfile.TemporaryDirectory() as scratch:
+        rows = compare(args, Path(scratch))
+    print(markdown(Path(args.edited).name, rows))
     if args.csv:
         pd.DataFrame.from_dict(rows, orient="index").to_csv(args.csv)
 

@@ -22,7 +22,16 @@ PUBLISHED = {
 }
 PUBLISHED_COLUMNS = *FLICKER, "change", "weakest", "lip_sync", "sharpness"
 HELD_OUT = "fringe", "glasses_beard", "hat_beard", "street_selfie"
-FOREIGN_EDITS, FOREIGN_FRAMES = ("colorised", "white_balance"), 30
+# Other tools' edits, with their source and the methods whose results are published with it.
+PER_FRAME_EDITS = {
+    "lecture_pti": ("lecture_source", "STIT"),
+    "lecture_encoder": ("lecture_source",),
+    "glasses_pti": ("glasses_source", "STIT"),
+    "glasses_lt": ("glasses_source",),
+    "portrait_sde": ("portrait_source", "MeDM"),
+    "colorised_edit": ("colorised_source",),
+    "white_balance_edit": ("white_balance_source",),
+}
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
 PAINTED = "hat", "clothes", "restyled"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
@@ -114,18 +123,19 @@ def keyframe_jobs(example: str, cases: Sequence[str], options: Options) -> Itera
 
 
 def steady_jobs(options: Options) -> Iterator[Job]:
-    """Other tools' edits, deflickered by ``tempcons steady`` and by FFmpeg."""
+    """Other tools' edits, made steady by ``tempcons steady`` and by FFmpeg, and the published results."""
 
     def commands(name: str, folder: Path) -> list[Command]:
-        pair = (options.clip(f"{name}_{kind}") for kind in ("source", "edit"))
-        return [script("compare_deflicker", *pair, "--frames", FOREIGN_FRAMES, "--csv", folder / CSV)]
+        source, *methods = PER_FRAME_EDITS[name]
+        theirs = (f"{method}={options.clip(source.replace('source', method.lower()))}" for method in methods)
+        pair = options.clip(source), options.clip(name)
+        return [script("compare_deflicker", *pair, "--csv", folder / CSV, "--published", *theirs)]
 
     def read(name: str, folder: Path) -> Iterator[Row]:
-        table = pd.read_csv(folder / CSV, index_col=0)
-        table[["e_warp", "e_long"]] *= 1e4
-        return ({"clip, video": f"{name}, {video}", **dict(row)} for video, row in table.iterrows())
+        rows = pd.read_csv(folder / CSV, index_col=0).iterrows()
+        return ({"clip, video": f"{name.removesuffix('_edit')}, {video}", **dict(row)} for video, row in rows)
 
-    return (Job(name, partial(commands, name), partial(read, name)) for name in FOREIGN_EDITS)
+    return (Job(name, partial(commands, name), partial(read, name), is_timed=True) for name in PER_FRAME_EDITS)
 
 
 def timed_run_jobs(options: Options) -> Iterator[Job]:

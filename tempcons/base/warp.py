@@ -26,7 +26,6 @@ from torch import Tensor
 from tempcons.errors import check_shape
 
 Padding = Literal["zeros", "border"]
-Mode = Literal["bilinear", "bicubic"]
 
 # Forward-backward check of Sundaram et al. 2010, and motion boundaries of Lai et al. 2018.
 RELATIVE_THRESHOLD = 0.01
@@ -80,25 +79,22 @@ class FixedWarp:
 
     positions: Tensor  # (B, H, W, 2) sampling positions, in the units of ``grid_sample``
     valid: Tensor  # (B, 1, H, W) validity mask
-    mode: Mode = "bilinear"  # interpolation; "bicubic" blurs less, and pads by repeating the border
 
     @classmethod
-    def along(cls, flow: Tensor, mode: Mode = "bilinear") -> FixedWarp:
+    def along(cls, flow: Tensor) -> FixedWarp:
         """Precompute the warp along ``flow`` (B, 2, H, W) in pixels, x first. No gradient reaches the flow."""
         flow, (height, width) = flow.detach(), flow.shape[-2:]
-        return cls(
-            _normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), in_bounds_mask(flow), mode
-        )
+        return cls(_normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), in_bounds_mask(flow))
 
     def __call__(self, image: Tensor) -> Tensor:
-        """Warp (B, C, H, W) images of b onto the grid of a (zeros outside if bilinear). Gradients reach the images.
+        """Warp (B, C, H, W) images of b onto the grid of a (zeros outside). Gradients reach the images.
 
         Raises:
             ValueError: the batch size or image size differs from the flow's.
         """
         batch, height, width, _ = self.positions.shape
         check_shape(image, (batch, None, height, width), "image")
-        return _sample(image, self.positions, self.mode)
+        return _sample(image, self.positions)
 
 
 def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
@@ -158,13 +154,12 @@ def _normalise_positions(position: Tensor) -> Tensor:
     return ((position + 0.5) * scale - 1).permute(0, 2, 3, 1)
 
 
-def _sample(image: Tensor, grid: Tensor, mode: Mode = "bilinear") -> Tensor:
-    """Sample at normalised positions (B, H, W, 2), padding with zeros (bilinear) or the border (bicubic)."""
+def _sample(image: Tensor, grid: Tensor) -> Tensor:
+    """Sample bilinearly at normalised positions (B, H, W, 2), padding with zeros."""
     height, width = image.shape[-2:]
     right, below = _next_power_of_two(width) - width, _next_power_of_two(height) - height
-    fill, padding = ("constant", "zeros") if mode == "bilinear" else ("replicate", "border")
-    padded = F.pad(image, (0, right, 0, below), fill) if right or below else image
-    return F.grid_sample(padded, grid.to(image.dtype), mode, padding, align_corners=False)
+    padded = F.pad(image, (0, right, 0, below)) if right or below else image
+    return F.grid_sample(padded, grid.to(image.dtype), "bilinear", "zeros", align_corners=False)
 
 
 def _next_power_of_two(side: int) -> int:

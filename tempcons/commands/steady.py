@@ -5,7 +5,7 @@ import logging
 from collections.abc import Sequence
 
 from tempcons import api
-from tempcons.video.clip import ClipConfig, find_source
+from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.video.source_checks import check_limits
 
 STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
@@ -15,7 +15,12 @@ tempcons steady edited.mp4                 without an original, follow the motio
 
 Either video may be a folder of images. The result has the edit's size, timestamps and audio;
 if the edit is a folder, it has the timestamps and audio of the original.
-output.root=FOLDER sets where results go, output.cache=FOLDER where finished stages are cached."""
+
+Settings follow as NAME=VALUE:
+  strength=0.5                               stay closer to the edit; the default is 1
+  clip.start, clip.end, clip.num_frames      take a part of the edit; clip.fps is a folder's frame rate
+  render.crf, render.lossless, render.label  how the video is written; all of render.* are those of apply
+  output.root, output.cache                  the folders for results and for finished stages"""
 
 
 def main(arguments: Sequence[str]) -> None:
@@ -27,8 +32,6 @@ def main(arguments: Sequence[str]) -> None:
     for path in args.videos:
         check_limits(path)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
-    api.compose(*(value for value in args.videos if value.startswith("output.")))  # errors come before PyTorch loads
-    for path in (value for value in args.videos if not value.startswith("output.")):
-        find_source(ClipConfig(path))
+    keep_freed_memory()
     result = api.steady(*args.videos)
     print(f"video: {result.video}\nreport: {result.report}")

@@ -47,6 +47,7 @@ MODULES = {
     "consistency.cached": "run.cached_phases",
     "consistency.openings": "faces.opening_masks",
     "context": "networks.context",
+    "deflicker.colours": "consistency.solver.references",
     "doctor": "commands.doctor",
     "editing.editors.inputs": "editing.editor_settings",
     "faces.detail": "compositing.replacement.detail",
@@ -194,8 +195,6 @@ RENAMED = {
     "run.stages.each_person": {"PersonEdit": "PersonResult"},
     "run.sweep.page": {"front": "pareto_front"},
     "run.sweep.results": {"count": "count_states", "describe": "describe_job", "planned": "planned_jobs"},
-    "tools.deflicker.colours": {"KEYFRAME_INTERVAL": "REFERENCE_INTERVAL", "keyframe_colours": "reference_colours"},
-    "tools.deflicker.detail": {"fine": "high_pass", "look_up": "sample_at"},
     "tools.keyframes.keyframe": {"Patch": "FramePatch"},
 }
 # Functions and classes that kept their names: the current name of the module that had them, the new module, the names.
@@ -210,6 +209,7 @@ RELOCATED = (
     ("consistency.edited_video", "video.span", "FADE_S Span parse_seconds"),
     ("consistency.metrics.evaluate", "run.metrics.crops", "measure metric_conditions neighbours_of"),
     ("faces.tracking.head_tracking", "faces.mesh_detection", "HeadImage detect_mesh find_mesh"),
+    ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
 )
@@ -217,6 +217,7 @@ for _module, _new, _names in RELOCATED:
     RENAMED.setdefault(_module, {}).update({name: f"{_new}.{name}" for name in _names.split()})
 # Modules whose functions took other arguments: the file in this folder that implements them, and their successor.
 ADAPTED = {
+    "deflicker.detail": ("deflicker.py", "consistency.solver"),
     "media": ("__init__.py", "video"),
     "media.write": ("media.py", "video.write"),
     "schema": ("notebooks.py", "run.config"),

@@ -10,6 +10,7 @@ Read it in this order:
 
 ``recipe=tempcons`` adds ``target``, ``along_flow``, ``added_losses``, ``motion_mapper``, ``solved_residuals``,
 ``patches`` and ``part_masks`` to the paper. ``curves``, ``epoch_metrics`` and ``mask_images`` record a training.
+``solver`` removes flicker without a generator, for ``tempcons steady``.
 
 This folder may import ``networks`` and ``base``. It knows nothing of faces, video files, editing or a run.
 """

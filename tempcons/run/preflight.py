@@ -2,21 +2,19 @@
 
 import logging
 import random
-import shutil
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from tempfile import TemporaryFile
 
 import numpy as np
 import torch
 
 from tempcons.base.cache import make_key
 from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.runtime.time_left import equivalent_frames, log_time_left, on_references, run_stages
 from tempcons.consistency.checks import check_components
 from tempcons.editing.prompts import check_texts
-from tempcons.errors import ConfigError, DiskFullError
 from tempcons.networks.device import pick_device
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -26,8 +24,6 @@ from tempcons.video.clip import DEMO
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
-
-MIN_FREE_MB = 300
 
 
 def prepare_run(config: Config, folder: Path) -> torch.device:
@@ -90,18 +86,3 @@ def fetch_files(config: Config) -> None:
 def needed_files(config: Config) -> list[str]:
     """Return the names of the published files that a run needs before its first stage."""
     return [*config.official_weights(), *(["demo-clip"] if config.clip.path == DEMO else [])]
-
-
-def check_folder(folder: Path) -> None:
-    """Create a folder. Raise ConfigError if it isn't writable, and InputError if its disk is nearly full."""
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-        with TemporaryFile(dir=folder) as probe:
-            probe.write(b"tempcons")
-    except OSError as error:
-        finding = f"can't write to {folder} ({error.strerror})"
-        raise ConfigError("output", finding, "set output.root or output.cache to another folder") from error
-    free_mb = shutil.disk_usage(folder).free / 1e6
-    if free_mb < MIN_FREE_MB:
-        finding = f"{free_mb:.0f} MB free at {folder}, {MIN_FREE_MB} MB needed"
-        raise DiskFullError("output", finding, "free some space, or set output.root and output.cache")

@@ -134,6 +134,14 @@ def open_clip(config: ClipConfig) -> Clip:
     return Clip(frames, np.array(ids), _times_s(media, config)[ids], fps / config.stride, source, reader, "", has_alpha)
 
 
+def count_frames(config: ClipConfig) -> int:
+    """Return the number of frames in the whole source, whichever are selected."""
+    source = find_source(config)
+    if source.is_dir():
+        return len(list_images(source))
+    return 1 if is_photo(source) else len(probe(source, last=0))
+
+
 def _checked_source(config: ClipConfig) -> tuple[Path, list[Path]]:
     """Validate the source; return its path and its image files (none for a video)."""
     source = find_source(config)

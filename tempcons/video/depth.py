@@ -19,6 +19,15 @@ def source_depth(source: Path) -> int:
     return image_depth(source) if is_photo(source) else probe(source, last=0).depth
 
 
+def source_pixels(clip: Clip, deep: bool = False, first: int = 0) -> Iterator[np.ndarray]:
+    """Read a clip's frames from the position ``first`` on, with their alpha if they have any; as uint16 if ``deep``."""
+    ids = clip.frame_ids[first:].tolist()
+    if clip.source.is_dir():
+        images = image_paths(clip.source)
+        return read_images([images[frame_id] for frame_id in ids], deep)
+    return read_pyav(probe(clip.source, ids[-1]), ids, deep)
+
+
 def restore_depth(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: bool) -> Iterator[np.ndarray]:
     """Restore the source's bit depth and alpha in the edited frames of a clip.
 
@@ -30,13 +39,7 @@ def restore_depth(frames: Iterable[np.ndarray], clip: Clip, deep: bool, alpha: b
     """
     if not deep and not alpha:
         return iter(frames)
-    ids = clip.frame_ids.tolist()
-    if clip.source.is_dir():
-        images = image_paths(clip.source)
-        sources = read_images([images[frame_id] for frame_id in ids], deep)
-    else:
-        sources = read_pyav(probe(clip.source, ids[-1]), ids, deep)
-    triples = zip(sources, clip.frames.stream(), frames, strict=True)
+    triples = zip(source_pixels(clip, deep), clip.frames.stream(), frames, strict=True)
     return (add_change(with_channels(source, alpha), before, after) for source, before, after in triples)
 
 

@@ -111,13 +111,18 @@ def write_full(
         InputError: it can't be written; nothing is left under the final name.
     """
     settings = _video_settings(clip, config, made_by, is_draft)
-    is_vp9 = clip.has_alpha and clip.source.suffix.lower() in VP9_FILES and not config.lossless
-    deep = is_deep(clip.source, config.keep_depth and not is_vp9)  # VP9 has alpha with 8 bits only
-    kind = "webm" if is_vp9 else "mov" if clip.has_alpha or (deep and config.lossless) else "mp4"
+    kind, deep = choose_format(clip, config)
     frames = restore_depth(_labelled(edited, config, targets.title), clip, deep, clip.has_alpha)
     with running(WRITE_VIDEO), opencv_in_one_thread():  # the frames are pasted in several
         files = {"full": write_video(targets.folder / f"{targets.full}.{kind}", frames, settings)}
     return files | _write_layer(targets, edited, clip, config, settings)
+
+
+def choose_format(clip: Clip, config: RenderConfig) -> tuple[str, bool]:
+    """Return the file ending for a clip's result, and whether that is written with more than 8 bits."""
+    is_vp9 = clip.has_alpha and clip.source.suffix.lower() in VP9_FILES and not config.lossless
+    deep = is_deep(clip.source, config.keep_depth and not is_vp9)  # VP9 has alpha with 8 bits only
+    return "webm" if is_vp9 else "mov" if clip.has_alpha or (deep and config.lossless) else "mp4", deep
 
 
 def _video_settings(clip: Clip, config: RenderConfig, made_by: str, is_draft: bool) -> VideoSettings:

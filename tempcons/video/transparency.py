@@ -23,6 +23,14 @@ def composite_on_grey(picture: np.ndarray) -> np.ndarray:
     return result
 
 
+def remove_grey(composited: np.ndarray, alpha: np.ndarray) -> np.ndarray:
+    """Undo :func:`composite_on_grey`: return (H, W, 4) from (H, W, 3) uint8 or uint16 and an alpha (H, W) uint8."""
+    white = np.iinfo(composited.dtype).max
+    grey, opacity = np.float32(GREY * white / 255), alpha[..., None] / np.float32(255)
+    colours = grey + (composited - grey) / np.maximum(opacity, 1 / 255)
+    return np.rint(np.dstack([colours.clip(0, white), white * opacity])).astype(composited.dtype)
+
+
 def is_transparent(picture: np.ndarray) -> bool:
     """Whether any pixel of an image (H, W, 3 or 4) is not fully opaque."""
     return picture.shape[2] == 4 and bool((picture[..., 3] < 255).any())

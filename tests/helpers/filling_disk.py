@@ -8,14 +8,13 @@ import json
 import os
 import shutil
 import sys
-from contextlib import redirect_stderr, suppress
+from contextlib import nullcontext, redirect_stderr, suppress
 from io import StringIO
 from pathlib import Path
 from pkgutil import resolve_name
 from unittest.mock import patch
 
 from command_line import exit_code, own_logging
-from tiny_assets import random_weights
 
 from tempcons.__main__ import main
 
@@ -48,6 +47,8 @@ def run_on_filling_disk(disk: Path, target: str, arguments: list[str]) -> dict:
 if __name__ == "__main__":
     folder, targets, *arguments = sys.argv[1:]
     os.chdir(folder)
-    with random_weights(Path(folder, "weights")):
+    # The weights import PyTorch, which takes longer than all runs of steady.
+    weights = nullcontext if arguments[0] == "steady" else resolve_name("tiny_assets.random_weights")
+    with weights(Path(folder, "weights")):
         results = {name: run_on_filling_disk(Path(folder, "disk"), name, arguments) for name in targets.split(",")}
     Path("results.json").write_text(json.dumps(results), encoding="utf-8")

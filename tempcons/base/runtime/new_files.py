@@ -7,6 +7,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
+from tempfile import TemporaryFile
+
+from tempcons.errors import ConfigError, DiskFullError
+
+MIN_FREE_MB = 300
 
 
 @contextmanager
@@ -29,3 +34,18 @@ def new_folder(root: str, name: str) -> Path:
     now = datetime.now()
     name = re.sub(r"[^\w+]+", "_", name)
     return Path(root) / f"{now:%Y-%m-%d}" / f"{now:%H-%M-%S}_{name}_{secrets.token_hex(3)}"
+
+
+def check_folder(folder: Path) -> None:
+    """Create a folder. Raise ConfigError if it isn't writable, and InputError if its disk is nearly full."""
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+        with TemporaryFile(dir=folder) as probe:
+            probe.write(b"tempcons")
+    except OSError as error:
+        finding = f"can't write to {folder} ({error.strerror})"
+        raise ConfigError("output", finding, "set output.root or output.cache to another folder") from error
+    free_mb = shutil.disk_usage(folder).free / 1e6
+    if free_mb < MIN_FREE_MB:
+        finding = f"{free_mb:.0f} MB free at {folder}, {MIN_FREE_MB} MB needed"
+        raise DiskFullError("output", finding, "free some space, or set output.root and output.cache")

@@ -16,7 +16,8 @@ from tempcons.consistency.metrics.quality import Distance
 from tempcons.errors import ConfigError, InputError, check_number
 from tempcons.networks.family import load_lpips
 from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
-from tempcons.run.metrics.table import COLUMNS, print_table, write_per_frame
+from tempcons.run.metrics.columns import write_per_frame
+from tempcons.run.metrics.table import COLUMNS, print_table
 from tempcons.video.clip import ClipConfig, read_clip
 
 FLOWS: dict[str, type[FlowNetwork]] = {"dis": DISFlow, "farneback": FarnebackFlow}

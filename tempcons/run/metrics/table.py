@@ -1,25 +1,13 @@
 """Prints metrics as a table, and writes per-frame values as CSV."""
 
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from typing import Any
 
-import pandas as pd
 from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from tempcons.consistency.metrics.evaluate import VideoMetrics
-from tempcons.run.metrics.identity import IDENTITY
-from tempcons.run.metrics.kept_motion import KEPT_MOTION
-
 COLUMNS = ("e_warp", "e_long", "lpips", "sharpness", "motion")
-
-
-def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return the standard columns, plus those of kept motion, drift and identity if they were measured."""
-    optional = *KEPT_MOTION, "drift", *IDENTITY
-    return [*COLUMNS, *(name for name in optional if any(name in row for row in rows.values()))]
 
 
 def print_table(
@@ -65,9 +53,3 @@ def format_cell(name: str, value: float | tuple[float, float, float] | None, bas
     percent = 100 * (value / baseline - 1) if baseline else 0
     change = f"{percent:+.0f}%" if abs(percent) >= 0.5 else "0%"
     return f"{1e4 * value:.2f}e-4" + (f" ({change})" if baseline else "")
-
-
-def write_per_frame(path: Path, measured: Mapping[str, VideoMetrics]) -> None:
-    """Write the per-frame values of several videos as CSV."""
-    rows = [{"variant": name, **row} for name, metrics in measured.items() for row in metrics.per_frame]
-    pd.DataFrame(rows).to_csv(path, index=False, lineterminator="\r\n")

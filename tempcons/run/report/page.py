@@ -61,7 +61,7 @@ class Video:
         info, name = probe(path), name or path.stem
         step = math.ceil(max(info.size) / SLICE_SIDE)
         frames = read_pyav(info, range(min(len(info), SLICE_FRAMES)))
-        sampled = np.stack([frame[::step, ::step] for frame in frames])
+        sampled = np.stack([frame[::step, ::step].copy() for frame in frames])
         num_frames, _, width, _ = sampled.shape
         slices = io.BytesIO()
         Image.fromarray(sampled.reshape(num_frames, -1, 3)).save(slices, format="JPEG", quality=92, subsampling=0)
@@ -76,11 +76,16 @@ class Video:
         )
 
 
-def write_preview(path: Path, frames: Iterable[np.ndarray], size: tuple[int, int], fps: float) -> None:
-    """Write full frames of ``size`` (H, W) as a preview video that is small enough to embed in a page."""
+def write_preview(
+    path: Path, frames: Iterable[np.ndarray], size: tuple[int, int], fps: float, is_draft: bool = False
+) -> None:
+    """Write full frames of ``size`` (H, W) as a preview video that is small enough to embed in a page.
+
+    A draft is larger, and written sooner.
+    """
     small = even_size(reduced_size(size, LONGEST_PX))
     copies = (cv2.resize(frame, small[::-1], interpolation=cv2.INTER_AREA) for frame in frames)
-    write_video(path, copies, VideoSettings(fps, crf=CRF))
+    write_video(path, copies, VideoSettings(fps, crf=CRF, is_draft=is_draft))
 
 
 def title_of(variant: str) -> str:

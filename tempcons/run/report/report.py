@@ -1,13 +1,8 @@
 """The report of a run: videos, slices, metrics, a manifest, and an HTML page that shows them."""
 
 import json
-import os
-import platform
-import sys
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
-from importlib.metadata import version
 from pathlib import Path
 from typing import Any
 
@@ -18,9 +13,9 @@ from PIL import Image
 from torch import Tensor
 from torchvision.utils import flow_to_image, make_grid
 
-from tempcons import __version__
 from tempcons.base.cache import write_json
 from tempcons.base.frames import Frames
+from tempcons.base.runtime.machine import environment
 from tempcons.consistency.edited_video import Rendering
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import VideoMetrics, with_reduction
@@ -31,16 +26,16 @@ from tempcons.networks.weights.settings import FACE_RECOGNITION
 from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.config import Config
 from tempcons.run.metrics import delivered
+from tempcons.run.metrics.columns import columns_of, write_per_frame
 from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
-from tempcons.run.metrics.table import cells, columns_of, print_table, write_per_frame
+from tempcons.run.metrics.table import cells, print_table
 from tempcons.run.person import Person
 from tempcons.run.report.page import Video, data_url, templates, title_of
 from tempcons.video.clip_frames import Clip
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
 
-PACKAGES = ("torch", "pytorch-lightning", "hydra-core", "kornia", "opencv-python-headless", "av", "wandb")
 FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
 FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # in W&B
@@ -186,18 +181,6 @@ def metrics_document(run: Run) -> dict[str, Any]:
     controls = {name: summaries.pop(name) for name in CONTROLS if name in summaries}
     full = {"full_frames": run.face} if run.full else {}
     return {**summaries, "controls": controls, **full, "conditions": run.conditions}
-
-
-def environment() -> dict[str, Any]:
-    """Return the package versions, machine and date for a manifest."""
-    return {
-        "tempcons": __version__,
-        "python": sys.version.split()[0],
-        "packages": {name: version(name) for name in PACKAGES},
-        "machine": platform.platform(),
-        "cores": os.cpu_count(),
-        "date": datetime.now(UTC).date().isoformat(),
-    }
 
 
 def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any]) -> str:

@@ -7,7 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
-from tempcons.tools.deflicker.pair import resized
+from tempcons.consistency.solver.arrays import resized
 from tempcons.tools.keyframes.matching import align
 from tempcons.video.clip_frames import Clip
 

@@ -11,6 +11,7 @@ import pandas as pd
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.cache.code_hash import hash_code
 from tempcons.base.frames import Frames, StreamedFrames
+from tempcons.consistency.solver.arrays import resized
 from tempcons.errors import InputError
 from tempcons.faces.align import crops_of, track_face
 from tempcons.networks.context import Context
@@ -25,7 +26,6 @@ from tempcons.run.report.page import Video, templates
 from tempcons.run.report.report import FULL_COLUMNS, build_chart, provenance
 from tempcons.tools.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.comparison.matching import describe_match, match_frames
-from tempcons.tools.deflicker.pair import resized
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 from tempcons.video.clip_frames import Clip
 

@@ -1,12 +1,10 @@
-"""``tempcons steady``: makes another tool's edit consistent along the flow of its original.
+"""``tempcons steady``: removes the flicker from another tool's edit, with :mod:`tempcons.consistency.solver`.
 
-1. ``match`` finds each edited frame's frame of the original by content.
-2. ``colours`` solves colour and light at low resolution. Every eighth frame gets the robust mean of its warped
-   neighbours, which discards a corrupted frame.
-3. ``detail`` averages each frame with its warped neighbours at full resolution, and sharpens it to nearly the edit's
-   sharpness.
+1. ``inputs`` opens both videos. ``placement`` finds where the edit shows its original, and ``match`` finds when.
+2. ``plan`` splits them at cuts, and at the flashes and fades that ``lighting`` finds.
+3. ``steps`` solves and caches the frames, and ``run`` writes the video and its ``report``.
 
-``lighting`` and ``overlays`` preserve intended changes: flashes, fades and captions.
+``in_memory`` does the same for arrays and tensors. None of it needs PyTorch.
 
-It may import ``run`` and the folders below it.
+It may import ``filters``, ``run`` and the folders below it.
 """

@@ -1,19 +1,18 @@
 """Preserve intended changes of brightness: flashes in the original, fades, and slow changes of light.
 
 The solver makes colours constant along the flow, which would remove these too. So scenes are split into segments at
-each flash and at each frame of a fade, and a slow change that a segment loses is restored as a gain.
+each flash and at each frame of a fade, and a slow change is given to the solver as the intended light.
 """
 
-from collections.abc import Iterator, Sequence
-from itertools import groupby, pairwise
+from collections.abc import Callable, Iterator, Sequence
+from functools import lru_cache
+from itertools import groupby
 
-import cv2
 import numpy as np
 from scipy.ndimage import gaussian_filter1d, median_filter
-from scipy.signal import savgol_filter
 
-from tempcons.compositing.replacement.smoothing import DIS, warp_image
-from tempcons.tools.deflicker.pair import Pair, normalise_contrast, resized
+from tempcons.base.frames import Frames
+from tempcons.consistency.solver.arrays import estimate_flow, inside, mean_colour, normalise_contrast, resized, warp
 from tempcons.tools.deflicker.signatures import crop_small, split_at
 from tempcons.video.bars import Area
 
@@ -28,6 +27,11 @@ SCALES = (1.0, 4.0, 16.0)  # frames: standard deviations over which slopes are m
 FADE_END = 0.02  # a fade's first and last frame are within this fraction of the brightness before and after it
 FADE_WINDOW, MAX_FADE_GAIN = 9, 1.15  # frames over which a fade's colours are smoothed; largest gain in doing so
 SLOW_WINDOW = 25  # frames; faster changes don't count as slow
+# A change this long, whose steps are less than this many times the flicker, is a slow change and no fade. That doesn't
+# hold near black, where the solver can't divide by the light, or near white, which no gain describes.
+SLOW_FRAMES, SLOW_SLOPE, NEAR_BLACK_OR_WHITE = 12, 4.0, 40.0
+MIN_LIGHT = 0.05
+FLOW_SIZE = (64, 64)
 LUMA = np.array([0.299, 0.587, 0.114])
 
 
@@ -39,9 +43,9 @@ class Brightness:
         luma: (T,).
     """
 
-    def __init__(self, pair: Pair, area: Area, of_original: bool = False) -> None:
-        self.pair, self.area, self.of_original = pair, area, of_original
-        self.colours = np.array([self._picture(index).mean((0, 1)) for index in range(len(pair.edited))])
+    def __init__(self, frames: Frames, area: Area) -> None:
+        self.frames, self.area, self.light = frames, area, lru_cache(1)(self._light)
+        self.colours = np.array([mean_colour(self._picture(index)) for index in range(len(frames))])
         self.luma = self.colours @ LUMA
 
     def flashes(self, scene: range) -> Iterator[int]:
@@ -64,24 +68,31 @@ class Brightness:
             if bright - dark >= max(MIN_CHANGE, SIGNIFICANT * noise, depth * min(bright, 255 - dark)):
                 first, last = _ramp_ends(luma[run], before, after, max(FADE_END * (bright - dark), 2 * noise))
                 fade = scene[run.start + first : run.start + last + 1]
+                is_slow = len(fade) >= SLOW_FRAMES and bright - dark < SLOW_SLOPE * noise * len(fade)
+                if is_slow and min(dark, 255 - bright) > NEAR_BLACK_OR_WHITE:
+                    continue
                 if fade not in fades and self._is_lighting_change(fade):
                     fades.append(fade)
         return fades
 
+    def _light(self, frames: range) -> np.ndarray:
+        """Return the light (N,) of frames relative to the first one's. New content doesn't count."""
+        means = np.array([self._means_along_flow(index) for index in frames[1:]]) + 1
+        return np.cumprod([1.0, *(means[:, 1] / means[:, 0])])
+
     def _picture(self, index: int) -> np.ndarray:
-        size = self.pair.edited.size
-        frame = self.pair.source(index, size) if self.of_original else self.pair.edited.take(index)
-        return crop_small(frame, self.area)
+        return crop_small(self.frames.take(index), self.area)
+
+    def _means_along_flow(self, index: int) -> tuple[float, float]:
+        """Return the mean brightness, in the previous frame and in this one, of what both of them show."""
+        before, after = (resized(self._picture(t), FLOW_SIZE).astype(np.float32) for t in (index - 1, index))
+        flow = estimate_flow(normalise_contrast(after), normalise_contrast(before))
+        shared = inside(flow) + 1e-3
+        return mean_colour(warp(before, flow), shared) @ LUMA, mean_colour(after, shared) @ LUMA
 
     def _is_lighting_change(self, frames: range) -> bool:
         """Whether most of the change in brightness occurs along the flow, rather than by new content entering."""
-        change, size = 0.0, (96, 96)
-        for before, after in pairwise(resized(self._picture(index), size) for index in frames):
-            flow = DIS.estimate(*(cv2.cvtColor(normalise_contrast(x), cv2.COLOR_RGB2GRAY) for x in (after, before)))
-            coordinates = flow + np.dstack(np.meshgrid(*map(np.arange, size)))
-            inside = ((coordinates > -1) & (coordinates < size)).all(2)
-            difference = (after - warp_image(before.astype(np.float32), flow)) @ LUMA
-            change += float(difference[inside].mean() if inside.any() else difference.mean())
+        change = sum(after - before for before, after in map(self._means_along_flow, frames[1:]))
         return bool(change / (self.luma[frames[-1]] - self.luma[frames[0]] or np.inf) > 0.5)
 
 
@@ -92,9 +103,9 @@ class Lighting:
         segments: ranges of frames within which colours may be mixed.
     """
 
-    def __init__(self, pair: Pair, area: Area, scenes: Sequence[range]) -> None:
-        self.edit = Brightness(pair, area)
-        self.original = None if pair.original is None else Brightness(pair, area, of_original=True)
+    def __init__(self, edit: Frames, original: Frames | None, area: Area, scenes: Sequence[range]) -> None:
+        self.edit = Brightness(edit, area)
+        self.original = None if original is None else Brightness(original, area)
         boundaries, self.fades = {scene.start for scene in scenes}, list[range]()
         for scene in scenes:
             if self.original is None:
@@ -102,30 +113,38 @@ class Lighting:
             else:
                 self.fades += self.edit.fades(scene, DEPTH_AGAINST_ORIGINAL) + self.original.fades(scene, 0.0)
                 boundaries.update(self.original.flashes(scene))
-        self.segments = split_at(len(pair.edited), boundaries.union(*(fade[1:] for fade in self.fades)))
+        self.segments = split_at(len(edit), boundaries.union(*(fade[1:] for fade in self.fades)))
 
-    def gains(self, changes: np.ndarray) -> np.ndarray:
-        """Return gains (T, 3) for the solved frames, which smooth the colours of fades and restore slow changes.
-
-        Args:
-            changes: (T,) by how much the solver has changed each frame's luma, from 0 to 255.
-        """
+    def fade_gains(self) -> np.ndarray:
+        """Return gains (T, 3) that smooth the mean colours within fades, where the solver changes nothing."""
         gains = np.ones_like(self.edit.colours)
         for inner in (fade[1:-1] for fade in self.fades if len(fade) - 2 > FADE_WINDOW / 2):
             colours = self.edit.colours[inner]
             factors = _smoothed(colours, FADE_WINDOW, degree=2) / colours.clip(1)
             gains[inner] = factors.clip(1 / MAX_FADE_GAIN, MAX_FADE_GAIN)
-        for segment in (segment for segment in self.segments if len(segment) > 2):
-            lost = _smoothed(-changes[segment])
-            if self._is_intended(float(np.ptp(lost)), segment):
-                gains[segment] = (1 + lost / (self.edit.luma[segment] + changes[segment]).clip(1)).clip(0)[:, None]
         return gains
 
-    def _is_intended(self, change: float, segment: range) -> bool:
-        """Whether a slow change of this size is intended: the original has it too or, without one, it is large."""
-        if self.original is not None:
-            return MIN_CHANGE <= change < 2 * float(np.ptp(_smoothed(self.original.luma[segment])))
-        return change >= max(MAX_DRIFT, SIGNIFICANT * flicker_std(self.edit.luma[segment]))
+    def slow_light(self) -> np.ndarray:
+        """Return gains (T,) that describe the intended slow changes of light. They average 1 in each segment."""
+        light = np.ones_like(self.edit.luma)
+        for segment in (segment for segment in self.segments if len(segment) > 2):
+            # Most clips fail the first test, which needs no flow.
+            if self._is_intended(segment, lambda video, frames: video.luma[frames]) and self._is_intended(
+                segment, lambda video, frames: video.luma[frames].mean() * _relative(video.light(frames))
+            ):
+                light[segment] = _smoothed(_relative(self.edit.light(segment))).clip(MIN_LIGHT)
+        return light
+
+    def _is_intended(self, segment: range, curve: Callable[[Brightness, range], np.ndarray]) -> bool:
+        """Whether a curve's slow change is intended: the original's has it too or, without one, it is large."""
+        change = float(np.ptp(_smoothed(curve(self.edit, segment))))
+        if self.original is None:
+            return change >= max(MAX_DRIFT, SIGNIFICANT * flicker_std(self.edit.luma[segment]))
+        return MIN_CHANGE <= change < 2 * float(np.ptp(_smoothed(curve(self.original, segment))))
+
+
+def _relative(light: np.ndarray) -> np.ndarray:
+    return light / light.mean()
 
 
 def flicker_std(luma: np.ndarray) -> float:
@@ -135,7 +154,12 @@ def flicker_std(luma: np.ndarray) -> float:
 
 def _smoothed(values: np.ndarray, window: int = SLOW_WINDOW, degree: int = 1) -> np.ndarray:
     """Smooth (T, ...) with a Savitzky-Golay filter over an odd window, which preserves a ramp up to its ends."""
-    return savgol_filter(values, min(window, len(values) - 1 + len(values) % 2), degree, axis=0)
+    # scipy.signal has this filter too, but takes a second to import.
+    window = min(window, len(values) - 1 + len(values) % 2)
+    powers = np.vander(np.arange(window) - window // 2, degree + 1)
+    fit = powers @ np.linalg.pinv(powers)
+    starts = (np.arange(len(values)) - window // 2).clip(0, len(values) - window)
+    return np.array([fit[t - start] @ values[start : start + window] for t, start in enumerate(starts)])
 
 
 def _monotonic_runs(trend: np.ndarray, scale: float) -> Iterator[range]:

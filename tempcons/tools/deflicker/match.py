@@ -4,7 +4,9 @@ A straight line through the similarities of both videos' frames gives the rate. 
 line, and jumps where frames were dropped.
 """
 
+import logging
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 
 import numpy as np
@@ -12,6 +14,8 @@ import numpy as np
 from tempcons.base.frames import evenly_spaced
 from tempcons.errors import InputError
 from tempcons.video.clip_frames import Clip
+
+log = logging.getLogger(__name__)
 
 ASPECT_TOLERANCE = 0.03  # relative; tools round sides to multiples of 8 or 16
 MARGIN = 8  # frames
@@ -89,7 +93,7 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
         )
         raise InputError("steady", finding, "crop the original like the edit, or leave it out")
     mismatch = Mismatch(edited_signatures, original_signatures)
-    nominal, count = _nominal_positions(edited, original), len(original.frames)
+    nominal = _nominal_positions(edited, original)
     line_cost, offset = _best_offset(mismatch, nominal)
     cost, alignment = _best_path(mismatch, nominal, offset)
     for rates in _other_rates(nominal, original):
@@ -98,13 +102,36 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
             other_cost, other = _best_path(mismatch, rate * nominal, offset)
             if other_cost < MAX_COST_RATIO * cost - COST_NOISE:
                 line_cost, cost, alignment = other_line_cost, other_cost, other
-    nearest = np.rint(alignment.positions).astype(np.int64)
-    inside = (nearest >= 0) & (nearest < count)
-    similarity = (original_signatures[nearest[inside]] * edited_signatures[inside]).sum(1)
-    if not inside.any() or similarity.mean() < MIN_SIMILARITY:
+    if _similarity(alignment, edited_signatures, original_signatures) < MIN_SIMILARITY:
         finding = f"{edited.source.name} doesn't show what {original.source.name} shows"
         raise InputError("steady", finding, "give the video that the edit was made from, or leave it out")
     return alignment
+
+
+def match_equally_long(
+    edited: Clip, original: Clip, edited_signatures: np.ndarray, original_signatures: np.ndarray
+) -> Alignment:
+    """Align clips with equal numbers of frames: one to one, unless their content clearly says otherwise.
+
+    An edit such as a depth map hardly resembles its original, and the best match by content is then chance.
+    """
+    positions = np.arange(len(edited_signatures), dtype=np.float64)
+    own = float((edited_signatures * original_signatures).sum(1).mean())
+    with suppress(InputError):
+        other = match(edited, original, edited_signatures, original_signatures)
+        if 1 - _similarity(other, edited_signatures, original_signatures) < MAX_COST_RATIO * (1 - own):
+            return other
+    if own < MIN_SIMILARITY:
+        names = edited.source.name, original.source.name
+        log.warning("steady: %s hardly resembles %s; their frames are paired one to one", *names)
+    return Alignment(positions, positions)
+
+
+def _similarity(alignment: Alignment, edited: np.ndarray, original: np.ndarray) -> float:
+    """Return the mean similarity of the signatures that an alignment pairs; 0 if it pairs none."""
+    nearest = np.rint(alignment.positions).astype(np.int64)
+    inside = (nearest >= 0) & (nearest < len(original))
+    return float((original[nearest[inside]] * edited[inside]).sum(1).mean()) if inside.any() else 0.0
 
 
 def times_at(original: Clip, positions: np.ndarray) -> np.ndarray:

@@ -1,176 +1,152 @@
-"""The stages of deflickering. Finished stages are loaded from the cache."""
+"""The stages of deflickering. Finished stages are loaded from the cache.
 
-import logging
-from collections.abc import Iterator, Sequence
+A transparent edit is solved composited on grey, with its alpha as a fourth channel.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import chain, islice
+from itertools import islice
 from pathlib import Path
+from typing import Any
 
+import cv2
 import numpy as np
 
-from tempcons.base.cache import Cache, hash_file_once
-from tempcons.base.frames import Frames, npy_writer, reduced_size, write_array, write_frames
+from tempcons.base.cache import Cache, hash_file
+from tempcons.base.frames import Frames, StreamedFrames, write_frames
 from tempcons.base.runtime.progress import track
-from tempcons.errors import InputError
-from tempcons.tools.deflicker.colours import REFERENCE_INTERVAL, Guide, colour_corrections, reference_colours
-from tempcons.tools.deflicker.detail import Detail
-from tempcons.tools.deflicker.lighting import LUMA, Lighting
-from tempcons.tools.deflicker.match import Alignment, match, times_at
-from tempcons.tools.deflicker.overlays import Overlays
-from tempcons.tools.deflicker.pair import Pair, resized
-from tempcons.tools.deflicker.signatures import (
-    ANALYSIS_SIZE,
-    common_area,
-    crop_small,
-    cuts_from_signatures,
-    signatures,
-    split_at,
-)
-from tempcons.video.bars import Area
-from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.consistency.solver.arrays import Size, resized
+from tempcons.consistency.solver.videos import FrameSequence, LazyFrames, Videos, working_size
+from tempcons.tools.deflicker.inputs import Original, open_clips, pair_frames, video_settings
+from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
+from tempcons.tools.deflicker.settings import SteadySettings
+from tempcons.tools.deflicker.signatures import split_at
 from tempcons.video.clip_frames import Clip
-from tempcons.video.cuts import find_cuts
+from tempcons.video.depth import source_pixels, with_channels
 from tempcons.video.encode import VideoSettings
-from tempcons.video.write import settings_like
-
-log = logging.getLogger(__name__)
+from tempcons.video.images import image_paths
+from tempcons.video.transparency import composite_on_grey
 
 COMMENT = "Edited video, made steady with tempcons"
 CHUNK_FRAMES = 32  # a stopped run loses at most this many frames
-COLOUR_PX = 320  # longer side at which colours are solved
-SPARE_FRAMES = 1  # an edit may exceed its original by this many frames, since tools round durations
+
+
+@dataclass(frozen=True)
+class Stored:
+    """Frames in the cache. Its files hold RGB, so the alpha of a transparent frame is stored as a picture below it."""
+
+    file: Frames
+    has_alpha: bool
+
+    @classmethod
+    def write(cls, folder: Path, frames: Iterable[np.ndarray], count: int, size: Size, has_alpha: bool) -> None:
+        """Write ``count`` uint8 frames, RGB or RGBA, into a folder."""
+        pictures = (np.vstack([f[..., :3], f[..., [3, 3, 3]]]) if has_alpha else f for f in frames)
+        shape = count, (1 + has_alpha) * size[0], size[1]
+        write_frames(folder / "frames.npy", shape, (picture[None] for picture in pictures))
+
+    @classmethod
+    def open(cls, folder: Path, has_alpha: bool) -> "Stored":
+        """Open what :meth:`write` wrote."""
+        return cls(Frames.open(folder / "frames.npy"), has_alpha)
+
+    def __len__(self) -> int:
+        return len(self.file)
+
+    def __getitem__(self, position: int, /) -> np.ndarray:
+        if not self.has_alpha:
+            return self.file.take(position)
+        colours, alpha = np.split(self.file.take(position), 2)
+        return np.dstack([colours, alpha[..., 0]])
 
 
 @dataclass(frozen=True)
 class DeflickerResult:
-    """A deflickered edit."""
+    """A deflickered edit, and what it was made from."""
 
-    pair: Pair
-    chunks: Sequence[Frames]  # T frames in all
+    frames: FrameSequence  # (H, W, 3) uint8, or (H, W, 4) with colours that are composited on grey
     scenes: Sequence[range]  # positions of the frames of each scene
     settings: VideoSettings  # the times, colour tags and audio to write the video with
     edit: Clip  # the input, with its flicker
+    original: Original | None
+    small: Videos  # what the solver read
 
     def stream(self) -> Iterator[np.ndarray]:
-        """Yield the frames (H, W, 3) in order."""
-        return chain.from_iterable(chunk.stream() for chunk in self.chunks)
+        """Yield the frames (H, W, 3) in order, without their alpha."""
+        return (np.ascontiguousarray(self.frames[position][..., :3]) for position in range(len(self.frames)))
 
 
-def remove_flicker(edited: str, original: str | None, cache: Cache) -> DeflickerResult:
-    """Read and align the videos, solve the colours, and stabilise the detail. Finished stages come from the cache.
+def remove_flicker(edited: str, original: str | None, settings: SteadySettings) -> DeflickerResult:
+    """Read and pair the videos, and solve the frames.
 
     Raises:
         InputError: a video can't be read, or the two don't match.
         KeyboardInterrupt: the run was stopped; the next one resumes after the last finished chunk.
     """
-    edit = read_clip(ClipConfig(edited), cache)
-    source = None if original is None else read_clip(ClipConfig(original), cache)
-    for clip in (edit, source):
-        if clip is not None and len(clip.frames) == 1:
-            raise InputError("steady", f"{clip.source.name} is a single picture", "give a video, or a folder of frames")
-    if edit.has_alpha:
-        log.warning("steady: %s is transparent; the result is not, and has grey there", edit.source.name)
-    area = common_area(edit.frames, *([] if source is None else [source.frames]))
-    edit_signatures = signatures(edit.frames.stream(), area)
-    if source is None:
-        pair = Pair(edit.frames, None, np.arange(len(edit_signatures)), is_self_guided=True)
-        settings = _edit_settings(edit)
-        cuts = cuts_from_signatures(edit_signatures)
-    else:
-        source_signatures = signatures(source.frames.stream(), area)
-        alignment = match(edit, source, edit_signatures, source_signatures)
-        pair, settings = _make_pair(edit, source, alignment), _video_settings(edit, source, alignment)
-        originals = (pair.source(position, ANALYSIS_SIZE) for position in range(len(edit_signatures)))
-        matched = source_signatures[np.rint(pair.positions).astype(np.int64)]
-        cuts = [*cuts_from_signatures(edit_signatures), *cuts_from_signatures(matched), *find_cuts(originals)]
-    scenes = split_at(len(edit_signatures), cuts)
-    dependencies: dict[str, object] = {"edited": edit, "original": source, "positions": pair.positions}
-    colours = cache.get("steady_colours", dependencies, lambda folder: _solve_colours(pair, area, scenes, folder))
-    segments = split_at(len(edit_signatures), cache.info(colours)["segments"])
-    detail = Detail(pair, np.load(colours / "changes.npy", mmap_mode="r"), np.load(colours / "gains.npy"), segments)
-    chunks = split_at(len(edit_signatures), range(0, len(edit_signatures), CHUNK_FRAMES))
-    dependencies |= {"colours": [hash_file_once(colours / name) for name in ("changes.npy", "gains.npy")]}
-    folder = cache.get(
-        "steady_frames", dependencies, lambda folder: _write_chunks(detail, chunks, folder), resumable=True
-    )
-    frames = [Frames.open(folder / str(chunk.start) / "frames.npy") for chunk in chunks]
-    return DeflickerResult(pair, frames, scenes, replace(settings, comment=COMMENT), edit)
+    edit, source = open_clips(edited, original, settings.clip)
+    cache, count, size = Cache(settings.cache), len(edit.frames), working_size(edit.frames.size)
+
+    def store_small(stage: str, key: Any, frames: Iterable[np.ndarray], has_alpha: bool) -> Stored:
+        def write(folder: Path) -> None:
+            Stored.write(folder, track(frames, f"reading the {stage}", count), count, size, has_alpha)
+
+        folder = cache.get(f"steady_{stage}", {stage: key, "size": size}, write)
+        return Stored.open(folder, has_alpha)
+
+    large, keys = _with_alpha(edit), {"edit": _content(edit)}
+    small_edit = store_small("edit", keys["edit"], (resized(large[t], size) for t in range(count)), edit.has_alpha)
+    small_colours = rgb_frames(small_edit) if edit.has_alpha else small_edit.file
+    paired, small_original, videos = None, None, Videos(large, small_edit, None)
+    if source is not None:
+        paired = pair_frames(edit, small_colours, source)
+        keys["original"] = [_content(source), paired.placement, paired.positions, paired.has_all_motion]
+        stored = store_small("original", keys["original"], paired.frames(size), has_alpha=False)
+        is_enlarged = paired.placement.enlarges(source.frames.size, edit.frames.size)
+        small_original = stored.file
+        videos = Videos(large, small_edit, stored if paired.has_all_motion else None, is_enlarged)
+    written = replace(video_settings(edit, paired, settings.render.keep_location), comment=COMMENT)
+
+    def solve(folder: Path) -> dict[str, Any]:
+        plan = make_plan(videos, small_colours, small_original)
+        start = next((t for t in range(0, count, CHUNK_FRAMES) if not (folder / str(t)).exists()), count)
+        frames = (cv2.convertScaleAbs(frame) for frame in plan.frames(videos, settings.strength, start))
+        _write_chunks(folder, track(frames, "removing the flicker", count - start), range(start, count), edit)
+        return {"cuts": [scene.start for scene in plan.scenes], "repairs": plan.repairs}
+
+    folder = cache.get("steady_frames", {**keys, "strength": settings.strength}, solve, resumable=True)
+    info = cache.info(folder)
+    log_repairs(info["repairs"], edit.frame_ids)
+
+    def solved(position: int) -> np.ndarray:
+        index = position % CHUNK_FRAMES
+        return Stored.open(folder / str(position - index), edit.has_alpha)[index]
+
+    return DeflickerResult(LazyFrames(count, solved), split_at(count, info["cuts"]), written, edit, paired, videos)
 
 
-def _make_pair(edit: Clip, source: Clip, alignment: Alignment) -> Pair:
-    """Pair the frames of both clips. The edit is its own guide if the original lacks the motion of some frames."""
-    count, positions = len(source.frames), alignment.positions
-    positions = (positions if alignment.is_interpolated else np.rint(positions)).clip(0, count - 1)
-    span = f"frames {positions.min():.0f} to {positions.max():.0f} of the {count} of {source.source.name}"
-    log.info("steady: %s shows %s, in steps of %.3g", edit.source.name, span, alignment.step)
-    outside = alignment.outside(count)
-    if outside > SPARE_FRAMES:
-        log.warning("steady: %d frames lie beyond the original's ends; following the edit's own motion", outside)
-    elif alignment.is_interpolated:
-        log.info("steady: the edit has frames between the original's; following its own motion")
-    return Pair(edit.frames, source.frames, positions, outside > SPARE_FRAMES or alignment.is_interpolated)
+def _content(clip: Clip) -> list[Any]:
+    """Return what identifies the frames of a clip, for a cache key."""
+    files = np.array(image_paths(clip.source))[clip.frame_ids] if clip.source.is_dir() else [clip.source]
+    return [[hash_file(path) for path in files], clip.frame_ids]
 
 
-def _solve_colours(pair: Pair, area: Area, scenes: Sequence[range], folder: Path) -> dict[str, list[int]]:
-    """Write ``changes.npy`` (T, h, w, 4) and ``gains.npy`` (T, 3) for :class:`Detail`; return the segments' starts."""
-    count, size = len(pair.edited), reduced_size(pair.edited.size, COLOUR_PX)
-    downscalers = {
-        "edit": lambda position, size: resized(pair.edited.take(position), size),
-        "guide": pair.guide,
-        "overlays": Overlays(pair).layer,
-    }
-    for name, downscale in downscalers.items():
-        frames = (downscale(position, size)[None] for position in range(count))
-        write_frames(folder / f"{name}.npy", (count, *size), track(frames, f"downscaling the {name}", count))
-    edited, *guiding = (Frames.open(folder / f"{name}.npy") for name in downscalers)
-    guide, lighting = Guide(*guiding), Lighting(pair, area, scenes)
-    segments = lighting.segments
-    num_references = sum(len(segment[::REFERENCE_INTERVAL]) for segment in segments)
-    with npy_writer(folder / "keys.npy", (num_references, 3, *size), np.float16) as write:
-        solved = reference_colours(edited, guide, segments)
-        for colours in track(solved, "solving the reference frames", num_references):
-            write(colours.numpy())
-    corrections = colour_corrections(edited, guide, segments, np.load(folder / "keys.npy", mmap_mode="r"))
-    num_chunks, luma = sum(len(segment[::CHUNK_FRAMES]) for segment in segments), list[float]()
-    with npy_writer(folder / "changes.npy", (count, *size, 4), np.float16) as write:
-        for chunk in track(corrections, "propagating the colours", num_chunks):
-            write(chunk)
-            changes = chunk[..., :3].astype(np.float32)
-            luma += [127.5 * crop_small(change, area).mean((0, 1)) @ LUMA for change in changes]
-    write_array(folder / "gains.npy", lighting.gains(np.array(luma)))
-    return {"segments": [segment.start for segment in segments]}
+def _with_alpha(clip: Clip) -> FrameSequence:
+    """Return the frames of a clip as the solver takes them."""
+    if not clip.has_alpha:
+        return LazyFrames(len(clip.frames), clip.frames.take)
+
+    def convert(pixels: np.ndarray) -> np.ndarray:
+        return np.dstack([composite_on_grey(pixels), with_channels(pixels, alpha=True)[..., 3]])
+
+    shape = len(clip.frames), *clip.frames.size
+    return StreamedFrames(shape, lambda first: source_pixels(clip, first=first), convert)
 
 
-def _write_chunks(detail: Detail, chunks: Sequence[range], folder: Path) -> None:
-    """Write each chunk of frames into its own folder, keeping the chunks that a stopped run has finished."""
-    missing = [chunk for chunk in chunks if not (folder / str(chunk.start)).exists()]
-    frames = (detail.frame(position)[None] for chunk in missing for position in chunk)
-    tracked = iter(track(frames, "stabilising the detail", sum(map(len, missing))))
-    for chunk in missing:
-        partial = folder / "checkpoint"
+def _write_chunks(folder: Path, frames: Iterable[np.ndarray], positions: range, edit: Clip) -> None:
+    """Write frames in chunks. Each gets its own folder once it is complete, so that a stopped run keeps it."""
+    remaining, partial = iter(frames), folder / "checkpoint"
+    for start in positions[::CHUNK_FRAMES]:
+        count = min(CHUNK_FRAMES, positions.stop - start)
         partial.mkdir(exist_ok=True)
-        write_frames(partial / "frames.npy", (len(chunk), *detail.size), islice(tracked, len(chunk)))
-        partial.rename(folder / str(chunk.start))
-
-
-def _edit_settings(edit: Clip) -> VideoSettings:
-    """Return video settings with the edit's times, colour tags and audio."""
-    return settings_like(edit.source, edit.fps, edit.timestamps_s)
-
-
-def _video_settings(edit: Clip, source: Clip, alignment: Alignment) -> VideoSettings:
-    """Return the edit's video settings. A folder of images takes those of the matching part of the original.
-
-    Raises:
-        InputError: a folder begins before its original, so the audio can't be synchronised.
-    """
-    if not edit.source.is_dir():
-        return _edit_settings(edit)
-    positions = alignment.positions if (np.diff(alignment.positions) > 0).all() else alignment.line
-    if positions[0] < -SPARE_FRAMES:
-        finding = f"{edit.source.name} begins {int((positions < 0).sum())} frames before {source.source.name}"
-        raise InputError("steady", finding, "remove those frames, or leave the original out")
-    times = times_at(source, positions - min(positions[0], 0))
-    settings = settings_like(source.source, source.fps / alignment.step, times)
-    has_gaps = not np.allclose(positions, alignment.line)
-    return replace(settings, timestamps_s=times) if has_gaps else settings
+        Stored.write(partial, islice(remaining, count), count, edit.frames.size, edit.has_alpha)
+        partial.rename(folder / str(start))

@@ -16,8 +16,8 @@ from tempcons.consistency.metrics.evaluate import VideoMetrics
 from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import FACE_RECOGNITION
+from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.identity import embed, is_downloaded, load_face_network, similarities, with_identity
-from tempcons.run.metrics.table import columns_of
 
 CPU = torch.device("cpu")
 

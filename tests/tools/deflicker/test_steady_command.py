@@ -1,21 +1,22 @@
 """``tempcons steady`` from end to end: videos in, a video and a report out."""
 
 import json
+import subprocess
 import sys
 from pathlib import Path
 
 import av
 import numpy as np
 import pytest
+from command_line import ROOT
 from PIL import Image
 from test_match import frames_at, textured
 from videos import encode, read_all
 
 import tempcons
-from tempcons.__main__ import main
+from tempcons.consistency.solver.solve import SceneSolver
 from tempcons.errors import ConfigError, InputError
-from tempcons.tools.deflicker.detail import Detail
-from tempcons.video.read import probe
+from tempcons.video.read import probe, read_pyav
 
 TOTAL = 12
 ORIGINAL = (64 + textured(TOTAL) // 2).astype(np.uint8)
@@ -34,13 +35,15 @@ def output(tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.journey
-def test_the_command(tmp_path, output, monkeypatch, capsys):
+def test_the_command(tmp_path, output):
     original, edited = encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / "it's, edited.mp4"
     encode(edited, EDITED, sound_s=0.4)
-    monkeypatch.setattr(sys, "argv", ["tempcons", "steady", str(original), str(edited), *output])
-    main()
+    command = [sys.executable, "-X", "importtime", ROOT / "train.py", "steady", original, edited, *output]
+    ended = subprocess.run(command, capture_output=True, encoding="utf-8", check=True)
+    imported = {line.rpartition("|")[2].strip() for line in ended.stderr.splitlines()}
+    assert "cv2" in imported and "torch" not in imported
     folder = (tmp_path / "out" / "latest").resolve()
-    assert f"video: {folder}/steady.mp4" in capsys.readouterr().out
+    assert f"video: {folder}/steady.mp4" in ended.stdout
     video = probe(folder / "steady.mp4")
     assert (len(video), video.size, video.has_audio) == (TOTAL, (72, 128), True)
     assert flicker(read_all(folder / "steady.mp4")) < 0.3 * flicker(EDITED)
@@ -102,21 +105,63 @@ def test_a_folder_that_begins_before_its_original_is_refused(tmp_path, output):
 
 def test_stopped_run_resumes(tmp_path, output, monkeypatch):
     edited, rendered = encode(tmp_path / "edited.mp4", EDITED), []
-    frame = Detail.frame
+    frame = SceneSolver.frame
 
-    def interrupt_once(detail: Detail, position: int) -> np.ndarray:
+    def interrupt_once(solver: SceneSolver, position: int) -> np.ndarray:
         if len(rendered) == 6:
             rendered.append(-1)
             raise KeyboardInterrupt
         rendered.append(position)
-        return frame(detail, position)
+        return frame(solver, position)
 
-    monkeypatch.setattr(Detail, "frame", interrupt_once)
+    monkeypatch.setattr(SceneSolver, "frame", interrupt_once)
     monkeypatch.setattr("tempcons.tools.deflicker.steps.CHUNK_FRAMES", 4)
     with pytest.raises(KeyboardInterrupt):
         tempcons.steady(edited, *output)
-    tempcons.steady(edited, *output)
+    resumed = tempcons.steady(edited, *output).video
     assert rendered == [*range(6), -1, *range(4, TOTAL)]
+    unstopped = tempcons.steady(edited, output[0], f"output.cache={tmp_path}/other").video
+    assert np.array_equal(read_all(resumed), read_all(unstopped))
+
+
+def test_a_part_of_the_clip_is_written_as_asked(tmp_path, output, caplog):
+    edited = (0.7 * EDITED).astype(np.uint8)
+    edited[6] = ORIGINAL[6]
+    videos = write_images(ORIGINAL, tmp_path / "original"), write_images(edited, tmp_path / "edited")
+    result = tempcons.steady(*videos, "clip.start=3", "clip.num_frames=7", "render.lossless=true", *output)
+    assert "missed these frames, which are filled from their neighbours: 6" in caplog.text
+    with av.open(str(result.video)) as container:
+        assert container.streams.video[0].pix_fmt == "gbrp"  # as only a lossless video has
+    assert np.abs(read_all(result.video) - 0.7 * ORIGINAL[3:10]).mean((1, 2, 3)).max() < 8
+
+
+def test_each_strength_has_its_own_result(tmp_path, output):
+    edited = encode(tmp_path / "edited.mp4", EDITED)
+    full, half = (flicker(read_all(tempcons.steady(edited, f"strength={s}", *output).video)) for s in (1, 0.5))
+    assert full < 0.5 * half and half == pytest.approx(0.5 * flicker(EDITED), rel=0.2)
+
+
+def test_a_result_that_is_less_steady_gives_a_warning(tmp_path, output, monkeypatch, caplog):
+    monkeypatch.setattr(SceneSolver, "frame", lambda _, position: EDITED[position].astype(np.float32))
+    tempcons.steady(encode(tmp_path / "edited.mp4", ORIGINAL), *output)
+    assert "the result is less steady than the edit" in caplog.text
+
+
+def test_a_matte_is_kept_and_steadied(tmp_path, output):
+    matte = np.zeros((*EDITED.shape[:3], 1), np.uint8)
+    matte[:, :36] = np.random.default_rng(0).integers(170, 230, (TOTAL, 1, 1, 1))
+    images = write_images(np.concatenate([ORIGINAL, matte], 3), tmp_path / "images")
+    video = tempcons.steady(encode(tmp_path / "original.mp4", ORIGINAL), images, *output).video
+    alpha = np.stack(list(read_pyav(probe(video), range(TOTAL))))[..., 3:]
+    assert alpha[:, 40:].max() < 8 and abs(alpha.mean() - matte.mean()) < 3 and flicker(alpha) < 0.3 * flicker(matte)
+
+
+def test_equally_long_videos_correspond_even_if_they_look_unlike(tmp_path, output, caplog):
+    depth = (np.linspace(40, 200, 72)[:, None, None] * LIGHT).repeat(128, 2).astype(np.uint8)
+    original = encode(tmp_path / "original.mp4", ORIGINAL, rate=30)
+    video = tempcons.steady(original, write_images(depth, tmp_path / "depth"), *output).video
+    assert "their frames are paired one to one" in caplog.text
+    assert probe(video).timestamps_s == pytest.approx(np.arange(TOTAL) / 30, abs=1e-3)
 
 
 def test_wrong_arguments_are_one_error(tmp_path):
@@ -124,3 +169,8 @@ def test_wrong_arguments_are_one_error(tmp_path):
         tempcons.steady("a.mp4", "b.mp4", "c.mp4")
     with pytest.raises(ConfigError, match="no video given"):
         tempcons.steady("output.root=out")
+    with pytest.raises(ConfigError, match=r"steady has no setting 'strenght'.*strength"):
+        tempcons.steady("a.mp4", "strenght=1")
+    for value in ("0", "1.5", "nan", "much"):
+        with pytest.raises(ConfigError, match="a number above 0, up to 1"):
+            tempcons.steady("a.mp4", f"strength={value}")

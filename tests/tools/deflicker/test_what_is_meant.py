@@ -5,12 +5,11 @@ from collections.abc import Callable
 import cv2
 import numpy as np
 import pytest
+from per_frame import error, flickering, panning
 
-from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.tools.deflicker.lighting import Lighting
-from tempcons.tools.deflicker.overlays import Overlays
-from tempcons.tools.deflicker.pair import Pair
+from tempcons.tools.deflicker.settings import parse_steady_settings
 from tempcons.tools.deflicker.signatures import FULL_AREA
 from tempcons.tools.deflicker.steps import remove_flicker
 from tempcons.video.encode import VideoSettings
@@ -19,25 +18,8 @@ from tempcons.video.write import write_video
 TOTAL = 14
 
 
-def panning(total: int, seed: int = 0, speed: int = 1) -> np.ndarray:
-    """(T, 64, 112, 3) uint8: a smooth grey texture that moves by ``speed`` px a frame."""
-    coarse = np.random.default_rng(seed).integers(90, 170, (11, 40)).astype(np.uint8)
-    picture = np.dstack([cv2.resize(coarse, (240, 64), interpolation=cv2.INTER_CUBIC)] * 3)
-    return np.stack([picture[:, speed * t : speed * t + 112] for t in range(total)])
-
-
-def flickering(video: np.ndarray) -> np.ndarray:
-    gains = np.random.default_rng(1).normal(1, 0.04, (len(video), 1, 1, 3))
-    return (video * gains).clip(0, 255).astype(np.uint8)
-
-
 def faded(video: np.ndarray, opacity: np.ndarray, colour: int = 0) -> np.ndarray:
     return (colour + (video - float(colour)) * opacity[:, None, None, None]).astype(np.uint8)
-
-
-def error(video: np.ndarray, expected: np.ndarray) -> np.ndarray:
-    """(T,) mean absolute difference, from 0 to 255."""
-    return np.abs(video - expected.astype(float)).mean((1, 2, 3))
 
 
 @pytest.fixture
@@ -49,7 +31,8 @@ def steady(tmp_path) -> Callable[..., np.ndarray]:
 
     def run(edited: np.ndarray, original: np.ndarray | None = None) -> np.ndarray:
         source = None if original is None else write("original.mkv", original)
-        return np.stack(list(remove_flicker(write("edited.mkv", edited), source, Cache(tmp_path / "cache")).stream()))
+        settings = parse_steady_settings([f"output.cache={tmp_path}/cache"])
+        return np.stack(list(remove_flicker(write("edited.mkv", edited), source, settings).stream()))
 
     return run
 
@@ -79,28 +62,31 @@ def test_fade_is_kept(steady, opacity, colour, has_original):
 
 
 @pytest.mark.parametrize("has_original", [False, True])
-def test_slow_change_of_light_is_restored(has_original):
-    """Too slow for a fade; the changes are those of a solver that makes the brightness constant."""
+def test_slow_change_of_light_is_kept(has_original):
+    """Too slow for a fade."""
     original = faded(panning(100, speed=0), np.linspace(1, 0.75, 100))
-    pair = Pair(Frames(flickering(original)), Frames(original) if has_original else None, np.arange(100), False)
-    lighting = Lighting(pair, FULL_AREA, [range(100)])
-    constant = lighting.edit.luma.mean()
-    restored = constant * lighting.gains(constant - lighting.edit.luma)[:, 0]
-    assert np.abs(restored - original.mean((1, 2, 3))).max() < 3
+    lighting = Lighting(
+        Frames(flickering(original)), Frames(original) if has_original else None, FULL_AREA, [range(100)]
+    )
+    assert np.abs(lighting.edit.luma.mean() * lighting.slow_light() - original.mean((1, 2, 3))).max() < 3
+
+
+def test_a_time_lapse_at_dusk_has_no_steps(steady):
+    dusk = faded(panning(16, speed=0), np.linspace(1, 0.5, 16))
+    result = steady(flickering(dusk))
+    assert np.abs(np.diff(result.mean((1, 2, 3)))).max() < 8 and error(result, dusk).max() < 5
 
 
 def test_a_drift_that_the_original_lacks_is_flicker():
     original = panning(100, speed=0)
-    pair = Pair(Frames(faded(original, np.linspace(1, 0.75, 100))), Frames(original), np.arange(100), False)
-    lighting = Lighting(pair, FULL_AREA, [range(100)])
-    assert lighting.segments == [range(100)]
-    assert (lighting.gains(lighting.edit.luma.mean() - lighting.edit.luma) == 1).all()
+    lighting = Lighting(Frames(faded(original, np.linspace(1, 0.75, 100))), Frames(original), FULL_AREA, [range(100)])
+    assert lighting.segments == [range(100)] and (lighting.slow_light() == 1).all()
 
 
 def test_pan_into_the_shade_is_not_a_fade():
     wide = panning(1)[0].repeat(4, 1) * np.linspace(1.4, 0.2, 448)[:, None]
     video = np.stack([wide[:, 4 * t : 4 * t + 112] for t in range(80)]).astype(np.uint8)
-    assert Lighting(Pair(Frames(video), None, np.arange(80), True), FULL_AREA, [range(80)]).segments == [range(80)]
+    assert Lighting(Frames(video), None, FULL_AREA, [range(80)]).segments == [range(80)]
 
 
 @pytest.mark.parametrize(("frames", "gain"), [([8], 1.5), ([3, 4], 1.15)], ids=["on a reference frame", "weak"])
@@ -128,10 +114,11 @@ def test_captions_stay_readable_and_in_their_frames(steady):
     assert difference[:, :30].mean() < 2  # the rest is steady
 
 
-def test_lines_that_change_in_every_frame_are_not_an_overlay():
-    original = panning(5)
-    edited = np.where(np.random.default_rng(0).random((5, 64, 112, 1)) < 0.1, np.uint8(0), original)
-    assert not Overlays(Pair(Frames(edited), Frames(original), np.arange(5), False)).layer(2, (64, 112)).any()
+def test_lines_that_change_in_every_frame_are_not_a_caption(steady):
+    original = panning(TOTAL)
+    edited = np.where(np.random.default_rng(0).random((TOTAL, 64, 112, 1)) < 0.1, np.uint8(0), original)
+    steps = [error(video[:-1, :, 1:], video[1:, :, :-1]).mean() for video in (steady(edited, original), edited)]
+    assert steps[0] < 0.4 * steps[1]
 
 
 @pytest.mark.parametrize("has_original", [True, False])

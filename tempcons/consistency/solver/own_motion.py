@@ -1,0 +1,109 @@
+"""Find where an edit moves otherwise than its source on purpose: synchronised lips, captions and logos.
+
+Flicker is new in every frame, so two frames differ as much whether they are neighbours or not. Motion is coherent: the
+difference grows with the distance.
+"""
+
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
+
+import cv2
+import numpy as np
+
+from tempcons.consistency.solver.arrays import (
+    below,
+    blur,
+    energy,
+    luma,
+    resized,
+    resized_flow,
+    size_of,
+    structure,
+    warp,
+)
+from tempcons.consistency.solver.scene import Registered, SceneFrames
+
+MIN_MOTION = 30.0  # intensity by which frames that are two apart must differ after their wobble is removed
+MOTION_PER_FLICKER = 10.0  # they must also differ by this many times the flicker that is usual in the picture
+MIN_COHERENCE = 1.4  # how much more they must differ than neighbours, in squares; it is 1 for flicker, and 2 for a step
+REGION_PX = 6.0  # the extent over which coherence is measured
+MIN_SPEED_PX = 0.3  # per frame, of edges over the source; it is multiplied by the usual flicker if that is above 1
+MIN_ONWARD = 0.25  # the part of a step that the next one continues, on average
+MIN_EDGE = 3.0  # the flow of weaker edges is mostly noise
+MIN_SLIP = 12.0  # intensity by which a standing overlay differs along the source's flow
+STILL_RATIO = 0.1  # in place, it differs by less than this part of that, in squares
+MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (7, 7))
+
+
+def find_own_motion(scene: SceneFrames, position: int, frames: Mapping[int, Registered]) -> tuple[np.ndarray, float]:
+    """Return a soft mask (h, w) of the edit's own motion around a frame, and the usual intensity of its flicker.
+
+    Args:
+        frames: successive frames by their position, registered to the one at ``position``, which is among them.
+    """
+    if len(frames) < 3:
+        return np.zeros_like(frames[position].visible), 0.0
+    visible = [frame.visible for frame in frames.values()]
+    near, far = _squared_steps([frame.image for frame in frames.values()], visible)
+    flicker = _usual_flicker(near, structure(scene.guide(position)))
+    limit = max(MIN_MOTION, MOTION_PER_FLICKER * flicker) ** 2
+    marked = far.max(0) > limit
+    if marked.any():  # registering takes a part of the motion for wobble, so its extent is measured without that
+        near, far = _squared_steps([frame.unregistered for frame in frames.values()], visible)
+        is_coherent = blur(far.sum(0), REGION_PX) > MIN_COHERENCE * blur(near.sum(0), REGION_PX)
+        _, regions = cv2.connectedComponents((is_coherent & (marked | (far.max(0) > limit))).astype(np.uint8))
+        marked = np.isin(regions, regions[marked & is_coherent])
+    if scene.has_source:
+        structures = {other: structure(scene.edit(other)) for other in frames}
+        marked |= _standing(position, frames, structures) | _sliding(scene, frames, structures, flicker)
+    return 1 - below(blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
+
+
+def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) -> tuple[np.ndarray, np.ndarray]:
+    """Return the squared differences (T - 2, h, w) in brightness of images that are one apart, and two apart.
+
+    Args:
+        visible: (h, w) for each image: 0 where the source explains its change.
+    """
+    stack, weights = np.stack([blur(luma(image), 1) for image in images]), np.stack(visible)
+    weight, steps = weights[:-2] * weights[1:-1] * weights[2:], np.diff(stack, axis=0) ** 2
+    return weight * (steps[:-1] + steps[1:]) / 2, weight * (stack[2:] - stack[:-2]) ** 2
+
+
+def _usual_flicker(steps: np.ndarray, edges: np.ndarray) -> float:
+    """Return the median intensity of squared steps (T, h, w). Flat areas can't show flicker, so they hardly count."""
+    levels, weights = blur(steps.mean(0), 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
+    order = levels.argsort()
+    cumulative = weights[order].cumsum()
+    return float(np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]]))
+
+
+def _sliding(
+    scene: SceneFrames, frames: Mapping[int, Registered], structures: Mapping[int, np.ndarray], flicker: float
+) -> np.ndarray:
+    """Mark, as (h, w) bool, where the edit's edges keep moving over the source's, as lips and scrolling captions do.
+
+    After a wobble, a shape returns to its place. So successive steps of it tend to have opposite directions.
+    """
+    slips, edges = [], []
+    for first, second in pairwise(frames):
+        slip = scene.step(first, second).slip
+        flow = resized_flow(frames[first].flow, size_of(slip))
+        slips.append(warp(slip, flow))
+        edges.append(frames[first].visible * warp(energy(structures[first]), frames[first].flow))
+    weights = np.stack([resized(edge, size_of(slips[0])) for edge in edges])
+    weights, (x, y) = np.minimum(weights[:-1], weights[1:]), np.moveaxis(np.stack(slips), 3, 0)
+    squares = x * x + y * y
+    onward, speed = x[:-1] * x[1:] + y[:-1] * y[1:], (squares[:-1] + squares[1:]) / 2
+    total = blur(weights.mean(0), 2) + MIN_EDGE**2
+    onward, speed = (blur((weights * values).mean(0), 2) / total for values in (onward, speed))
+    excess = np.minimum(onward - (MIN_SPEED_PX * max(flicker, 1)) ** 2, onward - MIN_ONWARD * speed)
+    return resized(excess, size_of(edges[0])) > 0
+
+
+def _standing(position: int, frames: Mapping[int, Registered], structures: Mapping[int, np.ndarray]) -> np.ndarray:
+    """Mark, as (h, w) bool, where the edit stands still while its source moves."""
+    in_place = np.mean([(structures[position] - other) ** 2 for other in structures.values()], 0)
+    warped = (warp(structures[other], frame.flow) for other, frame in frames.items())
+    slip = blur(np.mean([(structures[position] - other) ** 2 for other in warped], 0), 1.5)
+    return (slip > MIN_SLIP**2) & (blur(in_place, 1.5) < STILL_RATIO * slip)

@@ -1,0 +1,156 @@
+"""Render a frame from the reference frames on either side of it, and from its own edit where they don't apply.
+
+Flows, weights and colours are found on the small frames. The large frames are then resampled once each, so that a
+reference frame comes out no sharper than the frames around it.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+from tempcons.consistency.solver.arrays import (
+    blur,
+    chained,
+    fill,
+    luma,
+    resized,
+    resized_flow,
+    scaled,
+    size_of,
+    warp,
+    weighted,
+)
+from tempcons.consistency.solver.references import Correction, Reference
+from tempcons.consistency.solver.scene import SceneFrames, detail_difference, gain_between
+
+ENOUGH_WEIGHT = 1 / 3  # with this much weight, the reference frames replace a frame's own edit altogether
+OWN_SHAPE_SIGMA_PX, OWN_COLOUR_SIGMA_PX = 4.0, 2.0  # how smoothly the own edit is fitted to the reference frames
+# The reference frames may differ from a frame's own edit by this many times its flicker there, plus this many times the
+# usual flicker, and at least by this intensity. A larger difference is real: a subtle expression, or a wrong flow.
+LOCAL_FACTOR, USUAL_FACTOR, MIN_DIFFERENCE = 2.0, 6.0, 4.0
+DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0  # what counts as detail in a cross-fade; where its contrast is measured
+FINE_SIGMA_PX = 0.7  # of the finest band, in pixels of the large frames
+TINY = 1e-4
+
+
+@dataclass(frozen=True)
+class LargeReference:
+    """A reference frame at its full size."""
+
+    reference: Reference
+    pixels: np.ndarray  # (H, W, C) with its colours corrected, but not its shape
+
+    @classmethod
+    def of(cls, reference: Reference, frame: np.ndarray) -> "LargeReference":
+        """Correct the colours of a reference frame's pixels."""
+        correction = reference.correction
+        return cls(reference, scaled(frame, correction.gain) + resized(correction.offset, size_of(frame)))
+
+
+@dataclass(frozen=True)
+class Morph:
+    """What the reference frames say about a small frame. The weights are (h, w), from 0 to 1."""
+
+    image: np.ndarray  # (h, w, C) their mix
+    flows: Sequence[np.ndarray]  # to each corrected reference frame
+    detail_weights: Sequence[np.ndarray]  # of each reference frame
+    colour_weight: np.ndarray  # of all of them
+    usable: np.ndarray  # 0 where the edit has its own motion
+    flicker: float  # the usual intensity of the flicker
+
+
+def render_frame(
+    scene: SceneFrames, position: int, own: np.ndarray, layers: Sequence[LargeReference], strength: float
+) -> np.ndarray:
+    """Return a steady frame (H, W, C).
+
+    Args:
+        own: (H, W, C) the frame's own edit.
+        layers: the reference frames before and after it, or only one.
+        strength: from 0, which gives the own edit, to 1.
+    """
+    size, morph = size_of(own), _morph(scene, position, [layer.reference for layer in layers])
+    fit, plausible = _fit_own_edit(scene, position, morph)
+    own = scaled(warp(own, resized_flow(strength * fit.shape, size), sharp=True), fit.gain**strength)
+    own += resized(strength * fit.offset, size)
+    flows = [chained(flow, layer.reference.correction.shape) for layer, flow in zip(layers, morph.flows, strict=True)]
+    if strength < 1:  # the reference frames meet the own edit's shape on the way, or the two would show side by side
+        flows = [chained((strength - 1) * fit.shape, flow) for flow in flows]
+    large = [warp(layer.pixels, resized_flow(f, size), sharp=True) for layer, f in zip(layers, flows, strict=True)]
+    mix = large[0] if len(large) == 1 else _cross_fade(large[0], large[1], _second_share(morph.detail_weights))
+    weight = plausible * blur(np.minimum(np.sum(morph.detail_weights, 0) / ENOUGH_WEIGHT, 1), 1)
+    if strength < 1:  # the own edit's colours have been corrected by that much already
+        mix = scaled(mix - resized((1 - strength) * fit.offset, size), fit.gain ** (strength - 1))
+        return _cross_fade(own, mix, strength * weight)
+    weight = resized(weight, size)
+    return cv2.blendLinear(mix, own, weight, 1 - weight)
+
+
+def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -> Morph:
+    """Warp the reference frames onto a frame, and weight them by their distance in time."""
+    links = [scene.link(position, reference.position) for reference in references]
+    flows, shares = [link.flow for link in links], [1.0]
+    if len(references) == 2:  # both meet on the way, so that a shape is morphed and doesn't appear twice
+        now, first, last = (scene.shown(t) for t in (position, references[0].position, references[1].position))
+        progress = (now - first) / max(last - first, 1)
+        apart = scene.wobble(position, *(warp(luma(r.image), f) for r, f in zip(references, flows, strict=True)))
+        both = links[0].same_colour * links[1].same_colour
+        apart = fill(weighted(apart, both), both, 2) if scene.has_source else apart
+        flows = [chained(-progress * apart, flows[0]), chained((1 - progress) * apart, flows[1])]
+        shares = [1 - progress, progress]
+    images, usable, flicker = [], [], 0.0
+    for reference, flow, share in zip(references, flows, shares, strict=True):
+        images.append(warp(reference.image, flow, sharp=True))
+        usable.append(share * warp(reference.usable, flow))
+        flicker += share * reference.flicker
+    for_detail = [weight * link.same_detail for weight, link in zip(usable, links, strict=True)]
+    for_colour = [weight * link.same_colour for weight, link in zip(usable, links, strict=True)]
+    second = _second_share(for_colour)
+    image = cv2.blendLinear(images[0], images[-1], 1 - second, second)
+    return Morph(image, flows, for_detail, np.sum(for_colour, 0), np.sum(usable, 0), flicker)
+
+
+def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Correction, np.ndarray]:
+    """Fit a frame's own edit to the morph. Where that has no weight, the fit continues from the surroundings.
+
+    Returns:
+        The correction, whose offset is on the morph's grid; and a mask (h, w) of where the morph is plausible.
+    """
+    known, own = morph.colour_weight, scene.edit(position)
+    gain = gain_between(own, morph.image, known)
+    own = scaled(own, gain)
+    wobble = scene.wobble(position, morph.image, own)
+    allowed = LOCAL_FACTOR**2 * scene.flicker(position) + max(USUAL_FACTOR * morph.flicker, MIN_DIFFERENCE) ** 2
+    excess = detail_difference(morph.image, warp(luma(own), wobble, sharp=True)) / allowed
+    plausible = 1 / (1 + excess * excess)
+    known = known * plausible
+    # Beside a caption, the wobble is an attempt to match it to something else.
+    shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), blur(morph.usable, 4) ** 2)
+    offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
+    return Correction(gain, offset, shape), plausible
+
+
+def _second_share(weights: Sequence[np.ndarray]) -> np.ndarray:
+    return (weights[-1] + TINY) / (weights[0] + weights[-1] + 2 * TINY)
+
+
+def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) -> np.ndarray:
+    """Mix two large images by the second one's share (h, w), and keep the contrast of their detail.
+
+    Where two textures differ, their mean has less contrast than either (Heitz and Neyret 2018). The video would pulse:
+    sharp at each reference frame, and soft halfway between them.
+    """
+    size, small_size = size_of(first), size_of(small_share)
+    share, sigma = resized(blur(small_share, 1), size), DETAIL_SIGMA_PX * size[0] / small_size[0]
+    mix = cv2.blendLinear(first, second, 1 - share, share)
+    images, added = (luma(mix), luma(second) - luma(first)), np.zeros(size, np.float32)
+    for band in FINE_SIGMA_PX, sigma:  # the finer a band is, the more the two differ in it
+        coarser = [blur(image, band) for image in images]
+        detail, difference = (image - rest for image, rest in zip(images, coarser, strict=True))
+        kept, lost = (resized(image * image, small_size) for image in (detail, difference))
+        kept, lost = blur(kept, CONTRAST_SIGMA_PX), blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX)
+        added += detail * resized(np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1)) - 1, size)
+        images = coarser[0], coarser[1]
+    return mix + cv2.merge([added] * 3 + [np.zeros_like(added)] * (mix.shape[2] - 3))

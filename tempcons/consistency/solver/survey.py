@@ -1,0 +1,143 @@
+"""A first pass over a scene: which frames the tool missed, broke or held, and which make good reference frames."""
+
+from collections import deque
+from dataclasses import dataclass
+from itertools import groupby
+
+import cv2
+import numpy as np
+
+from tempcons.consistency.solver.arrays import blur, energy, resized, size_of, structure
+from tempcons.consistency.solver.videos import Videos
+
+# Intensities are from 0 to 255.
+INTERVAL, LEEWAY = 8, 2  # frames: the usual distance of reference frames, and how far one may lie from its place
+THUMBNAIL = (12, 12)
+BLOCK_PX = 9  # the window in which two frames are compared
+NOISE = 5.0  # an encoder alone changes a block by less than this
+MAX_MISSED, MAX_MISSED_AT_END = 12, 3  # frames in a row; a longer pause of the edit is taken as intended
+MISSED_RATIO = 0.5  # a missed frame differs from its source by less than this part of what its neighbours do
+FULL_RATIO = 0.75  # the frames next to missed ones have this part of the usual change; else the edit has faded out
+HELD_RATIO = 0.2  # a held frame's structure changes by less than this part of what the source's does
+NEIGHBOURS = 4  # frames on either side, whose median a frame is compared with
+BROKEN_DISTANCE, BROKEN_RATIO = 40.0, 5.0  # a broken frame is this far from that median, and this many times the usual
+# That holds in the first part of its area. What lasts this many frames may be a caption's box, and needs the second.
+BROKEN_AREAS, OVERLAY_FRAMES = (0.1, 0.4), 3
+
+
+@dataclass(frozen=True)
+class SceneSurvey:
+    """The findings in one scene. All numbers are positions in the whole video."""
+
+    scene: range
+    missed: list[int]  # the tool returned the source's frame
+    broken: list[int]  # such as a black frame
+    held: dict[int, int]  # for each frame that repeats a drawing, the frame that first showed it
+    references: list[int]
+    changed: np.ndarray  # (h, w) bool: where any frame of the edit differs from its source; never empty
+
+    @property
+    def good(self) -> list[int]:
+        """The frames that are neither missed nor broken."""
+        return sorted(set(self.scene).difference(self.missed, self.broken))
+
+
+def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
+    """Read the small frames of a scene once, and survey them."""
+    sources = videos.small_source
+    thumbnails, sharpness, changes, held = [], [], [], dict[int, int]()
+    changed = np.full(size_of(videos.small_edit[scene.start]), sources is None or videos.is_enlarged)
+    structures = deque[list[np.ndarray]](maxlen=2)
+    for position in scene:
+        edit = videos.small_edit[position].astype(np.float32)
+        frames = [edit] if sources is None else [edit, sources[position].astype(np.float32)]
+        thumbnails.append([resized(frame, THUMBNAIL)[..., :3] for frame in frames])
+        structures.append([structure(frame) for frame in frames])
+        sharpness.append(structures[-1][0].std() / (structures[-1][-1].std() + 1 if len(frames) == 2 else 1))
+        if sources is not None:
+            change = change_from_source(*frames)
+            changes.append(float(change.max()))
+            changed |= change > NOISE
+            if len(structures) == 2 and _is_held(*structures):
+                held[position] = held.get(position - 1, position - 1)
+    distances = _distances_from_neighbours(np.array(thumbnails))
+    missed = _missed(np.array(changes)) if changes else np.zeros(len(scene), bool)
+    broken = _broken(distances) & ~missed
+    scores = _reference_scores(distances, np.array(sharpness))
+    references = choose_references(scores, np.flatnonzero(~missed & ~broken))
+    missed_at, broken_at = ((scene.start + np.flatnonzero(mask)).tolist() for mask in (missed, broken))
+    changed |= not changed.any()  # the change may be too fine to show in the small frames
+    return SceneSurvey(scene, missed_at, broken_at, held, [scene[index] for index in references], changed)
+
+
+def change_from_source(edit: np.ndarray, source: np.ndarray) -> np.ndarray:
+    """Return by how much (h, w) an edit's frame differs from its source's, as a root mean square in blocks."""
+    if edit.shape[2] == 4:
+        source = cv2.cvtColor(source, cv2.COLOR_RGB2RGBA)
+        source[..., 3] = 255
+    return _in_blocks(blur(edit - source, 0.7))
+
+
+def _in_blocks(difference: np.ndarray) -> np.ndarray:
+    return np.sqrt(cv2.blur(energy(difference), (BLOCK_PX, BLOCK_PX)).clip(0))
+
+
+def _is_held(before: list[np.ndarray], after: list[np.ndarray]) -> bool:
+    """Whether the edit stands still between two frames while its source moves, given the structures of both."""
+    steps = []
+    for first, second in zip(before, after, strict=True):
+        first, second = (image / (image.std() + 0.1) for image in (first, second))
+        steps.append(_in_blocks(blur(second - first, 1)).max())
+    return bool(steps[0] < HELD_RATIO * steps[1])
+
+
+def _missed(changes: np.ndarray) -> np.ndarray:
+    """Mark the short runs of unchanged frames between fully edited ones, given each frame's largest change (T,)."""
+    missed, start = np.zeros(len(changes), bool), 0
+    for is_unchanged, run in groupby(changes < NOISE):
+        stop = start + len(list(run))
+        sides = changes[[index for index in (start - 1, stop) if 0 <= index < len(changes)]]
+        if is_unchanged and len(sides) and stop - start <= (MAX_MISSED if len(sides) == 2 else MAX_MISSED_AT_END):
+            nearby = changes[max(start - NEIGHBOURS, 0) : stop + NEIGHBOURS]
+            is_abrupt = sides.min() > FULL_RATIO * np.median(nearby[nearby >= NOISE])
+            missed[start:stop] = is_abrupt and changes[start:stop].max() < MISSED_RATIO * sides.min()
+        start = stop
+    return missed
+
+
+def _distances_from_neighbours(thumbnails: np.ndarray) -> np.ndarray:
+    """Return how far (T, V, N) each pixel of thumbnails (T, V, h, w, 3) of V videos is from its median over time."""
+    windows = (thumbnails[max(t - NEIGHBOURS, 0) : t + NEIGHBOURS + 1] for t in range(len(thumbnails)))
+    distances = [np.abs(own - np.median(window, 0)).mean(3) for own, window in zip(thumbnails, windows, strict=True)]
+    return np.reshape(distances, (*thumbnails.shape[:2], -1))
+
+
+def _broken(distances: np.ndarray) -> np.ndarray:
+    """Mark the frames that are far from their neighbours where the source's frames are not."""
+    unexplained = distances[:, 0] - 2 * distances[:, 1:].sum(1)
+    marked = []
+    for far in np.quantile(unexplained, 1 - np.array(BROKEN_AREAS), axis=1):
+        usual = [np.median(far[max(t - NEIGHBOURS, 0) : t + NEIGHBOURS + 1]) for t in range(len(far))]
+        marked.append(far > np.maximum(BROKEN_DISTANCE, BROKEN_RATIO * np.array(usual)))
+    in_part, mostly = marked
+    run_lengths = [length for _, run in groupby(in_part) for length in [len(list(run))] for _ in range(length)]
+    return mostly | (in_part & (np.array(run_lengths) < OVERLAY_FRAMES))
+
+
+def _reference_scores(distances: np.ndarray, sharpness: np.ndarray) -> np.ndarray:
+    """Score the frames (T,): a sharp one, which is close to its neighbours in both videos, scores high."""
+    return 4 * np.log(sharpness + 1e-3) - np.log((distances**2).mean((1, 2)) + 1) / 2
+
+
+def choose_references(scores: np.ndarray, candidates: np.ndarray) -> list[int]:
+    """Choose the best of the candidates near both ends, and near every ``INTERVAL``-th frame between them.
+
+    Args:
+        scores: (T,) of all frames.
+        candidates: ascending indices into ``scores``.
+    """
+    count = len(candidates)
+    places = np.linspace(0, count - 1, round(count / INTERVAL) + 1).round().astype(int)
+    windows = [candidates[max(place - LEEWAY, 0) : place + LEEWAY + 1] for place in places]
+    chosen = {int(window[scores[window].argmax()]) for window in windows}
+    return sorted(chosen)

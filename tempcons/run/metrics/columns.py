@@ -1,0 +1,24 @@
+"""The optional columns of a run's table, and its values per frame as CSV."""
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+import pandas as pd
+
+from tempcons.consistency.metrics.evaluate import VideoMetrics
+from tempcons.run.metrics.identity import IDENTITY
+from tempcons.run.metrics.kept_motion import KEPT_MOTION
+from tempcons.run.metrics.table import COLUMNS
+
+
+def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """Return the standard columns, plus those of kept motion, drift and identity if they were measured."""
+    optional = *KEPT_MOTION, "drift", *IDENTITY
+    return [*COLUMNS, *(name for name in optional if any(name in row for row in rows.values()))]
+
+
+def write_per_frame(path: Path, measured: Mapping[str, VideoMetrics]) -> None:
+    """Write the per-frame values of several videos as CSV."""
+    rows = [{"variant": name, **row} for name, metrics in measured.items() for row in metrics.per_frame]
+    pd.DataFrame(rows).to_csv(path, index=False, lineterminator="\r\n")

@@ -1,0 +1,95 @@
+"""Find where an edit shows its original. Tools crop, pad or stretch frames to the sizes that their networks take."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import cv2
+import numpy as np
+
+from tempcons.base.frames import Frames, evenly_spaced, reduced_size
+from tempcons.consistency.solver.arrays import Size, normalise_contrast, resized
+
+SAMPLES, SEARCH_PX = 3, 384  # frames that are compared, and the longer side at which they are
+MIN_SIMILARITY = 0.15  # a crop or a padding must reach this correlation, or else the edit counts as stretched
+TILE_TOLERANCE = 0.02  # how far the edit's side may be from a multiple of the original's to hold several views
+
+
+@dataclass(frozen=True)
+class OriginalPlacement:
+    """The rectangle that the whole original takes up in an edit, as fractions of the edit's sides."""
+
+    top: float = 0.0
+    left: float = 0.0
+    height: float = 1.0
+    width: float = 1.0
+
+    @property
+    def is_tiled(self) -> bool:
+        """Whether the edit has room for exactly two or more originals, as a comparison side by side has."""
+        counts = np.array([1 / self.height, 1 / self.width])
+        return bool(np.abs(counts - counts.round()).max() < TILE_TOLERANCE and counts.round().prod() > 1)
+
+    def enlarges(self, original: Size, edit: Size) -> bool:
+        """Whether the edit shows its original with more pixels, given the sizes of both."""
+        return self.height * edit[0] > original[0] + 1
+
+    def describe(self) -> str:
+        """Say in a word or two what the tool did to the frame."""
+        if self.is_tiled:
+            return "several views side by side"
+        if self == OriginalPlacement():
+            return "stretched"
+        return "cropped" if self.height * self.width > 1 else "padded"
+
+    def apply(self, original: np.ndarray, size: Size) -> np.ndarray:
+        """Return an original's frame as the edit shows it, at ``size``."""
+        if self == OriginalPlacement():
+            return resized(original, size)
+        scaled = resized(original, (max(round(self.height * size[0]), 1), max(round(self.width * size[1]), 1)))
+        shift = np.array([[1, 0, self.left * size[1]], [0, 1, self.top * size[0]]])
+        border = cv2.BORDER_WRAP if self.is_tiled else cv2.BORDER_CONSTANT
+        return cv2.warpAffine(scaled, shift, size[::-1], borderMode=border)
+
+
+def has_same_shape(size: Size, other: Size) -> bool:
+    """Whether two sizes have the same aspect ratio, apart from rounding to even sides."""
+    return abs(size[0] * other[1] - size[1] * other[0]) <= max(*size, *other)
+
+
+def find_placement(edit: Frames, original: Frames) -> OriginalPlacement:
+    """Try the usual scales, and return the placement at which the frames are most alike."""
+    if has_same_shape(edit.size, original.size):
+        return OriginalPlacement()
+    size = reduced_size(edit.size, SEARCH_PX)
+    positions = evenly_spaced(len(edit), SAMPLES) if len(edit) == len(original) else [0]
+    pairs = [(normalise_contrast(resized(edit.take(t), size)) - 128, original.take(t)) for t in positions]
+    similarity, placement = max(
+        (_best_shift(pairs, extent) for extent in _extents(edit.size, original.size)), key=lambda found: found[0]
+    )
+    return placement if similarity >= MIN_SIMILARITY else OriginalPlacement()
+
+
+def _extents(edit: Size, original: Size) -> Iterator[tuple[float, float]]:
+    """Yield the heights and widths that the original may have, as fractions of the edit's."""
+    yield 1.0, 1.0
+    ratios = np.divide(edit, original)
+    # It fits along one side, or it was enlarged by a whole factor and then cropped or padded along both.
+    for scale in {*ratios, max(round(ratios.min()), 1)}:
+        if (scale >= ratios).all() or (scale <= ratios).all():
+            yield float(scale / ratios[0]), float(scale / ratios[1])
+
+
+def _best_shift(
+    pairs: list[tuple[np.ndarray, np.ndarray]], extent: tuple[float, float]
+) -> tuple[float, OriginalPlacement]:
+    """Slide the smaller picture within the larger; return the highest correlation, and the placement that has it."""
+    height, width = pairs[0][0].shape
+    size, scores = (max(round(extent[0] * height), 1), max(round(extent[1] * width), 1)), []
+    is_cropped = size[0] > height or size[1] > width
+    for edit, original in pairs:
+        placed = normalise_contrast(resized(original, size)) - 128
+        larger, smaller = (placed, edit) if is_cropped else (edit, placed)
+        scores.append(cv2.matchTemplate(larger, smaller, cv2.TM_CCORR_NORMED))
+    _, similarity, _, (left, top) = cv2.minMaxLoc(np.mean(scores, 0))
+    sign = -1 if is_cropped else 1
+    return similarity, OriginalPlacement(sign * top / height, sign * left / width, *extent)
