@@ -123,6 +123,25 @@ def test_a_texture_that_is_new_in_every_frame_becomes_steady():
     assert sharpness(result).min() > 0.4 * sharpness(edit).mean()  # the mean of all frames has 0.06
 
 
+def test_a_face_that_boils_in_a_calm_picture_is_no_motion():
+    source = np.tile(panning(TOTAL, speed=0), (1, 3, 2, 1))
+    noise = np.stack([cv2.GaussianBlur(n, (0, 0), 2) for n in np.random.default_rng(0).normal(0, 200, (TOTAL, 80, 80))])
+    edit = flickering(source)
+    edit[:, 56:136, 72:152] = (128 + noise[..., None]).clip(0, 255)
+    steps = [
+        error(video[1:], video[:-1]).mean() for video in (solved(edit, source)[:, 56:136, 72:152], noise[..., None])
+    ]
+    assert steps[0] < 0.15 * steps[1]
+
+
+def test_scrolling_text_as_bright_as_its_background_is_kept():
+    truth = SOURCE.copy()
+    for t, frame in enumerate(truth):
+        cv2.putText(frame, "the end", (30, 50 - t), cv2.FONT_HERSHEY_SIMPLEX, 0.4, (255, 80, 60), 1, cv2.LINE_AA)
+    text = np.abs(truth - SOURCE.astype(int)).max(3) > 40
+    assert np.abs(solved(flickering(truth)) - truth)[text].mean() < 6
+
+
 def test_what_the_tool_did_not_change_is_left_alone():
     edit = SOURCE.copy()
     edit[:, 16:48, 16:48] = flickering(SOURCE[:, 16:48, 16:48] // 2)

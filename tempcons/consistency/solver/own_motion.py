@@ -14,6 +14,7 @@ from tempcons.consistency.solver.arrays import (
     below,
     blur,
     energy,
+    halved,
     luma,
     resized,
     resized_flow,
@@ -24,7 +25,7 @@ from tempcons.consistency.solver.arrays import (
 from tempcons.consistency.solver.scene import Registered, SceneFrames
 
 MIN_MOTION = 30.0  # intensity by which frames that are two apart must differ after their wobble is removed
-MOTION_PER_FLICKER = 10.0  # they must also differ by this many times the flicker that is usual in the picture
+MOTION_PER_FLICKER = 10.0  # they must also differ by this many times the usual flicker
 MIN_COHERENCE = 1.4  # how much more they must differ than neighbours, in squares; it is 1 for flicker, and 2 for a step
 REGION_PX = 6.0  # the extent over which coherence is measured
 MIN_SPEED_PX = 0.3  # per frame, of edges over the source; it is multiplied by the usual flicker if that is above 1
@@ -32,21 +33,24 @@ MIN_ONWARD = 0.25  # the part of a step that the next one continues, on average
 MIN_EDGE = 3.0  # the flow of weaker edges is mostly noise
 MIN_SLIP = 12.0  # intensity by which a standing overlay differs along the source's flow
 STILL_RATIO = 0.1  # in place, it differs by less than this part of that, in squares
+LOCAL_PX = 60  # the window of the usual flicker; a caption or a mouth fills less than half of it
 MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (7, 7))
 
 
-def find_own_motion(scene: SceneFrames, position: int, frames: Mapping[int, Registered]) -> tuple[np.ndarray, float]:
-    """Return a soft mask (h, w) of the edit's own motion around a frame, and the usual intensity of its flicker.
+def find_own_motion(
+    scene: SceneFrames, position: int, frames: Mapping[int, Registered]
+) -> tuple[np.ndarray, np.ndarray]:
+    """Return a soft mask (h, w) of the edit's own motion around a frame, and the usual intensity (h, w) of its flicker.
 
     Args:
         frames: successive frames by their position, registered to the one at ``position``, which is among them.
     """
     if len(frames) < 3:
-        return np.zeros_like(frames[position].visible), 0.0
+        return np.zeros_like(frames[position].visible), np.zeros_like(frames[position].visible)
     visible = [frame.visible for frame in frames.values()]
     near, far = _squared_steps([frame.image for frame in frames.values()], visible)
-    flicker = _usual_flicker(near, structure(scene.guide(position)))
-    limit = max(MIN_MOTION, MOTION_PER_FLICKER * flicker) ** 2
+    flicker = _usual_flicker(near.mean(0), far.mean(0), structure(scene.guide(position)))
+    limit = np.maximum(MIN_MOTION, MOTION_PER_FLICKER * flicker) ** 2
     marked = far.max(0) > limit
     if marked.any():  # registering takes a part of the motion for wobble, so its extent is measured without that
         near, far = _squared_steps([frame.unregistered for frame in frames.values()], visible)
@@ -54,7 +58,7 @@ def find_own_motion(scene: SceneFrames, position: int, frames: Mapping[int, Regi
         _, regions = cv2.connectedComponents((is_coherent & (marked | (far.max(0) > limit))).astype(np.uint8))
         marked = np.isin(regions, regions[marked & is_coherent])
     if scene.has_source:
-        structures = {other: structure(scene.edit(other)) for other in frames}
+        structures = {other: structure(scene.additions(other)) for other in frames}
         marked |= _standing(position, frames, structures) | _sliding(scene, frames, structures, flicker)
     return 1 - below(blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
 
@@ -70,16 +74,25 @@ def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) 
     return weight * (steps[:-1] + steps[1:]) / 2, weight * (stack[2:] - stack[:-2]) ** 2
 
 
-def _usual_flicker(steps: np.ndarray, edges: np.ndarray) -> float:
-    """Return the median intensity of squared steps (T, h, w). Flat areas can't show flicker, so they hardly count."""
-    levels, weights = blur(steps.mean(0), 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
+def _usual_flicker(near: np.ndarray, far: np.ndarray, edges: np.ndarray) -> np.ndarray:
+    """Return the median intensity (h, w) of the flicker in the whole picture, or around a pixel if that is higher.
+
+    Args:
+        near, far: (h, w) the mean squared differences of frames that are one apart, and two apart.
+        edges: (h, w) the source's structure. Flat areas can't show flicker, so they hardly count.
+    """
+    levels, weights = blur(near, 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
     order = levels.argsort()
     cumulative = weights[order].cumsum()
-    return float(np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]]))
+    overall = np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]])
+    # A tool may edit only a face. Locally, only the part of the difference that doesn't grow with the distance counts.
+    incoherent = resized(np.minimum(near, 2 * near - far), halved(halved(size_of(near)))).clip(0)
+    quarters = cv2.medianBlur(cv2.convertScaleAbs(4 * np.sqrt(incoherent)), LOCAL_PX // 4)  # it takes only uint8
+    return np.maximum(resized(cv2.dilate(quarters, MARGIN) / np.float32(4), size_of(near)), overall)
 
 
 def _sliding(
-    scene: SceneFrames, frames: Mapping[int, Registered], structures: Mapping[int, np.ndarray], flicker: float
+    scene: SceneFrames, frames: Mapping[int, Registered], structures: Mapping[int, np.ndarray], flicker: np.ndarray
 ) -> np.ndarray:
     """Mark, as (h, w) bool, where the edit's edges keep moving over the source's, as lips and scrolling captions do.
 
@@ -97,7 +110,8 @@ def _sliding(
     onward, speed = x[:-1] * x[1:] + y[:-1] * y[1:], (squares[:-1] + squares[1:]) / 2
     total = blur(weights.mean(0), 2) + MIN_EDGE**2
     onward, speed = (blur((weights * values).mean(0), 2) / total for values in (onward, speed))
-    excess = np.minimum(onward - (MIN_SPEED_PX * max(flicker, 1)) ** 2, onward - MIN_ONWARD * speed)
+    least = MIN_SPEED_PX * np.maximum(resized(flicker, size_of(onward)), 1)
+    excess = np.minimum(onward - least**2, onward - MIN_ONWARD * speed)
     return resized(excess, size_of(edges[0])) > 0
 
 

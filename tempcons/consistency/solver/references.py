@@ -50,7 +50,7 @@ class Reference:
     correction: Correction
     image: np.ndarray  # (h, w, C) the corrected small frame
     usable: np.ndarray  # (h, w) from 0 to 1; 0 where the frames around it keep their own edit
-    flicker: float  # the intensity by which the edit usually changes between the frames around it
+    flicker: np.ndarray  # (h, w) the intensity by which the edit usually changes between the frames around it
 
 
 class References:
@@ -90,7 +90,7 @@ def average(
     masks: Sequence[np.ndarray],
     shares: Sequence[float],
     sigma: float,
-    flicker: float,
+    flicker: np.ndarray,
 ) -> Correction:
     """Return the correction that makes an image the mean of itself and other frames.
 
@@ -102,15 +102,15 @@ def average(
         sigma: the offset is smoothed over this many pixels.
         flicker: see :class:`Reference`.
     """
-    gain, total, tolerance = np.ones(own.shape[2]), sum(shares), max(flicker / USUAL_FLICKER, 1)
+    gain, total, tolerance = np.ones(own.shape[2]), sum(shares), np.maximum(flicker / USUAL_FLICKER, 1) ** 2
     grey = luma(own)
     colours, wobbles = np.zeros_like(own), np.zeros((*own.shape[:2], 2), np.float32)
     colour_weight, shape_weight = np.zeros((2, *own.shape[:2]), np.float32)
     for other, mask, share in zip(others, masks, shares, strict=True):
         gain += share / other.gain
         difference, visible = other.image - own, other.visible * mask * (share / total)
-        alike = visible * below(detail_difference(luma(other.image), grey), tolerance * OTHER_DETAIL)
-        alike *= below(blur(energy(luma(difference)), 2), tolerance * OTHER_BRIGHTNESS)
+        alike = visible * below(detail_difference(luma(other.image), grey) / tolerance, OTHER_DETAIL)
+        alike *= below(blur(energy(luma(difference)), 2) / tolerance, OTHER_BRIGHTNESS)
         colours += weighted(difference, alike)
         colour_weight += alike
         wobbles += weighted(other.wobble, visible)

@@ -58,7 +58,7 @@ class Morph:
     detail_weights: Sequence[np.ndarray]  # of each reference frame
     colour_weight: np.ndarray  # of all of them
     usable: np.ndarray  # 0 where the edit has its own motion
-    flicker: float  # the usual intensity of the flicker
+    flicker: np.ndarray  # the usual intensity of the flicker
 
 
 def render_frame(
@@ -100,7 +100,7 @@ def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -
         apart = fill(weighted(apart, both), both, 2) if scene.has_source else apart
         flows = [chained(-progress * apart, flows[0]), chained((1 - progress) * apart, flows[1])]
         shares = [1 - progress, progress]
-    images, usable, flicker = [], [], 0.0
+    images, usable, flicker = [], [], np.zeros_like(references[0].flicker)
     for reference, flow, share in zip(references, flows, shares, strict=True):
         images.append(warp(reference.image, flow, sharp=True))
         usable.append(share * warp(reference.usable, flow))
@@ -122,7 +122,7 @@ def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Corr
     gain = gain_between(own, morph.image, known)
     own = scaled(own, gain)
     wobble = scene.wobble(position, morph.image, own)
-    allowed = LOCAL_FACTOR**2 * scene.flicker(position) + max(USUAL_FACTOR * morph.flicker, MIN_DIFFERENCE) ** 2
+    allowed = LOCAL_FACTOR**2 * scene.flicker(position) + np.maximum(USUAL_FACTOR * morph.flicker, MIN_DIFFERENCE) ** 2
     excess = detail_difference(morph.image, warp(luma(own), wobble, sharp=True)) / allowed
     plausible = 1 / (1 + excess * excess)
     known = known * plausible

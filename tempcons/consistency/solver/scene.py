@@ -44,6 +44,7 @@ LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this is one of light, no
 # The scales at which flow is estimated. The fine one carries a reference frame's detail; at 1 it would make lips wavy.
 # The coarse one serves wobbles and colours, which are smooth.
 FINE_FLOW, COARSE_FLOW = 0.7, 0.5
+ADDED_GAIN = 2.0  # of what the tool has added, in the image whose flow is the edit's own
 DARK = 8.0  # intensity that is added to both mean colours before they are divided
 FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # enough that no flow is estimated twice
 
@@ -92,6 +93,7 @@ class SceneFrames:
         )
         cached: Callable = lru_cache(FRAMES_KEPT)
         self.edit, self.guide, self._tolerance = cached(self._edit), cached(self._guide), cached(self._find_tolerance)
+        self.additions = cached(self._additions)
         self._flow = lru_cache(FLOWS_KEPT)(self._estimate_flow)
         self._reshaped, self.step = lru_cache(2)(self._find_reshaped), lru_cache(STEPS_KEPT)(self._step)
 
@@ -184,14 +186,26 @@ class SceneFrames:
         both, first, second = cv2.split(blur(cv2.merge([edit * source, edit * edit, source * source]), 4))
         return 1 - below(1 - both * both / (first * second + 1), SAME_EDGES)
 
+    def _additions(self, position: int) -> np.ndarray:
+        """Return a grey image (h, w) of the edit, in which whatever the tool has added to the source stands out.
+
+        Otherwise the flow of a thin caption would be that of its background.
+        """
+        edit = self.edit(position)
+        if not self.has_source:
+            return self.guide(position)
+        colours, source = np.ascontiguousarray(edit[..., :3]), self.guide(position)
+        added = colours - scaled(source, gain_between(source, colours))
+        return luma(edit) / 2 + ADDED_GAIN * np.sqrt(energy(added - blur(added, LIGHT_SIGMA_PX)))
+
     def _step(self, position: int, following: int) -> EditStep:
-        own, other = self.edit(position), self.edit(following)
-        own, other = luma(own), luma(scaled(other, gain_between(other, own)))
-        flow = source_flow = estimate_flow(own, other, COARSE_FLOW)
+        flow = source_flow = estimate_flow(self.additions(position), self.additions(following), COARSE_FLOW)
         if self.has_source:
             source_flow = estimate_flow(self.guide(position), self.guide(following), COARSE_FLOW)
-        unexplained, size = detail_difference(own, warp(other, flow, sharp=True)), halved(size_of(own))
-        return EditStep(resized(flow - source_flow, size), resized(unexplained, size))
+        own, other = self.edit(position), self.edit(following)
+        other = warp(luma(scaled(other, gain_between(other, own))), flow, sharp=True)
+        size = halved(size_of(own))
+        return EditStep(resized(flow - source_flow, size), resized(detail_difference(own, other), size))
 
 
 def _next_between(positions: Sequence[int], start: int, end: int) -> int | None:
