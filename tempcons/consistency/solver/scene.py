@@ -45,6 +45,7 @@ LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this is one of light, no
 # The coarse one serves wobbles and colours, which are smooth.
 FINE_FLOW, COARSE_FLOW = 0.7, 0.5
 ADDED_GAIN = 2.0  # of what the tool has added, in the image whose flow is the edit's own
+BLOCKS, UNUSUAL_RATIO = (16, 16), 0.25  # of :func:`gain_between`; the ratio is a logarithm
 DARK = 8.0  # intensity that is added to both mean colours before they are divided
 FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # enough that no flow is estimated twice
 
@@ -221,7 +222,14 @@ def detail_difference(image: np.ndarray, other: np.ndarray) -> np.ndarray:
 
 
 def gain_between(image: np.ndarray, target: np.ndarray, weight: np.ndarray | None = None) -> np.ndarray:
-    """Return the gains (C,) that give an image the mean colour of a target, optionally with weights (h, w)."""
+    """Return the gains (C,) that give an image the mean colour of a target, optionally with weights (h, w).
+
+    Blocks whose brightness changes far more than the others' don't count. They show an object, such as a caption's box.
+    """
+    image, target = resized(image, BLOCKS), resized(target, BLOCKS)
+    ratios = np.log((luma(target) + DARK).clip(1) / (luma(image) + DARK).clip(1))
+    usual = below((ratios - np.median(ratios)) ** 2, UNUSUAL_RATIO) + np.float32(1e-3)
+    weight = usual if weight is None else usual * resized(weight, BLOCKS)
     gains = (mean_colour(target, weight) + DARK) / (mean_colour(image, weight) + DARK)
     gains[3:] = 1  # what is opaque stays opaque
     return gains
