@@ -54,16 +54,17 @@ def process_state() -> dict:
 
 
 @pytest.mark.parametrize("error", [None, KeyboardInterrupt])
-def test_edit_restores_the_process(edit, error, monkeypatch, tmp_path, caplog):
+def test_edit_restores_the_process(edit, error, monkeypatch, tmp_path, caplog, request):
     monkeypatch.delenv("WANDB_SILENT")
     caplog.set_level(logging.ERROR, "pytorch_lightning")
     if error:
         monkeypatch.setattr("tempcons.consistency.generator_phase.photometric_loss", Mock(side_effect=error))
-    other_count = 1 + (torch.get_num_threads() == 1)
+    request.addfinalizer(partial(torch.set_num_threads, torch.get_num_threads()))
+    torch.set_num_threads(2)  # the run takes one; with two, its threads would spin while other tests use the cores
     with torch.inference_mode(), torch.autocast("cpu"):
         before, threads = process_state(), set(threading.enumerate())
         with pytest.raises(error) if error else nullcontext():
-            assert edit(f"trainer.num_threads={other_count}", f"output.cache={tmp_path}").metrics["lpips"] > 0
+            assert edit("trainer.num_threads=1", f"output.cache={tmp_path}").metrics["lpips"] > 0
         assert process_state() == before
     assert set(threading.enumerate()) <= threads
 

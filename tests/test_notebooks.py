@@ -8,6 +8,7 @@ import pytest
 
 nbformat = pytest.importorskip("nbformat", reason='notebooks need the extra "dev"')
 nbclient = pytest.importorskip("nbclient", reason='notebooks need the extra "dev"')
+jupyter_client = pytest.importorskip("jupyter_client", reason='notebooks need the extra "dev"')
 
 FOLDER = Path(__file__).parent.parent / "notebooks"
 TIMEOUT_S = 900
@@ -43,22 +44,33 @@ def test_stored_outputs_are_complete_small_and_portable(name):
     assert not re.search(r"Traceback|Warning|(^|\s)/\w+/", printed_text(notebook))
 
 
+@pytest.fixture(scope="module")
+def kernel(tmp_path_factory):
+    """One kernel for all notebooks, so that PyTorch is imported once; and the folder of their outputs."""
+    folder = tmp_path_factory.mktemp("notebooks")
+    manager = jupyter_client.KernelManager(connection_file=str(folder / "connection.json"))
+    variables = {"TEMPCONS_OUTPUTS": str(folder), "IPYTHONDIR": str(folder / "ipython")}
+    manager.start_kernel(cwd=str(FOLDER), env=os.environ | variables)
+    yield manager, folder
+    manager.shutdown_kernel(now=True)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("name", RESULTS)
-def test_it_runs(name, tmp_path, monkeypatch):
-    monkeypatch.setenv("TEMPCONS_OUTPUTS", str(tmp_path))
-    monkeypatch.setenv("JUPYTER_RUNTIME_DIR", str(tmp_path / "runtime"))
-    monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
+def test_it_runs(name, kernel):
+    manager, folder = kernel
     notebook = nbformat.read(FOLDER / f"{name}.ipynb", as_version=4)
     settings = next(cell for cell in notebook.cells if cell.id == "settings")
     settings.source += f"\nQUICK = {TINY[name]}"
     for cell in notebook.cells:  # neither the reader's own Trainer nor the number of jobs follows QUICK
         cell.source = cell.source.replace('"max_epochs": 1', '"max_steps": 2').replace("alpha=0.01,", "alpha=")
-    resources = {"metadata": {"path": str(FOLDER)}}
-    nbclient.NotebookClient(notebook, timeout=TIMEOUT_S, resources=resources).execute(env=dict(os.environ))
+    notebook.cells.insert(0, nbformat.v4.new_code_cell("%reset -f"))  # no variable of the last notebook remains
+    client = nbclient.NotebookClient(notebook, km=manager, timeout=TIMEOUT_S)
+    client.execute()
+    client.kc.stop_channels()
     assert "Traceback" not in printed_text(notebook)
     for result in RESULTS[name]:
-        assert (tmp_path / result).stat().st_size > 0, result
+        assert (folder / result).stat().st_size > 0, result
     assert PLOTS[name] in output_types(notebook)
 
 

@@ -141,23 +141,11 @@ def test_wrong_input_is_one_error(changes, message):
         )
 
 
-def test_the_readmes_generator_gets_steadier(capsys):
+def test_the_readmes_generator_gets_steadier_and_loads_nothing_of_faces_videos_or_a_run():
     [example] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)
-    exec(example, {})
-    assert float(capsys.readouterr().out.splitlines()[-1]) > 10
-
-
-TOY_RUN = """
-import sys, tempcons, torch
-from torch import nn
-generator = nn.Sequential(nn.Flatten(), nn.Linear(4, 3 * 16 * 16), nn.Unflatten(1, (3, 16, 16)), nn.Tanh())
-tempcons.make_consistent(generator, torch.randn(3, 1, 4), "phase1.steps=1", "phase1.epochs=1", "phase2.steps=1")
-print(*sys.modules)
-"""
-
-
-def test_the_method_loads_nothing_of_faces_videos_or_a_run():
-    ended = subprocess.run([sys.executable, "-c", TOY_RUN], capture_output=True, text=True, check=True)
-    ours = [name.split(".") for name in ended.stdout.split() if name.partition(".")[0] == "tempcons"]
+    program = f"{example}\nimport sys\nprint(*sys.modules)"
+    printed = subprocess.check_output([sys.executable, "-c", program], text=True).splitlines()
+    assert float(printed[-2]) > 10
+    ours = [name.split(".") for name in printed[-1].split() if name.partition(".")[0] == "tempcons"]
     assert {parts[1] for parts in ours if parts[1:]} == {"base", "networks", "consistency", "errors", "compat"}
     assert len(ours) <= 130
