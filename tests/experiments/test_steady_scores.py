@@ -1,0 +1,20 @@
+"""The scores of the benchmark of ``tempcons steady`` tell flicker, blur and a lost edit apart."""
+
+import cv2
+import numpy as np
+import pytest
+from per_frame import flickering, panning, with_rims
+
+from experiments.benchmarks.steady_scores import SteadyScorer
+
+
+def test_each_fault_shows_in_its_own_score():
+    noise = np.random.default_rng(0).integers(0, 5, (10, 64, 112, 3), np.uint8)
+    source = panning(10) + noise
+    truth = with_rims(source)
+    scorer = SteadyScorer(source, flickering(truth))
+    edit, ideal, unedited = (scorer.score(video) for video in (flickering(truth), truth, source))
+    assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1)) and min(edit["E_warp"], edit["E_long"]) > 5
+    assert ideal == pytest.approx({"E_warp": 1, "E_long": 1, "detail": 1, "kept": 1}, abs=0.2)
+    assert (unedited["E_warp"], unedited["kept"]) == (1, 0)
+    assert scorer.score(np.stack([cv2.GaussianBlur(frame, (0, 0), 1) for frame in truth]))["detail"] < 0.6
