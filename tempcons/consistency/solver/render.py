@@ -11,6 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.consistency.solver.arrays import (
+    below,
     blur,
     chained,
     fill,
@@ -30,6 +31,7 @@ OWN_SHAPE_SIGMA_PX, OWN_COLOUR_SIGMA_PX = 4.0, 2.0  # how smoothly the own edit 
 # The reference frames may differ from a frame's own edit by this many times its flicker there, plus this many times the
 # usual flicker, and at least by this intensity. A larger difference is real: a subtle expression, or a wrong flow.
 LOCAL_FACTOR, USUAL_FACTOR, MIN_DIFFERENCE = 2.0, 6.0, 4.0
+NEARBY_SIGMA_PX, NEARBY_SHARE = 4.0, 0.1  # where this share of the source nearby is new, only that intensity is allowed
 DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0  # what counts as detail in a cross-fade; where its contrast is measured
 FINE_SIGMA_PX = 0.7  # of the finest band, in pixels of the large frames
 TINY = 1e-4
@@ -122,14 +124,23 @@ def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Corr
     gain = gain_between(own, morph.image, known)
     own = scaled(own, gain)
     wobble = scene.wobble(position, morph.image, own)
-    allowed = LOCAL_FACTOR**2 * scene.flicker(position) + np.maximum(USUAL_FACTOR * morph.flicker, MIN_DIFFERENCE) ** 2
-    excess = detail_difference(morph.image, warp(luma(own), wobble, sharp=True)) / allowed
+    difference = detail_difference(morph.image, warp(luma(own), wobble, sharp=True))
+    excess = difference / _allowed_difference(scene, position, morph)
     plausible = 1 / (1 + excess * excess)
     known = known * plausible
     # Beside a caption, the wobble is an attempt to match it to something else.
     shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), blur(morph.usable, 4) ** 2)
     offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
     return Correction(gain, offset, shape), plausible
+
+
+def _allowed_difference(scene: SceneFrames, position: int, morph: Morph) -> np.ndarray:
+    """Return the mean square (h, w) by which the morph may differ from a frame's own edit."""
+    allowed = LOCAL_FACTOR**2 * scene.flicker(position) + (USUAL_FACTOR * morph.flicker) ** 2
+    if scene.has_source:  # an edited eye may be larger than the source's, so a change beside a blink is real too
+        is_new = 1 - morph.colour_weight / (morph.usable + TINY)
+        allowed *= below((scene.reshaped(position) * blur(is_new, NEARBY_SIGMA_PX)) ** 2, NEARBY_SHARE)
+    return np.maximum(allowed, MIN_DIFFERENCE**2)
 
 
 def _second_share(weights: Sequence[np.ndarray]) -> np.ndarray:

@@ -96,7 +96,7 @@ class SceneFrames:
         self.edit, self.guide, self._tolerance = cached(self._edit), cached(self._guide), cached(self._find_tolerance)
         self.additions = cached(self._additions)
         self._flow = lru_cache(FLOWS_KEPT)(self._estimate_flow)
-        self._reshaped, self.step = lru_cache(2)(self._find_reshaped), lru_cache(STEPS_KEPT)(self._step)
+        self.reshaped, self.step = lru_cache(2)(self._find_reshaped), lru_cache(STEPS_KEPT)(self._step)
 
     def shown(self, position: int) -> int:
         """Return the frame of the source that a frame of the edit shows: an earlier one if it is held."""
@@ -141,7 +141,7 @@ class SceneFrames:
         """Return the smooth flow that remains between two edited images after they were warped onto a frame."""
         if not self.has_source:  # they were warped along the edit's own flow, which includes the wobble
             return np.zeros((*image.shape[:2], 2), np.float32)
-        return weighted(blur(estimate_flow(image, other, COARSE_FLOW), WOBBLE_SIGMA_PX), self._reshaped(position))
+        return weighted(blur(estimate_flow(image, other, COARSE_FLOW), WOBBLE_SIGMA_PX), self.reshaped(position))
 
     def flicker(self, position: int) -> np.ndarray:
         """Return how much a frame's detail flickers (h, w), as a local mean square, apart from any motion.
