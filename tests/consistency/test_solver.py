@@ -1,12 +1,14 @@
 """The solver on arrays: it removes wobble without blur, fills faulty frames, and keeps the edit's own motion."""
 
+import gc
+
 import cv2
 import numpy as np
 import pytest
 from per_frame import error, flickering, panning, sharpness, with_rims
 
 from tempcons.consistency.solver.arrays import chained, estimate_flow, fill, inverted, warp, weighted
-from tempcons.consistency.solver.solve import steady_frames
+from tempcons.consistency.solver.solve import SceneSolver, steady_frames
 from tempcons.consistency.solver.survey import choose_references, survey_scene
 from tempcons.consistency.solver.videos import Videos, working_size
 
@@ -69,6 +71,12 @@ def test_a_lower_strength_stays_closer_to_the_edit(result):
 
 def test_the_frames_do_not_depend_on_where_the_solver_starts(result):
     assert np.array_equal(solved(EDIT, start=11), result[11:])
+
+
+def test_only_one_scene_is_in_memory():
+    videos = Videos.of(EDIT[:6], SOURCE[:6])
+    frames = steady_frames(videos, [survey_scene(videos, range(start, start + 2)) for start in (0, 2, 4)])
+    assert [sum(type(item) is SceneSolver for item in gc.get_objects()) for _ in frames] == [1] * 6
 
 
 def test_reference_frames_are_the_best_near_their_places():

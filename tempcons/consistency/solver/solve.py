@@ -1,5 +1,6 @@
 """Make the scenes of an edit steady, frame by frame and in constant memory."""
 
+import gc
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
@@ -45,6 +46,8 @@ def steady_frames(
                 with opencv_in_one_thread():  # DIS gives another flow for each number of threads
                     frame = solver.frame(position)
                 yield frame
+            del solver
+            gc.collect()  # its caches refer back to it, and would pile up over the scenes
 
 
 class SceneSolver:
