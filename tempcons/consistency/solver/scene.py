@@ -39,6 +39,7 @@ NEW_DETAIL, NEW_COLOUR = 7.0, 14.0
 TEXTURE_ERROR = 0.25  # the part of a texture's energy that small errors of the flow may change, on top of NEW_DETAIL
 NEW_OBJECT = 35.0  # without a source, a smaller change of colour counts as flicker
 WOBBLE_SIGMA_PX = 3.0  # a wobble is this smooth, so that it moves shapes and doesn't match one texture to another
+MAX_WOBBLE_PX = 6.0  # a longer one is a mismatch, as after a fast turn, and would distort the frame
 SAME_EDGES = 0.35  # an edit has its source's edges if these leave less than this part of its own unexplained
 LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this is one of light, not of detail
 # The scales at which flow is estimated. The fine one carries a reference frame's detail; at 1 it would make lips wavy.
@@ -141,7 +142,9 @@ class SceneFrames:
         """Return the smooth flow that remains between two edited images after they were warped onto a frame."""
         if not self.has_source:  # they were warped along the edit's own flow, which includes the wobble
             return np.zeros((*image.shape[:2], 2), np.float32)
-        return weighted(blur(estimate_flow(image, other, COARSE_FLOW), WOBBLE_SIGMA_PX), self.reshaped(position))
+        flow = estimate_flow(image, other, COARSE_FLOW)
+        flow = weighted(flow, below(2 * energy(flow), MAX_WOBBLE_PX))
+        return weighted(blur(flow, WOBBLE_SIGMA_PX), self.reshaped(position))
 
     def flicker(self, position: int) -> np.ndarray:
         """Return how much a frame's detail flickers (h, w), as a local mean square, apart from any motion.
