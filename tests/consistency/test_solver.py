@@ -109,6 +109,14 @@ def test_what_the_source_shows_only_once_comes_from_that_frames_own_edit():
     assert solved(flickering(with_rims(source, 0.7)), source)[4, 29:35, 41:47].min() > 215
 
 
+def test_a_faint_shadow_that_the_source_has_too_is_not_averaged_away():
+    source = panning(TOTAL, speed=0).astype(float)
+    source[:, :, :40] -= np.linspace(0, 12, TOTAL)[:, None, None, None]
+    result = solved(flickering(source), source.astype(np.uint8))
+    shade = result[:, :, 48:].mean((1, 2, 3)) - result[:, :, :32].mean((1, 2, 3))
+    assert shade[-1] - shade[0] > 8
+
+
 def test_lips_that_move_only_in_the_edit_still_close():
     source, truth = panning(TOTAL, speed=0), panning(TOTAL, speed=0)
     for frame, height in zip(truth, [0, 2, 4, 6, 8, 6, 4, 2] * 3, strict=False):

@@ -11,7 +11,18 @@ from functools import lru_cache
 
 import numpy as np
 
-from tempcons.consistency.solver.arrays import below, blur, chained, energy, fill, luma, scaled, warp, weighted
+from tempcons.consistency.solver.arrays import (
+    below,
+    blur,
+    chained,
+    energy,
+    fill,
+    luma,
+    mean_colour,
+    scaled,
+    warp,
+    weighted,
+)
 from tempcons.consistency.solver.own_motion import find_own_motion
 from tempcons.consistency.solver.scene import Registered, SceneFrames, detail_difference
 
@@ -105,6 +116,7 @@ def average(
     gain, total, tolerance = np.ones(own.shape[2]), sum(shares), np.maximum(flicker / USUAL_FLICKER, 1) ** 2
     grey = luma(own)
     colours, wobbles = np.zeros_like(own), np.zeros((*own.shape[:2], 2), np.float32)
+    real = np.zeros((*own.shape[:2], 3), np.float32)
     colour_weight, shape_weight = np.zeros((2, *own.shape[:2]), np.float32)
     for other, mask, share in zip(others, masks, shares, strict=True):
         gain += share / other.gain
@@ -113,8 +125,14 @@ def average(
         alike *= below(blur(energy(luma(difference)), 2) / tolerance, OTHER_BRIGHTNESS)
         colours += weighted(difference, alike)
         colour_weight += alike
+        if other.real_change is not None:
+            real -= weighted(other.real_change, alike)
         wobbles += weighted(other.wobble, visible)
         shape_weight += visible
     gain, part = gain / (1 + total), total / (1 + total)
-    offset = scaled(fill(colours, colour_weight, sigma), part * gain)
+    offset, real = fill(colours, colour_weight, sigma), fill(real, colour_weight, sigma)
+    # The part of the offset that the source would get too is real, such as shading as a head turns. It is left out.
+    real -= mean_colour(real).astype(np.float32)  # the gain has covered the mean
+    offset[..., :3] -= real.clip(np.minimum(offset[..., :3], 0), np.maximum(offset[..., :3], 0))
+    offset = scaled(offset, part * gain)
     return Correction(gain, offset, -part * fill(wobbles, shape_weight, SHAPE_SIGMA_PX))

@@ -58,6 +58,7 @@ class Link:
     flow: np.ndarray  # (h, w, 2)
     same_detail: np.ndarray  # (h, w) from 0 to 1: whether the source shows the same in both frames
     same_colour: np.ndarray  # likewise, but without its fine detail
+    change: np.ndarray  # the frame's guide minus the other frame's, warped onto it
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,7 @@ class Registered:
     flow: np.ndarray  # (h, w, 2) the source's
     wobble: np.ndarray  # (h, w, 2) by how much its shapes were off after that
     visible: np.ndarray  # (h, w) from 0 to 1; 0 where the source shows something else
+    real_change: np.ndarray | None  # (h, w, 3) the link's change, if that is a source's
 
 
 @dataclass(frozen=True)
@@ -123,20 +125,25 @@ class SceneFrames:
             visible *= below(blur(energy(colours), 1.5), NEW_OBJECT)
             same_colour = below(blur(squares, 3), NEW_COLOUR)
         return Link(
-            flow, visible * below(blur(squares, 1) / self._tolerance(position), NEW_DETAIL), visible * same_colour
+            flow,
+            visible * below(blur(squares, 1) / self._tolerance(position), NEW_DETAIL),
+            visible * same_colour,
+            change,
         )
 
     def register(self, position: int, own: np.ndarray, other: int, image: np.ndarray) -> Registered:
         """Register the edited ``image`` of the frame ``other`` to the image ``own`` of the frame at ``position``."""
         link = self.link(position, other)
         if other == position:
-            return Registered(own, own, np.ones(own.shape[2]), link.flow, link.flow, link.same_colour)
+            return Registered(own, own, np.ones(own.shape[2]), link.flow, link.flow, link.same_colour, None)
         warped = warp(image, link.flow)
         gain = gain_between(warped, own, link.same_colour)
         warped = scaled(warped, gain)
         wobble = self.wobble(position, own, warped)
         registered = scaled(warp(image, chained(wobble, link.flow), sharp=True), gain)
-        return Registered(registered, warped, gain, link.flow, wobble, link.same_colour)
+        return Registered(
+            registered, warped, gain, link.flow, wobble, link.same_colour, link.change if self.has_source else None
+        )
 
     def wobble(self, position: int, image: np.ndarray, other: np.ndarray) -> np.ndarray:
         """Return the smooth flow that remains between two edited images after they were warped onto a frame."""
