@@ -48,7 +48,7 @@ FINE_FLOW, COARSE_FLOW = 0.7, 0.5
 ADDED_GAIN = 2.0  # of what the tool has added, in the image whose flow is the edit's own
 BLOCKS, UNUSUAL_RATIO = (16, 16), 0.25  # of :func:`gain_between`; the ratio is a logarithm
 DARK = 8.0  # intensity that is added to both mean colours before they are divided
-FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # enough that no flow is estimated twice
+FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # enough that nothing is dropped while it is still needed
 
 
 @dataclass(frozen=True)
@@ -58,7 +58,7 @@ class Link:
     flow: np.ndarray  # (h, w, 2)
     same_detail: np.ndarray  # (h, w) from 0 to 1: whether the source shows the same in both frames
     same_colour: np.ndarray  # likewise, but without its fine detail
-    change: np.ndarray  # the frame's guide minus the other frame's, warped onto it
+    change: np.ndarray  # (h, w, 3) by how much the source's frames differ along the flow; (h, w) without a source
 
 
 @dataclass(frozen=True)
@@ -71,7 +71,7 @@ class Registered:
     flow: np.ndarray  # (h, w, 2) the source's
     wobble: np.ndarray  # (h, w, 2) by how much its shapes were off after that
     visible: np.ndarray  # (h, w) from 0 to 1; 0 where the source shows something else
-    real_change: np.ndarray | None  # (h, w, 3) the link's change, if that is a source's
+    real_change: np.ndarray | None  # (h, w, 3) as in Link; None without a source
 
 
 @dataclass(frozen=True)
@@ -124,12 +124,8 @@ class SceneFrames:
             colours = own - scaled(warped, gain_between(warped, own, visible))
             visible *= below(blur(energy(colours), 1.5), NEW_OBJECT)
             same_colour = below(blur(squares, 3), NEW_COLOUR)
-        return Link(
-            flow,
-            visible * below(blur(squares, 1) / self._tolerance(position), NEW_DETAIL),
-            visible * same_colour,
-            change,
-        )
+        same_detail = below(blur(squares, 1) / self._tolerance(position), NEW_DETAIL)
+        return Link(flow, visible * same_detail, visible * same_colour, change)
 
     def register(self, position: int, own: np.ndarray, other: int, image: np.ndarray) -> Registered:
         """Register the edited ``image`` of the frame ``other`` to the image ``own`` of the frame at ``position``."""
@@ -141,9 +137,8 @@ class SceneFrames:
         warped = scaled(warped, gain)
         wobble = self.wobble(position, own, warped)
         registered = scaled(warp(image, chained(wobble, link.flow), sharp=True), gain)
-        return Registered(
-            registered, warped, gain, link.flow, wobble, link.same_colour, link.change if self.has_source else None
-        )
+        real_change = link.change if self.has_source else None
+        return Registered(registered, warped, gain, link.flow, wobble, link.same_colour, real_change)
 
     def wobble(self, position: int, image: np.ndarray, other: np.ndarray) -> np.ndarray:
         """Return the smooth flow that remains between two edited images after they were warped onto a frame."""
@@ -200,12 +195,12 @@ class SceneFrames:
     def _additions(self, position: int) -> np.ndarray:
         """Return a grey image (h, w) of the edit, in which whatever the tool has added to the source stands out.
 
-        Otherwise the flow of a thin caption would be that of its background.
+        Otherwise the flow of a thin caption would be that of its background. Without a source, this is the guide.
         """
-        edit = self.edit(position)
         if not self.has_source:
             return self.guide(position)
-        colours, source = np.ascontiguousarray(edit[..., :3]), self.guide(position)
+        edit, source = self.edit(position), self.guide(position)
+        colours = np.ascontiguousarray(edit[..., :3])
         added = colours - scaled(source, gain_between(source, colours))
         return luma(edit) / 2 + ADDED_GAIN * np.sqrt(energy(added - blur(added, LIGHT_SIGMA_PX)))
 
