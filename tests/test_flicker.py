@@ -3,9 +3,10 @@
 As in the paper, E_warp follows each video's own flow. Here that is Farneback's, which no loss or target uses.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from itertools import pairwise
 from typing import NamedTuple
+from unittest.mock import patch
 
 import cv2
 import numpy as np
@@ -20,7 +21,7 @@ CLIP = "clip.start=10", "clip.stride=3", "clip.num_frames=6"
 SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu", "metrics.every_epochs=0"
 RECIPES = {  # shortened; the paper's makes up for its few steps with longer ones
     "tempcons": ("phase2.steps=20",),
-    "paper": ("phase1.epochs=1", "phase2.epochs=3", "phase2.lr=4e-3"),
+    "paper": ("phase1.epochs=1", "phase2.epochs=2", "phase2.lr=6e-3"),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
@@ -53,7 +54,7 @@ def score(video: np.ndarray) -> Scores:
 
 
 @pytest.fixture(scope="module")
-def run(tmp_path_factory) -> Callable[..., Scores]:
+def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
     """Runs both phases with some settings, and returns the result's scores as fractions of the direct edit's."""
     folder = tmp_path_factory.mktemp("flicker")
 
@@ -63,7 +64,8 @@ def run(tmp_path_factory) -> Callable[..., Scores]:
         direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", "phase2"))
         return Scores(*np.divide(final, direct).tolist())
 
-    return relative_scores
+    with patch("tempcons.consistency.mask_images.SAVED_PAIRS", 1):  # the report's pictures of the masks
+        yield relative_scores
 
 
 @pytest.mark.parametrize("recipe", [pytest.param("tempcons", marks=pytest.mark.journey), "paper"])

@@ -2,6 +2,7 @@
 
 import json
 import random
+import shutil
 import sys
 import threading
 from dataclasses import replace
@@ -82,6 +83,7 @@ WITHOUT_CASE = {
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]
 SAMPLE = {(STYLE, "refit_motion=false"), *random.Random(0).sample(CASES, 5)}  # the others are slow
+IN_FULL = {*SAMPLE, *((run, changes.split()[0]) for run, changes in CHANGES.items())}
 WITH_TIMES = {"manifest.json", "report.html", "epochs.csv"}
 
 
@@ -127,13 +129,23 @@ def results(output: Path) -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in output.iterdir() if path.is_file() and path.name not in WITH_TIMES}
 
 
+def add_missing_stages(source: Path, cache_folder: Path) -> None:
+    """Copy the stages that a cache lacks, so that a run needn't compute them again. A stale stage stays, and is read."""
+    for manifest in source.glob("*/*/manifest.json"):
+        if not (copy := cache_folder / manifest.parent.relative_to(source)).exists():
+            shutil.copytree(manifest.parent, copy)
+
+
 @pytest.mark.parametrize(
     ("settings", "change"),
     [pytest.param(*case, id=case[1], marks=[] if case in SAMPLE else pytest.mark.slow) for case in CASES],
 )
 def test_a_warm_cache_gives_what_an_empty_one_gives(run, settings, change, tmp_path):
-    run(settings)
-    warm, cold = results(run(f"{settings} {change}")), results(run(f"{settings} {change}", tmp_path))
+    warm_cache = Path(stages(run(settings))[0]["path"]).parents[1]
+    cold = results(run(f"{settings} {change}", tmp_path))
+    if (settings, change) not in IN_FULL:  # those also show that a stage doesn't depend on which stages ran before it
+        add_missing_stages(tmp_path, warm_cache)
+    warm = results(run(f"{settings} {change}"))
     assert warm.keys() == cold.keys() and warm.keys() & {"metrics.json", "full.mp4"}
     assert [name for name in cold if warm[name] != cold[name]] == []
 

@@ -5,7 +5,7 @@ import logging
 import warnings
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from multiprocessing import Pipe
+from multiprocessing import Pipe, set_start_method
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
 from threading import Thread
@@ -57,6 +57,8 @@ class SpawnedDDP(DDPStrategy):
         logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)  # a report that the user asked for
         PACKAGE_LOG.setLevel(logging.INFO)
         PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
+        # Start a data loader's workers in the system's usual way. Spawned like this process, each would import PyTorch.
+        set_start_method(None, force=True)
         super().setup_environment()
 
     def _configure_launcher(self) -> None:

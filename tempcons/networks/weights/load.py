@@ -152,7 +152,7 @@ def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
             return PretrainedEncoder(load_into(E4EEncoder(2 ** (rows // 2 + 1), dim), contents.state), mean)
         restyle = ReStyleEncoder(rows, contents.kind == layouts.RESTYLE_E4E, dim)
         # Its files have tensors that the encoder doesn't use.
-        state = {key: value for key, value in contents.state.items() if key in restyle.state_dict()}
+        state = {key: contents.state[key] for key in restyle.state_dict() if key in contents.state}
         iterations = int(contents.options.get("n_iters_per_batch", ITERATIONS))
         return PretrainedEncoder(load_into(restyle, state), mean, build_generator(contents), iterations)
 
