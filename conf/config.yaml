@@ -81,7 +81,7 @@ render:
 
 metrics:
   every_epochs: 1  # epochs between estimates of E_warp and LPIPS; a phase has five or more, or none with 0
-  controls: false  # also measure trivial ways to lower E_warp (smoothed codes, a mean along the flow), and the recipe's target
+  controls: false  # also measure trivial ways to lower E_warp (smoothed codes, a mean along the flow), the recipe's target and the source
   slice_row: 0.68  # row of the x-t slices, as a fraction of the height
   identity: false  # TL-ID and TG-ID: whether the face stays the same person; fetches a network of 110 MB
   gradients: false  # print and log each loss term's part of the gradient; one more backward pass per term

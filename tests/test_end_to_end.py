@@ -242,7 +242,7 @@ def test_other_recipes_and_methods_are_measured_too(base):
     quick = ("compare.phase1.epochs=1", "compare.phase2.epochs=1")
     metrics = read(base.run("others", "phase=both", "metrics.controls=true", *others, *quick), "metrics.json")
     assert {"direct", "phase1", "phase2", "recipe_paper", "wplus", "dvp"} <= set(metrics)
-    assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "target_alone"}
+    assert set(metrics["controls"]) == {"smoothed_codes", "flow_warped_mean", "target_alone", "source_alone"}
     assert 0 < metrics["controls"]["target_alone"]["e_warp"] < metrics["direct"]["e_warp"]
 
 

@@ -13,4 +13,5 @@ recipes:
   tempcons:
     first_layer: 0
     patch: 1.0  # a module renders entire images anyway
-    target_data: 0.7  # closer to the direct edit, as no warp gives back the motion that the flow misses
+    target_solver: steady  # least squares would blur an edit that flickers much
+    target_data: 0.0

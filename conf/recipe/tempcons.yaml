@@ -14,6 +14,8 @@ weight_decay: 1.2e-4
 lambda_m: 0.0
 lambda_target: 200.0
 lambda_sharp: 16.0  # a pattern that repeats doesn't count as detail, or the generator would hatch the skin
+min_sharpness: 0.9  # of the direct edit's; a phase that would end below it goes back towards its start
+target_solver: ${oc.select:family.recipes.tempcons.target_solver,least_squares}  # or steady
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
 pairs: both  # a third are neighbours

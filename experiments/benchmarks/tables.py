@@ -1,4 +1,4 @@
-"""The manual's benchmarks: published videos, real people, edited keyframes, deflickering and speed."""
+"""The manual's benchmarks: published videos, real people, edited keyframes, deflickering, a decoder and speed."""
 
 import json
 from collections.abc import Iterator, Sequence
@@ -32,6 +32,7 @@ PER_FRAME_EDITS = {
     "colorised_edit": ("colorised_source",),
     "white_balance_edit": ("white_balance_source",),
 }
+DECODED_EDITS = "colorised_edit", "glasses_pti", "portrait_sde"
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
 PAINTED = "hat", "clothes", "restyled"
 TIMED_RUNS = {"default": [], "style": ["edit=nada_sketch", "phase=both"]}
@@ -138,6 +139,33 @@ def steady_jobs(options: Options) -> Iterator[Job]:
     return (Job(name, partial(commands, name), partial(read, name), is_timed=True) for name in PER_FRAME_EDITS)
 
 
+def decoder_jobs(options: Options) -> Iterator[Job]:
+    """The phases on Stable Diffusion's decoder."""
+
+    def commands(name: str, folder: Path) -> list[Command]:
+        return [script("decoder", options.clip(PER_FRAME_EDITS[name][0]), options.clip(name), "--csv", folder / CSV)]
+
+    def read(folder: Path) -> Iterator[Row]:
+        return ({"video": video, **dict(row)} for video, row in pd.read_csv(folder / CSV, index_col=0).iterrows())
+
+    return (Job(name.removesuffix("_edit"), partial(commands, name), read) for name in DECODED_EDITS)
+
+
+def decoder_table(rows: pd.DataFrame) -> str:
+    """Format the changes from the direct edit."""
+    cells = {
+        f"{row.job}, {row.video}": {
+            "E_warp, DIS": f"{100 * (row.e_warp - 1):+.0f} %",
+            "E_warp, Farneback": f"{100 * (row.e_warp_2 - 1):+.0f} %",
+            "sharpness": row.sharpness,
+            "motion": row.motion,
+            "processor seconds": None if pd.isna(row.seconds) else f"{row.seconds:.1f}",
+        }
+        for _, row in rows[rows.video != "direct"].iterrows()
+    }
+    return markdown("clip, video", cells)
+
+
 def timed_run_jobs(options: Options) -> Iterator[Job]:
     """Runs on the demo clip."""
 
@@ -184,6 +212,7 @@ TABLES = (
     Table("keyframes", partial(keyframe_jobs, "hat", ["all", "hat:44:64"]), partial(as_measured, "clip"), KEYFRAMES),
     Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(as_measured, "clip"), KEYFRAMES),
     Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),
+    Table("decoder", decoder_jobs, decoder_table, f"python -m {__package__}.decoder SOURCE EDIT"),
     Table("runs", timed_run_jobs, partial(as_measured, "seconds", decimals=0), f"python -m {bench.__name__}"),
     Table(
         "filters", timed_filter_jobs, partial(as_measured, "edit", decimals=1), f"python -m {bench.__name__} --apply"

@@ -29,11 +29,11 @@ from torchvision.models import alexnet
 from torchvision.models.optical_flow import raft_large
 
 from tempcons.api import compose
+from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
-from tempcons.consistency.target import consistent_video
 from tempcons.editing.inversion.methods import PTI
 from tempcons.editing.inversion.pivotal import PivotalTuning
 from tempcons.networks.family import ALPHA_INTERP, TRUNCATION
@@ -148,7 +148,7 @@ def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
     if recipe.lambda_target:
         direct = images(frames, size=family.flow.size)
         source = images(frames, size=family.flow.size)
-        with mock.patch("tempcons.consistency.target.STEPS", 2):  # further steps need no more memory
+        with mock.patch("tempcons.consistency.along_flow.STEPS", 2):  # further steps need no more memory
             consistent_video(direct, source, 0, flow, recipe.target_anchor, recipe.target_data)
         del direct, source
         yield f"target of {frames} frames"

@@ -8,12 +8,13 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, cell, markdown
-from tempcons.run.baselines.control_names import TRIVIAL
+from tempcons.run.baselines.control_names import SOURCE, TRIVIAL
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
 METHODS = {
     "direct": "direct edit",
+    SOURCE: "the source, without an edit",
     "smoothed_codes": "control: smoothed codes",
     "flow_warped_mean": "control: mean along the flow",
     "target_alone": "the target alone",
@@ -49,6 +50,8 @@ def error_cell(runs: pd.DataFrame, name: str) -> str:
 def method_cells(runs: pd.DataFrame) -> Row:
     """Format the runs of one method."""
     errors = {title: error_cell(runs, name) for name, title in (FLOWS | {"e_long": "E_long"}).items()}
+    if (runs.method == SOURCE).all():  # the other columns compare it with the edit
+        return errors
     distance = "0" if (runs.method == "direct").all() else spread(runs.lpips, 3)
     return errors | {"LPIPS": distance} | {name: spread(runs[name], 2) for name in ("followed", "sharpness")}
 

@@ -1,14 +1,17 @@
-"""Temporal consistency along precomputed optical flow: the gradients of the warping error, for the target."""
+"""The least-squares solver of the target: it optimises a video's pixels along optical flow that stays fixed."""
 
+import math
 from collections.abc import Sequence
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.threads import in_threads
 from tempcons.base.warp import FixedWarp, round_trip_error
 from tempcons.consistency.losses import visibility_mask
-from tempcons.consistency.pairs import Pair
+from tempcons.consistency.pairs import Pair, neighbour_pairs
 from tempcons.consistency.part_masks import PartMasks
 from tempcons.networks.flow import FlowNetwork
 
@@ -16,6 +19,8 @@ from tempcons.networks.flow import FlowNetwork
 VISIBILITY_K = 1.0
 # The source doesn't flicker, so a larger difference (on [-1, 1]) between its frames is real, such as an opening mouth.
 CHANGE_THRESHOLD = 0.08
+STEPS, LEARNING_RATE, BETAS = 27, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
+WARP_ERROR_WEIGHT = 10.0
 BATCH = 8
 
 
@@ -75,3 +80,59 @@ class PairsAlongFlow:
             at_second = (second - warped[1]).mul_(2 * self.weight_second.square())
         via_second, via_first = torch.autograd.grad(warped, (first, second), (at_first, at_second))
         return at_first.sub_(via_second), at_second.sub_(via_first)
+
+
+def flow_guide(direct: Tensor, source: Tensor, masks: PartMasks) -> Tensor:
+    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's subject within the direct edit.
+
+    A style's features wobble on the subject, which their own flow takes for motion. Around the subject, a style may
+    add things that the source lacks, so the direct edit's flow is used there.
+    """
+    return torch.lerp(direct, source, masks.subject(direct.shape[-1]).to(direct))
+
+
+def consistent_video(
+    direct: Tensor,
+    source: Tensor,
+    anchor: int,
+    flow: FlowNetwork,
+    weight_anchor: float,
+    weight_data: float,
+    masks: PartMasks | None = None,
+    is_style: bool = True,
+) -> Tensor:
+    """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
+
+    Minimises the squared warping error between neighbouring frames, plus ``weight_anchor`` times that between each
+    frame and the anchor, plus ``weight_data`` times the mean absolute difference to the direct edit. Needs about 10
+    times the memory of ``direct``.
+
+    Args:
+        direct: (T, 3, H, W) the direct edit.
+        source: (T, 3, H, W) the aligned input.
+        anchor: index of the anchor frame.
+        flow: flow network.
+        weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
+        masks: of the parts that open and close, whose motion is kept.
+        is_style: with ``masks``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
+    """
+    count = len(direct)
+    if count == 1:
+        return direct
+    guide = flow_guide(direct, source, masks) if is_style and masks is not None else direct
+    terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
+    batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
+    warps = list(
+        in_threads(lambda batch: PairsAlongFlow(guide, source, batch[0], flow, masks=masks), batches, direct.device)
+    )
+    video, scale = direct.clone(), WARP_ERROR_WEIGHT / direct[1:].numel()  # each term is a mean over its pairs
+    optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
+    for step in track(range(STEPS), "solving the target", STEPS):
+        optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
+        video.grad = (video - direct).sign_().mul_(weight_data / video.numel())
+        gradients = in_threads(lambda pairs: pairs.gradients(video), warps, direct.device)
+        for pairs, (_, weight), (first, second) in zip(warps, batches, gradients, strict=True):
+            video.grad.index_add_(0, pairs.first, first, alpha=scale * weight)
+            video.grad.index_add_(0, pairs.second, second, alpha=scale * weight)
+        optimiser.step()
+    return video.clamp(-1, 1)

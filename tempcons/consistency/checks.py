@@ -4,6 +4,7 @@ import copy
 from collections.abc import Sequence
 from functools import partial
 from itertools import product
+from types import MethodType
 
 import torch
 from pytorch_lightning.loggers import Logger
@@ -15,8 +16,9 @@ from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.settings import PHASE_NAMES, Recipe
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
-from tempcons.networks.image_generator import MAX_OVERSHOOT, ImageGenerator, ModuleGenerator, Sampler
-from tempcons.networks.training.fit import build_trainer
+from tempcons.networks.image_generator import ImageGenerator, Sampler
+from tempcons.networks.module_generator import MAX_OVERSHOOT, ModuleGenerator
+from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
@@ -35,14 +37,17 @@ def check_components(
         for loss in losses_of_phase(recipe, phase).values():
             loss.loss.build(AddedLoss)
     if trainer.arguments or trainer.callbacks:
-        build_trainer(trainer, logger=False)
+        with preserve_determinism():
+            build_trainer(trainer, logger=False)
 
 
 def checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
-    """Return a float32 copy of the codes (T, L, D) on the CPU; InputError if they have another shape."""
-    if not isinstance(codes, Tensor) or codes.ndim != 3 or len(codes) < 2:
+    """Return a float32 copy of the codes (T, ...) on the CPU; InputError if they are no such tensor."""
+    if not isinstance(codes, Tensor) or codes.ndim < 2 or len(codes) < 2 or not codes.numel():
         given = f"have the shape {tuple(codes.shape)}" if isinstance(codes, Tensor) else "are no tensor"
-        raise InputError("codes", f"the codes {given}", "(T, L, D) for two frames or more; codes[:, None] gives L = 1")
+        raise InputError(
+            "codes", f"the codes {given}", "give a tensor (T, ...) with a code for each of two frames or more"
+        )
     if not codes.isfinite().all():
         raise InputError("codes", "the codes aren't all finite", "check how they were made")
     if anchor is not None and not 0 <= anchor < len(codes):
@@ -50,8 +55,10 @@ def checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
     return codes.detach().float().cpu().clone()
 
 
-def adapt_generator(generator: nn.Module, codes: Tensor, sample_codes: Sampler | None) -> ImageGenerator:
-    """Return a frozen copy of the user's generator on the CPU, with the interface of the phases."""
+def adapt_generator(
+    generator: nn.Module, codes: Tensor, sample_codes: Sampler | None, device: torch.device
+) -> ImageGenerator:
+    """Return a frozen copy of the user's generator on the CPU, after trying it on the device of the phases."""
     if not isinstance(generator, nn.Module):
         raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
     # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
@@ -59,14 +66,16 @@ def adapt_generator(generator: nn.Module, codes: Tensor, sample_codes: Sampler |
     module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
     module = module.float().cpu()
     if isinstance(module, ImageGenerator):
-        return module.requires_grad_(False).eval()
+        return module.freeze()
+    if getattr(sample_codes, "__self__", None) is generator:  # the copy's method follows it to each device
+        sample_codes = MethodType(sample_codes.__func__, module)  # type: ignore[union-attr]
     spread = codes.var(0).mean().sqrt().clamp_min(1e-6)
     sampler = sample_codes or getattr(module, "sample_codes", None) or partial(_sample_near, codes.mean(0), spread)
-    return ModuleGenerator(module, codes[0], sampler)
+    return ModuleGenerator(module, codes[0], sampler, device)
 
 
 def _sample_near(mean: Tensor, spread: Tensor, count: int, random: torch.Generator) -> Tensor:
-    """Sample codes around the clip's mean code (L, D), as far from it as the clip's own are."""
+    """Sample codes around the clip's mean code, as far from it as the clip's own are."""
     return mean + spread * torch.randn(count, *mean.shape, generator=random)
 
 

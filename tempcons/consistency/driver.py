@@ -14,7 +14,7 @@ import torch
 from pytorch_lightning.loggers import Logger
 from torch import Tensor, nn
 
-from tempcons.base.frames import Frames
+from tempcons.base.frames import Frames, Positions
 from tempcons.consistency.curves import CurveRecord
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.epoch_metrics import EpochMetrics
@@ -25,6 +25,7 @@ from tempcons.consistency.mask_images import MaskImages
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
 from tempcons.consistency.target import target_frames
 from tempcons.networks.phase_networks import PhaseNetworks
@@ -68,8 +69,8 @@ class Phases:
         module, generator = self.latent_phase(), self.video.generator
         with TemporaryDirectory(prefix="tempcons-") as folder:
             self.fit(module, self.video.codes, Path(folder))
-        codes = module.refine(self.video.codes)
-        frames = render_frames(generator, codes, None, self.networks.device)
+        codes, frames, outcome = self.sharp_codes(module)
+        report_blur("phase1", outcome, self.recipe.min_sharpness)
         return Rendering(codes=codes, generator=generator, frames=frames)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
@@ -77,8 +78,41 @@ class Phases:
         module = self.generator_phase()
         with TemporaryDirectory(prefix="tempcons-") as folder:
             self.fit(module, codes, Path(folder))
-        frames = render_frames(module.generator, codes, None, self.networks.device)
+        frames, outcome = self.sharp_weights(module, codes)
+        report_blur("phase2", outcome, self.recipe.min_sharpness)
         return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames)
+
+    def sharp_codes(
+        self, module: LatentMLPPhase, path: Path | None = None, shown: Positions | None = None
+    ) -> tuple[Tensor, Frames, GuardOutcome]:
+        """Return the refined codes after a fit, with as much of their residuals as ``min_sharpness`` allows.
+
+        Args:
+            path: the file for their frames; None keeps them in memory.
+            shown: the frames that are rendered; None for all.
+        """
+        video, refined = self.video, module.refine(self.video.codes)
+        shown = range(len(refined)) if shown is None else shown
+
+        def render(share: float) -> Frames:
+            return render_frames(video.generator, video.codes.lerp(refined, share)[shown], path, self.networks.device)
+
+        frames, outcome = last_sharp_state(render, video.frames.select(shown), self.recipe.min_sharpness)
+        return video.codes.lerp(refined, outcome["share"]), frames, outcome
+
+    def sharp_weights(
+        self, module: GeneratorTunePhase, codes: Tensor, path: Path | None = None
+    ) -> tuple[Frames, GuardOutcome]:
+        """Undo as much of a fit as ``min_sharpness`` requires, and render the frames into a file or into memory."""
+        kept = 1.0
+
+        def render(share: float) -> Frames:
+            nonlocal kept
+            module.move_towards_original(1 - share / kept)
+            kept = share
+            return render_frames(module.generator, codes, path, self.networks.device)
+
+        return last_sharp_state(render, self.video.frames, self.recipe.min_sharpness)
 
     @cached_property
     def target(self) -> Frames | None:
@@ -88,7 +122,7 @@ class Phases:
     def solved_residuals(self) -> Tensor | None:
         """Return the changes (T, L, D) of the codes that phase 1 starts at; None unless the recipe solves for them."""
         recipe = self.recipe
-        if recipe.mapper_init != "solved" or recipe.mapper != "motion" or self.target is None or not recipe.alpha:
+        if recipe.mapper_init != "solved" or recipe.mapper == "levels" or self.target is None or not recipe.alpha:
             return None
         # A change alpha f(W) costs lambda_rf / alpha of its size (Eq. 2, 4).
         ridge = RIDGE_SCALE * recipe.lambda_rf / recipe.alpha

@@ -80,7 +80,7 @@ class EditedVideo(Rendering):
 
     domain: Domain
     frame_ids: np.ndarray
-    aligned: Frames  # the source frames, aligned with the edited ones
+    aligned: Frames | None  # the source frames, aligned with the edited ones; an in-domain edit needs them
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
     masks: PartMasks | None = None  # of the source's parts that open and close

@@ -101,16 +101,20 @@ class GeneratorTunePhase(ConsistencyPhase):
         super().optimizer_step(epoch, batch_idx, optimizer, optimizer_closure)
         group = optimizer.param_groups[0]
         if rate := self.recipe.weight_decay * self.recipe.lambda_r * group["lr"] / group["initial_lr"]:
-            tuned = dict(self.generator.named_parameters())
-            with torch.no_grad():
-                for name, original in self.original.named_parameters():
-                    if tuned[name].requires_grad and not name.startswith("noises."):
-                        tuned[name].lerp_(original, 1 - math.exp(-rate))
+            self.move_towards_original(1 - math.exp(-rate), with_noises=False)
+
+    @torch.no_grad()
+    def move_towards_original(self, fraction: float, with_noises: bool = True) -> None:
+        """Undo a fraction, from 0 to 1, of the change of each tuned weight."""
+        tuned = dict(self.generator.named_parameters())
+        for name, original in self.original.named_parameters():
+            if tuned[name].requires_grad and (with_noises or not name.startswith("noises.")):
+                tuned[name].lerp_(original, fraction)
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
         """Render (B, L, D) codes with the generator's current weights."""
-        return self.generator.synthesis(codes)
+        return self.generator.synthesis(codes.to(self.device)).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
         if not any(parameter.requires_grad for parameter in self.generator.parameters()):

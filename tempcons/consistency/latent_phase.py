@@ -5,9 +5,10 @@ from torch import Tensor, nn
 
 from tempcons.base.warp import downscale
 from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.frame_mapper import FrameMapper
 from tempcons.consistency.losses import cycle_loss, photometric_loss, residual_loss, update_codes
 from tempcons.consistency.motion_mapper import WARM_UP, MotionMapper
-from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
@@ -51,7 +52,7 @@ class LatentMLPPhase(ConsistencyPhase):
         """Downscale the batch's images to the resolution of :meth:`render_refined`."""
         size = (self.proxy or self.generator).size
         return {
-            name: torch.stack([downscale(pair, size) for pair in values]) if values.ndim == 5 else values
+            name: values if name in NO_IMAGES else torch.stack([downscale(pair, size) for pair in values])
             for name, values in batch.items()
         }
 
@@ -78,12 +79,16 @@ class LatentMLPPhase(ConsistencyPhase):
         before = patch.crop(torch.cat([self.proxy_cache[i] for i in frame_ids]))
         return direct + self.proxy.render_window(refined, *patch.window(self.proxy.size)) - before
 
+    def residuals(self, codes: Tensor) -> Tensor:
+        """Return f(W), in the shape of the generator's codes."""
+        return self.generator.from_rows(self.mapper(self.generator.to_rows(codes)))
+
     def training_step(self, batch: Batch, batch_idx: int) -> Tensor:
         """L_I = L_photo + lambda_eps L_eps + lambda_rf L_rf (Eq. 3)."""
         r = self.recipe
         patch, batch = self.next_patch(self.at_rendered_size(batch), batch_idx)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W
-        residual = self.mapper(codes)  # f(W)
+        residual = self.residuals(codes)  # f(W)
         refined = update_codes(codes, residual, r.alpha)  # W + alpha f(W), Eq. 2
         images = self.render_pairs(refined, codes, batch, patch)  # G(W + alpha f(W))
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
@@ -97,26 +102,31 @@ class LatentMLPPhase(ConsistencyPhase):
 
     @torch.no_grad()
     def refine(self, codes: Tensor) -> Tensor:
-        """Apply the update of Eq. 2 to (T, L, D) codes, with the MLP's current weights."""
-        return update_codes(codes, self.mapper(codes), self.recipe.alpha)
+        """Apply the update of Eq. 2 to codes on any device, with the MLP's current weights."""
+        return update_codes(codes, self.residuals(codes.to(self.device)).to(codes.device), self.recipe.alpha)
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
         """Refine (B, L, D) codes of the direct edit and render them with the generator."""
-        return self.generator.synthesis(self.refine(codes))
+        return self.generator.synthesis(self.refine(codes.to(self.device))).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
         settings, steps = self.settings, int(self.trainer.estimated_stepping_batches)
         if isinstance(self.mapper, MotionMapper):
             return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule, WARM_UP)
+        if isinstance(self.mapper, FrameMapper):
+            return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule)
         return self.build_optimiser(self.mapper)
 
 
 def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = None) -> nn.Module:
     """Create the untrained MLP that the recipe selects; see :class:`MotionMapper` for ``start``."""
     generator = edited.generator
+    codes, start = generator.to_rows(edited.codes), None if start is None else generator.to_rows(start)
+    if recipe.mapper == "frames":
+        return FrameMapper(codes, recipe.alpha, start)
     if recipe.mapper == "motion":
         rows = generator.motion_rows
-        return MotionMapper(edited.codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start)
+        return MotionMapper(codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start)
     rows = generator.n_latent - generator.spare_row
     return LevelsMapper(generator.style_dim, rows, init="random" if recipe.mapper_init == "random" else "zero")

@@ -18,6 +18,7 @@ Pair = tuple[int, int]
 
 # How often each anchor pair occurs in an epoch. Neighbouring frames differ little, so they give less training signal.
 ANCHOR_REPEATS = {"anchor": 1, "neighbour": 0, "both": 2}
+NO_IMAGES = ("frame_ids", "codes")  # all other entries of a batch are images or masks
 GOLDEN_RATIO = (1 + 5**0.5) / 2
 
 
@@ -41,9 +42,9 @@ class PairDataset(Dataset):
     def __init__(self, edited: EditedVideo, codes: Tensor, pairs: str, target: Frames | None) -> None:
         self.pairs = anchor_pairs(edited.windows) * ANCHOR_REPEATS[pairs]
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
-        self.codes, self.frame_ids, self.masks = codes, edited.frame_ids, edited.masks
+        self.codes, self.frame_ids, self.masks = codes.detach().cpu(), edited.frame_ids, edited.masks
         self.videos = {"direct": edited.frames}
-        if edited.domain == "in":
+        if edited.domain == "in" and edited.aligned is not None:
             self.videos["input"] = edited.aligned
         if target is not None:
             self.videos["target"] = target

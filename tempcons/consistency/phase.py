@@ -11,7 +11,7 @@ from torch import Tensor, nn
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
-from tempcons.consistency.pairs import Batch, stack_pair
+from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.errors import ConfigError
@@ -56,7 +56,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         return [self.flow_masks]
 
     def render(self, codes: Tensor) -> Tensor:
-        """Render (B, L, D) codes of the phase's input as its result so far, without gradients."""
+        """Render codes of the phase's input as its result so far, without gradients, onto the device of the codes."""
         raise NotImplementedError
 
     def render_each(self, codes: Tensor) -> Tensor:
@@ -66,7 +66,7 @@ class ConsistencyPhase(PartialCheckpointModule):
     def next_patch(self, batch: Batch, batch_idx: int) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""
         patch = TrainingPatch.at_step(batch_idx, self.settings.patch, self.flow_masks.size, self.current_epoch)
-        return patch, {name: patch.crop(values) if values.ndim == 5 else values for name, values in batch.items()}
+        return patch, {name: values if name in NO_IMAGES else patch.crop(values) for name, values in batch.items()}
 
     def flow_and_masks(
         self, images: Tensor, batch: Batch, patch: TrainingPatch = ENTIRE_CROP
@@ -90,6 +90,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         loss = torch.stack(list(losses.values())).sum()
         logged = {f"loss/{name}": value.detach() for name, value in losses.items()} | {"loss": loss.detach()}
         self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
+        if self.trainer.world_size > 1:  # DDP waits for the gradient of every weight, even of one that no loss uses
+            loss = loss + 0 * torch.stack([weight.sum() for weight in self.parameters() if weight.requires_grad]).sum()
         return loss
 
     def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:

@@ -40,7 +40,7 @@ class LossConfig:
 class PhaseSettings:
     """Optimiser settings of one phase."""
 
-    lr: float  # learning rate of Adam, or of SGD for the "motion" mapper
+    lr: float  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
     epochs: int  # an epoch is one pass over the pairs, unless ``steps`` limits it
     schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short warm-up, then decay to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
@@ -64,9 +64,10 @@ class Recipe:
     lambda_m: float  # similarity to the input outside the edit (Eq. 6); phase 2, in-domain
     lambda_target: float  # distance to the target video; not in the paper
     lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
-    # weights of the anchor term and the data term when solving for the target (:mod:`tempcons.consistency.target`)
-    target_anchor: float
-    target_data: float
+    min_sharpness: float = 0.0  # relative to the direct edit; a phase that ends below it is partly undone
+    target_solver: Literal["least_squares", "steady"] = "least_squares"  # see :mod:`tempcons.consistency.target`
+    target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
+    target_data: float  # how strongly the target is tied to the direct edit
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
     # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
     fixed_anchor: bool = False
@@ -84,9 +85,10 @@ class Recipe:
     outside_power: float  # power of (1 - M^PD) in Eq. 6
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
     # initialisation of the MLP: "zero" (phase 1 starts at the direct edit), "random", or "solved" (at the
-    # residuals of :mod:`.solved_residuals`, given a target and the "motion" mapper; otherwise as "zero")
+    # residuals of :mod:`.solved_residuals`, given a target and another mapper than "levels"; otherwise as "zero")
     mapper_init: Literal["zero", "random", "solved"]
-    mapper: Literal["levels", "motion"] = "levels"  # MLP input: raw codes (the paper), or their principal components
+    # what gives the residuals: an MLP of the codes (the paper), one of their principal components, or a table
+    mapper: Literal["levels", "motion", "frames"] = "levels"
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
     phase2: PhaseSettings

@@ -1,43 +1,85 @@
-"""The target video of ``recipe=tempcons``: the direct edit, made consistent along its own flow. Not in the paper.
+"""The target video of ``recipe=tempcons``: the direct edit without its flicker. Not in the paper.
 
-The pixels are optimised once, with fixed flow. The phases then train the generator to render them, which keeps the
-result within the range of the generator.
+The target is computed once, in pixels. The phases then train the generator to render it, which keeps the result within
+the range of the generator. ``target_solver`` chooses between two solvers; docs/method.md compares them.
 """
 
-import math
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
+import numpy as np
 import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.base.frames import Frames, store_frames
+from tempcons.base.frames import Frames, store_frames, to_frames
 from tempcons.base.runtime.progress import track
-from tempcons.base.runtime.threads import in_threads
 from tempcons.base.warp import downscale
-from tempcons.consistency.along_flow import PairsAlongFlow
+from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.pairs import neighbour_pairs
-from tempcons.consistency.part_masks import PartMasks
 from tempcons.consistency.settings import Recipe
-from tempcons.networks.flow import FlowNetwork
+from tempcons.consistency.solver.arrays import blur, luma
+from tempcons.consistency.solver.solve import steady_frames
+from tempcons.consistency.solver.survey import survey_scene
+from tempcons.consistency.solver.videos import LazyFrames, Videos
 from tempcons.networks.phase_networks import PhaseNetworks
 
-STEPS, LEARNING_RATE, BETAS = 30, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
-WARP_ERROR_WEIGHT = 10.0
 BATCH = 8
+# The least-squares solver keeps a change that the source shows too. Without a source, the direct edit stands in for it
+# at a lower contrast, so that a change must be this many times as large.
+FLICKER_TOLERANCE = 2
+GUIDE_DATA_WEIGHT = 0.7  # target_data of a stand-in for the source; with less, it loses motion that the flow misses
+REACH_PER_ANCHOR_WEIGHT = 2  # reference frames on either side that the steady solver averages, per target_anchor
+DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.0, 6.0  # what counts as fine detail, and over what area its contrast is measured
+MAX_GAIN = 2.0  # of the detail; what has lost more than that is mostly noise
+FLAT = 0.05  # the mean square of the detail that rounding to 8 bits gives a flat area
 
 
 def target_frames(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks, path: Path | None = None) -> Frames:
     """Solve for the frames of the target loss, and write them to a ``.npy`` file, or for None keep them in memory."""
+    solved = (steadied if recipe.target_solver == "steady" else least_squares)(edited, recipe, networks)
+    sharp = (with_contrast(frame, direct)[None] for frame, direct in zip(solved, edited.frames.stream(), strict=True))
+    return store_frames(path, (len(edited.frames), *edited.frames.size), sharp)
+
+
+def with_contrast(frame: np.ndarray, direct: np.ndarray) -> np.ndarray:
+    """Give the fine detail of a solved frame (H, W, 3) the local contrast that the direct edit's has. Returns uint8.
+
+    Both solvers resample and average frames, which blurs them. The phases would learn that blur, since it also lowers
+    the warping error. Only the contrast is taken from the direct edit, because its detail flickers.
+    """
+    pixels = frame.astype(np.float32)
+    detail, wanted = (grey - blur(grey, DETAIL_SIGMA_PX) for grey in (luma(pixels), luma(direct.astype(np.float32))))
+    ratio = (blur(wanted**2, CONTRAST_SIGMA_PX) + FLAT) / (blur(detail**2, CONTRAST_SIGMA_PX) + FLAT)
+    added = (np.sqrt(ratio).clip(1, MAX_GAIN) - 1) * detail
+    return (pixels + added[..., None]).round().clip(0, 255).astype(np.uint8)
+
+
+def steadied(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Iterator[np.ndarray]:
+    """Yield the frames (H, W, 3), from 0 to 255, that the solver of ``tempcons steady`` makes of the direct edit.
+
+    That solver tells motion from flicker by the source. Without one, the least-squares solution takes its place: it is
+    blurred, but it is steady and has the edit's motion.
+    """
+    count, source = len(edited.frames), edited.aligned
+    if source is None:
+        source = Frames(np.stack(list(least_squares(edited, replace(recipe, target_data=GUIDE_DATA_WEIGHT), networks))))
+    videos = Videos.of(LazyFrames(count, edited.frames.take), LazyFrames(count, source.take))
+    surveys = [survey_scene(videos, scene) for scene in edited.scenes]
+    strength, reach = 1 / (1 + recipe.target_data), round(REACH_PER_ANCHOR_WEIGHT * recipe.target_anchor)
+    yield from track(steady_frames(videos, surveys, strength, reach=reach), "solving the target", count)
+
+
+def least_squares(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Iterator[np.ndarray]:
+    """Yield the frames (H, W, 3) uint8 that are closest to the direct edit and consistent along its flow."""
     networks.to_device()
-    change = solve_correction(edited, recipe, networks)
-    return store_frames(path, (len(change), *edited.frames.size), add_change(edited.frames, change))
+    for batch in add_change(edited.frames, solve_correction(edited, recipe, networks)):
+        yield from to_frames(batch)
 
 
 def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Tensor:
-    """Return the correction (T, 3, S, S), float16, that makes the direct edit consistent.
+    """Return the correction (T, 3, S, S), float16, that the least-squares solver finds for the direct edit.
 
     Each window is solved separately at the flow's resolution. Overlapping windows are cross-faded.
     """
@@ -45,13 +87,12 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
     change = torch.zeros(count, 3, size, size, dtype=torch.float16)
     for window, fade in zip(edited.windows, window_weights(edited), strict=True):
         span = slice(window.frames.start, window.frames.stop)
-        direct, source = (
-            downscale_video(frames, span, size).to(networks.device) for frames in (edited.frames, edited.aligned)
-        )
+        direct = downscale_video(edited.frames, span, size).to(networks.device)
+        source = direct / FLICKER_TOLERANCE if edited.aligned is None else downscale_video(edited.aligned, span, size)
         anchor = window.anchor - span.start
-        loss_weights = recipe.target_anchor, recipe.target_data
+        flow, loss_weights = networks.measuring_flow, (recipe.target_anchor, recipe.target_data)
         masks = None if edited.masks is None else edited.masks.select(window.frames)
-        video = consistent_video(direct, source, anchor, networks.measuring_flow, *loss_weights, masks, is_style)
+        video = consistent_video(direct, source.to(direct), anchor, flow, *loss_weights, masks, is_style)
         correction = (video - direct).cpu()
         if masks is not None:  # the frames in which a part is closed are alike enough to be averaged with each other
             correction *= masks.unoccluded(range(len(direct)), [anchor] * len(direct), size)
@@ -79,59 +120,3 @@ def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
     for start in range(0, len(frames), BATCH):
         direct, batch_change = frames.images(slice(start, start + BATCH)), change[start : start + BATCH].float()
         yield direct + F.interpolate(batch_change, direct.shape[-2:], mode="bilinear", align_corners=False)
-
-
-def flow_guide(direct: Tensor, source: Tensor, masks: PartMasks) -> Tensor:
-    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's subject within the direct edit.
-
-    A style's features wobble on the subject, which their own flow takes for motion. Around the subject, a style may
-    add things that the source lacks, so the direct edit's flow is used there.
-    """
-    return torch.lerp(direct, source, masks.subject(direct.shape[-1]).to(direct))
-
-
-def consistent_video(
-    direct: Tensor,
-    source: Tensor,
-    anchor: int,
-    flow: FlowNetwork,
-    weight_anchor: float,
-    weight_data: float,
-    masks: PartMasks | None = None,
-    is_style: bool = True,
-) -> Tensor:
-    """Return a video (T, 3, H, W) in [-1, 1] that is close to the direct edit and consistent along its flow.
-
-    Minimises the squared warping error between neighbouring frames, plus ``weight_anchor`` times that between each
-    frame and the anchor, plus ``weight_data`` times the mean absolute difference to the direct edit. Needs about 10
-    times the memory of ``direct``.
-
-    Args:
-        direct: (T, 3, H, W) the direct edit.
-        source: (T, 3, H, W) the aligned input.
-        anchor: index of the anchor frame.
-        flow: flow network.
-        weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
-        masks: of the parts that open and close, whose motion is kept.
-        is_style: with ``masks``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
-    """
-    count = len(direct)
-    if count == 1:
-        return direct
-    guide = flow_guide(direct, source, masks) if is_style and masks is not None else direct
-    terms = (neighbour_pairs([range(count)]), 1.0), ([(anchor, i) for i in range(count) if i != anchor], weight_anchor)
-    batches = [(pairs[i : i + BATCH], weight) for pairs, weight in terms for i in range(0, count - 1, BATCH)]
-    warps = list(
-        in_threads(lambda batch: PairsAlongFlow(guide, source, batch[0], flow, masks=masks), batches, direct.device)
-    )
-    video, scale = direct.clone(), WARP_ERROR_WEIGHT / direct[1:].numel()  # each term is a mean over its pairs
-    optimiser = torch.optim.Adam([video], LEARNING_RATE, BETAS, fused=True)
-    for step in track(range(STEPS), "solving the target", STEPS):
-        optimiser.param_groups[0]["lr"] = LEARNING_RATE * 0.5 * (1 + math.cos(math.pi * step / STEPS))
-        video.grad = (video - direct).sign_().mul_(weight_data / video.numel())
-        gradients = in_threads(lambda pairs: pairs.gradients(video), warps, direct.device)
-        for pairs, (_, weight), (first, second) in zip(warps, batches, gradients, strict=True):
-            video.grad.index_add_(0, pairs.first, first, alpha=scale * weight)
-            video.grad.index_add_(0, pairs.second, second, alpha=scale * weight)
-        optimiser.step()
-    return video.clamp(-1, 1)

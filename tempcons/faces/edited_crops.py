@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from tempcons.base.frames import Positions
+from tempcons.base.frames import Frames, Positions
 from tempcons.base.settings.frame_filter import FrameFilter
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo, Rendering, anchor_windows
 from tempcons.faces.aligned import Aligned
@@ -18,6 +18,7 @@ from tempcons.faces.aligned import Aligned
 class EditedCrops(EditedVideo):
     """The direct edit of a clip's face crops, in the cache. It has full strength, whatever its span."""
 
+    aligned: Frames
     # the rendering without the edit, if a later stage needs it; with a frame filter, its frames are held for a few
     unedited: Rendering | None
     frame_filter: FrameFilter | None = None  # of a style that has one

@@ -14,8 +14,9 @@ from tempcons.errors import ConfigError
 from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.generator import FaceGenerator, require_stylegan
-from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, ModuleGenerator, Sampler
+from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.mobile_stylegan import CHANNELS
+from tempcons.networks.module_generator import ModuleGenerator, sample_count
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.thumbnail import ThumbnailHead
@@ -129,7 +130,7 @@ def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[I
     if isinstance(config.generator, Component):
         with torch.random.fork_rng([]):  # its initial weights are the same for every seed, as its key is
             torch.manual_seed(0)
-            return ModuleGenerator.of_component(config.generator.build(nn.Module)), None, []
+            return ModuleGenerator.of_component(config.generator.build(nn.Module), device), None, []
     is_published = config.generator in registry.entries()
     path = registry.entry(config.generator).path if is_published else Path(config.generator).expanduser()
     if config.generator == MOBILE:
@@ -144,7 +145,7 @@ def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[I
 def code_distribution(generator: ImageGenerator, mean: Tensor | None) -> tuple[Tensor, Sampler, float]:
     """Return the mean code (L, D), and the sampler and step length of Eq. 7; ``mean`` (D,) is a stored one."""
     if not isinstance(generator, FaceGenerator):
-        codes = generator.sample_codes(MEAN_SAMPLES, torch.Generator().manual_seed(0))
+        codes = generator.sample_codes(sample_count(generator), torch.Generator().manual_seed(0))
         return codes.mean(0), generator.sample_codes, RELATIVE_INTERP * codes.var(0).sum().sqrt().item()
     mean = generator.mean_code() if mean is None else mean
     sampler = partial(generator.sample_codes, truncation=TRUNCATION, mean=mean)

@@ -14,10 +14,10 @@ from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.sharpness_guard import report_blur
 from tempcons.consistency.target import target_frames
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
-from tempcons.networks.render import render_frames
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
 # Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
@@ -98,18 +98,18 @@ class CachedPhases(Phases):
             target_frames(self.video, self.recipe, self.networks, folder / "frames.npy")
 
         depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
-        depends["flow_size"] = self.networks.flow_size
+        depends |= {"solver": self.recipe.target_solver, "flow_size": self.networks.flow_size}
         folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
         return Frames.open(folder / "frames.npy")
 
     def refine_codes(self) -> Rendering:
         edited = self.video
 
-        def make(folder: Path) -> None:
+        def make(folder: Path) -> dict[str, Any]:
             self.fit(module := self.latent_phase(), edited.codes, folder)
-            save_codes(folder / "codes.safetensors", module.refine(edited.codes))
-            codes = saved_codes(folder / "codes.safetensors")
-            render_frames(edited.generator, codes[self.measured], folder / "frames.npy", self.networks.device)
+            codes, _, outcome = self.sharp_codes(module, folder / "frames.npy", self.measured)
+            save_codes(folder / "codes.safetensors", codes)
+            return {"guard": outcome}
 
         folder = self._cached("phase1", {"shown": self.measured}, make)
         codes, frames = saved_codes(folder / "codes.safetensors"), Frames.open(folder / "frames.npy")
@@ -118,10 +118,11 @@ class CachedPhases(Phases):
     def tune_generator(self, codes: Tensor) -> Rendering:
         base = self.video.generator
 
-        def make(folder: Path) -> None:
+        def make(folder: Path) -> dict[str, Any]:
             self.fit(module := self.generator_phase(), codes, folder)
+            _, outcome = self.sharp_weights(module, codes, folder / "frames.npy")
             save_generator(folder / "generator.safetensors", module.generator, base)
-            render_frames(module.generator, codes, folder / "frames.npy", self.networks.device)
+            return {"guard": outcome}
 
         folder = self._cached("phase2", {"codes": codes}, make)
         generator, frames = saved_generator(folder / "generator.safetensors", base), Frames.open(folder / "frames.npy")
@@ -130,4 +131,5 @@ class CachedPhases(Phases):
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
         folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
         replay_curve(self.log_id, phase, folder)
+        report_blur(phase, self.context.cache.info(folder)["guard"], self.recipe.min_sharpness)
         return folder

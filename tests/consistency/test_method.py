@@ -120,7 +120,7 @@ class Detached(Ball):
 @pytest.mark.parametrize(
     ("changes", "message"),
     [
-        ({"codes": torch.zeros(FRAMES, 6)}, r"shape \(8, 6\); \(T, L, D\)"),
+        ({"codes": torch.zeros(FRAMES)}, r"shape \(8,\); give a tensor \(T, ...\)"),
         ({"codes": torch.zeros(FRAMES, 1, 3)}, r"Ball fails on codes \(1, 1, 3\): IndexError"),
         ({"generator": nn.Identity()}, r"Identity gives \(1, 2, 3\) for one code"),
         ({"generator": Rescaled()}, "gives values of up to"),
@@ -128,6 +128,7 @@ class Detached(Ball):
         ({"generator": print}, "wrap it in an nn.Module"),
         ({"source": torch.zeros(FRAMES, 3, 9, 9)}, r"\(8, 3, 24, 40\) in \[-1, 1\] expected"),
         ({"sample_codes": lambda count, random: torch.zeros(count, 6)}, "sample_codes gave"),
+        ({"sample_codes": lambda count: None}, "sample_codes fails: TypeError"),
         ({"settings": ["edit=smile"]}, "make_consistent has no setting edit"),
         ({"settings": ["domain=in"]}, "pass source"),
         ({"settings": ["anchor=8"]}, "the frames are 0 to 7"),

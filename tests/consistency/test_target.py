@@ -3,13 +3,16 @@
 from dataclasses import replace
 
 import numpy as np
+import pytest
 import torch
 from small_family import phases_of
 from tiny import FRAMES, SIZE, ZeroFlow, tiny_edited, tiny_recipe
 
 from tempcons.base.frames import Frames
+from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.edited_video import AnchorWindow
-from tempcons.consistency.target import consistent_video
+from tempcons.consistency.metrics.quality import sharpness
+from tempcons.consistency.solver.arrays import blur, warp
 
 
 def test_flicker_is_removed_and_content_is_kept():
@@ -44,3 +47,34 @@ def test_scenes_are_solved_separately(tmp_path):
         return (video[2:] - video[1:-1]).abs().mean()
 
     assert changes(solved) < 0.5 * changes(direct)
+
+
+def drifting_texture() -> tuple[np.ndarray, np.ndarray]:
+    """A source whose texture moves by fractions of a pixel, and an edit of it that flickers in brightness."""
+    texture = 128 + 150 * blur(np.random.default_rng(0).normal(size=(SIZE, SIZE, 3)).astype(np.float32), 1.2)
+    shifts = (np.full((SIZE, SIZE, 2), 0.4 * index, np.float32) for index in range(FRAMES))
+    source = np.stack([warp(texture, shift, sharp=True) for shift in shifts])
+    edit = source + 8 * np.resize([1, -1], FRAMES)[:, None, None, None]
+    return source.clip(0, 255).astype(np.uint8), edit.clip(0, 255).astype(np.uint8)
+
+
+def solved_target(folder, **settings) -> tuple[torch.Tensor, torch.Tensor]:
+    source, edit = map(Frames, drifting_texture())
+    edited, recipe = replace(tiny_edited(), frames=edit, aligned=source), tiny_recipe(lambda_target=1.0, **settings)
+    return phases_of(edited, recipe, folder).target.images(), edit.images()
+
+
+def brightness_flicker(video: torch.Tensor) -> float:
+    return video.mean((1, 2, 3)).diff().abs().mean().item()
+
+
+@pytest.mark.parametrize("solver", ["least_squares", "steady"])
+def test_the_target_loses_flicker_and_no_sharpness(tmp_path, solver):
+    target, direct = solved_target(tmp_path, target_solver=solver, target_data=0.0)
+    assert brightness_flicker(target) < 0.3 * brightness_flicker(direct)
+    assert 0.85 < sharpness(target).mean() / sharpness(direct).mean() < 1.15
+
+
+def test_target_data_ties_the_steady_target_to_the_direct_edit(tmp_path):
+    target, direct = solved_target(tmp_path, target_solver="steady", target_data=1.0)
+    assert brightness_flicker(target) == pytest.approx(0.5 * brightness_flicker(direct), rel=0.2)

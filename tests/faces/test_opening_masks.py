@@ -4,8 +4,8 @@ import pytest
 import torch
 from tiny import SIZE, ZeroFlow, tiny_lpips, tiny_recipe
 
+from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
-from tempcons.consistency.target import consistent_video
 from tempcons.faces.opening_masks import OpeningMasks
 
 LEFT, RIGHT = (..., slice(7, 9), slice(6, 10)), (..., slice(7, 9), slice(22, 26))

@@ -112,11 +112,23 @@ class Calls(TorchFunctionMode):
         if device is None or torch.device(device).type == "meta":
             return func(*args, **kwargs)
         gpu = torch.device(device).type == "cuda"
-        if gpu and kwargs.get("generator") is not None:
+        if gpu and kwargs.get("generator") is not None and kwargs["generator"].device.type != "cuda":
             raise RuntimeError("Expected a 'cuda' device type for generator but found 'cpu'")
         result = func(*args, **kwargs | {"device": CPU})
         shared = [a for a in args if is_real(a) and is_real(result) and address(a) == address(result)]
         return mark(result.clone() if shared and on_gpu(shared[0]) != gpu else result, gpu)
+
+
+class Random(torch.Generator):
+    """A random generator that says that it is on the device that was asked for."""
+
+    def __new__(cls, device: Any = "cpu") -> "Random":
+        return super().__new__(cls)
+
+    def __init__(self, device: Any = "cpu") -> None:
+        self.asked = torch.device(device)
+
+    device = property(lambda self: self.asked)
 
 
 @contextmanager
@@ -133,6 +145,7 @@ def pretended_gpu() -> Iterator[None]:
         patch.setattr(Tensor, "device", property(device_of), raising=False)
         patch.setattr(Tensor, "is_cuda", property(lambda tensor: device_of(tensor).type == "cuda"))
         patch.setattr(Tensor, "is_cpu", property(lambda tensor: device_of(tensor).type == "cpu"))
+        patch.setattr(torch, "Generator", Random)
         found = {
             "is_available": True,
             "device_count": 1,

@@ -47,6 +47,7 @@ CHANGES = {
         lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
         rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
         alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero target_anchor=20 target_data=5 anchor=0 anchor_window=2
+        target_solver=steady min_sharpness=1.5
         typical_anchor=false phase1.lr=1 phase1.epochs=2 phase1.schedule=constant phase1.kernel_lr=0.1 phase1.steps=2
         phase1.growth=0.5 phase1.patch=1 family.flow.size=31 family.measuring_flow.kind=farneback
         metrics.every_epochs=1 metrics.gradients=true metrics.controls=true trainer.checkpointing=true
@@ -130,7 +131,7 @@ def results(output: Path) -> dict[str, bytes]:
 
 
 def add_missing_stages(source: Path, cache_folder: Path) -> None:
-    """Copy the stages that a cache lacks, so that a run needn't compute them again. A stale stage stays, and is read."""
+    """Copy the stages that a cache lacks, so that a run needn't compute them again. A stale one stays."""
     for manifest in source.glob("*/*/manifest.json"):
         if not (copy := cache_folder / manifest.parent.relative_to(source)).exists():
             shutil.copytree(manifest.parent, copy)

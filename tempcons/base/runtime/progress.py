@@ -4,9 +4,11 @@ import logging
 import sys
 import time
 from collections.abc import Iterable, Iterator, Sized
+from contextlib import ExitStack, contextmanager
 from typing import TypeVar
 
 from tempcons.base.runtime.events import LoopProgress, emit
+from tempcons.base.runtime.process_state import SharedContext
 
 Item = TypeVar("Item")
 
@@ -27,6 +29,27 @@ def track(iterable: Iterable[Item], description: str, total: int | None = None) 
 
         return rich.progress.track(iterable, description, total, console=Console(stderr=True), transient=True)
     return _with_log(iterable, description, total)
+
+
+@SharedContext
+@contextmanager
+def _visible_log() -> Iterator[None]:
+    package, handler = logging.getLogger("tempcons"), logging.StreamHandler()
+    with ExitStack() as restore:
+        if not package.level:
+            package.setLevel(logging.INFO)
+            restore.callback(package.setLevel, logging.NOTSET)
+        if not package.hasHandlers():
+            package.addHandler(handler)
+            restore.callback(package.removeHandler, handler)
+        yield
+
+
+@contextmanager
+def show_progress() -> Iterator[None]:
+    """Show the package's log during a call from Python, unless the caller has given the logger "tempcons" a level."""
+    with _visible_log:
+        yield
 
 
 def _with_events(iterable: Iterable[Item], total: int) -> Iterator[Item]:

@@ -26,7 +26,6 @@ from tempcons.consistency.solver.arrays import (
 from tempcons.consistency.solver.own_motion import find_own_motion
 from tempcons.consistency.solver.scene import Registered, SceneFrames, detail_difference
 
-REACH = 5  # reference frames on either side in the second round
 NEAR_SIGMA_PX, FAR_SIGMA_PX = 1.0, 2.0  # of the two rounds; anything finer remains the reference frame's own
 SHAPE_SIGMA_PX = 4.0  # a less smooth mean shape makes lips wavy
 # A frame shows something else, such as a caption or another lock of hair, if its detail or its brightness differs by
@@ -65,20 +64,24 @@ class Reference:
 
 
 class References:
-    """The reference frames of a scene, by their index. Each is computed when it is needed."""
+    """The reference frames of a scene, by their index. Each is computed when it is needed.
 
-    def __init__(self, scene: SceneFrames) -> None:
-        self.scene, self.positions = scene, scene.survey.references
-        self._near = lru_cache(2 * REACH + 2)(self._first_round)
+    Args:
+        reach: how many reference frames on either side the second round averages.
+    """
+
+    def __init__(self, scene: SceneFrames, reach: int) -> None:
+        self.scene, self.positions, self.reach = scene, scene.survey.references, reach
+        self._near = lru_cache(2 * reach + 2)(self._first_round)
 
     def __getitem__(self, index: int) -> Reference:
         own, others, weights, shares = self._near(index), [], [], []
-        for other in range(max(index - REACH, 0), min(index + REACH + 1, len(self.positions))):
+        for other in range(max(index - self.reach, 0), min(index + self.reach + 1, len(self.positions))):
             if other != index:
                 reference = self._near(other)
                 others.append(self.scene.register(own.position, own.image, reference.position, reference.image))
                 weights.append(own.usable * warp(reference.usable, others[-1].flow))
-                shares.append(1 - abs(other - index) / (REACH + 1))
+                shares.append(1 - abs(other - index) / (self.reach + 1))
         correction = own.correction.then(average(own.image, others, weights, shares, FAR_SIGMA_PX, own.flicker))
         image = correction.apply(self.scene.edit(own.position))
         return Reference(own.position, correction, image, own.usable, own.flicker)

@@ -16,6 +16,7 @@ from tempcons.consistency.solver.scene import Box, SceneFrames
 from tempcons.consistency.solver.survey import SceneSurvey
 from tempcons.consistency.solver.videos import Videos
 
+REACH = 5
 MARGIN_PX = 16  # around what the tool has changed
 
 
@@ -25,6 +26,7 @@ def steady_frames(
     strength: float = 1.0,
     light: np.ndarray | None = None,
     start: int = 0,
+    reach: int = REACH,
 ) -> Iterator[np.ndarray]:
     """Yield the steady frames (H, W, C) as float32 from 0 to 255.
 
@@ -33,6 +35,7 @@ def steady_frames(
         strength: from 0, which leaves the edit as it is, to 1.
         light: (T, C) gains that describe an intended change of light, which is kept.
         start: the first position. The frames from there on don't depend on it.
+        reach: how many reference frames on either side are averaged to remove drift.
     """
     if light is None:
         light = np.ones((len(videos.edit), videos.small_edit[0].shape[2]))
@@ -41,7 +44,7 @@ def steady_frames(
         if len(survey.scene) == 1:
             yield from (videos.edit[position].astype(np.float32) for position in positions)
         elif positions:
-            solver = SceneSolver(videos, survey, strength, light)
+            solver = SceneSolver(videos, survey, strength, light, reach)
             for position in positions:
                 with opencv_in_one_thread():  # DIS gives another flow for each number of threads
                     frame = solver.frame(position)
@@ -53,10 +56,10 @@ def steady_frames(
 class SceneSolver:
     """Renders the frames of one scene in order. Only the box that the tool has changed is solved."""
 
-    def __init__(self, videos: Videos, survey: SceneSurvey, strength: float, light: np.ndarray) -> None:
+    def __init__(self, videos: Videos, survey: SceneSurvey, strength: float, light: np.ndarray, reach: int) -> None:
         self.videos, self.survey, self.strength, self.light = videos, survey, strength, light
         self.scene = SceneFrames(videos, survey, _box_around(survey.changed), light)
-        self.references = References(self.scene)
+        self.references = References(self.scene, reach)
         self.layer, self.rendered = lru_cache(2)(self._layer), lru_cache(2)(self._rendered)
         self.read = dict[int, np.ndarray]()
 

@@ -2,6 +2,7 @@
 
 import json
 import logging
+import time
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +10,7 @@ import pytorch_lightning as pl
 import torch
 
 from tempcons.base.runtime.events import LoopProgress, emit
+from tempcons.base.runtime.progress import LOG_EVERY_S
 from tempcons.errors import ConfigError
 
 log = logging.getLogger(__name__)
@@ -45,10 +47,23 @@ class StopAfter(pl.Callback):
 
 
 class EpochLog(pl.Callback):
-    """Logs one metric and reports progress after each epoch, and raises ConfigError if training has diverged."""
+    """Logs one metric and reports progress after each epoch, and raises ConfigError if training has diverged.
+
+    Where there is no progress bar, a long epoch also logs its steps.
+    """
 
     def __init__(self, name: str, metric: str) -> None:
-        self.name, self.metric = name, metric
+        self.name, self.metric, self.logged_s = name, metric, 0.0
+
+    def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        self.logged_s = time.monotonic()
+
+    def on_train_batch_end(self, trainer: pl.Trainer, *args: Any) -> None:
+        is_due = time.monotonic() - self.logged_s >= LOG_EVERY_S and not trainer.is_last_batch
+        if is_due and trainer.is_global_zero and trainer.progress_bar_callback is None:
+            self.logged_s = time.monotonic()
+            steps = (trainer.max_epochs or 1) * trainer.num_training_batches
+            log.info("%s: step %d of %d", self.name, trainer.global_step, steps)
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         value = trainer.callback_metrics.get(self.metric)

@@ -59,7 +59,7 @@ def fit(
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
     """
     checkpoint = folder / LAST_CHECKPOINT
-    with warnings.catch_warnings():
+    with warnings.catch_warnings(), preserve_determinism():
         for message in IGNORED_WARNINGS:
             warnings.filterwarnings("ignore", message=message)
         runner = build_trainer(
@@ -87,6 +87,9 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
     Raises:
         ConfigError: a callback or an argument is wrong.
     """
+    if config.arguments.get("deterministic") is True and config.uses_gpu:
+        finding = "trainer.deterministic=true can't train on a GPU, where the gradient of a warp isn't deterministic"
+        raise ConfigError("config", finding, "set +trainer.deterministic=warn")
     callbacks = [*callbacks, *(callback.build(pl.Callback) for callback in config.callbacks.values())]
     callbacks.sort(key=lambda callback: isinstance(callback, EpochRecord))  # it records what all others log
     has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
@@ -112,6 +115,17 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         num_sanity_val_steps=0,
     )
     return Component({TARGET: "pytorch_lightning.Trainer"} | ours | defaults | config.arguments, "trainer").build()
+
+
+@contextmanager
+def preserve_determinism() -> Iterator[None]:
+    """Undo what a Trainer's ``deterministic`` and ``benchmark`` set for the whole process."""
+    mode, benchmark = torch.get_deterministic_debug_mode(), torch.backends.cudnn.benchmark
+    try:
+        yield
+    finally:
+        torch.set_deterministic_debug_mode(mode)
+        torch.backends.cudnn.benchmark = benchmark
 
 
 def _strategy(config: TrainerConfig) -> Strategy | str:

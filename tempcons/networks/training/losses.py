@@ -6,12 +6,12 @@ from torch import Tensor
 
 
 def nearby_codes(codes: Tensor, sampled: Tensor, distance: float) -> Tensor:
-    """Return W_r: codes (B, L, D) moved towards sampled codes by ``distance``, a norm over all L x D values.
+    """Return W_r: codes (B, ...) moved towards sampled codes by ``distance``, a norm over all values of a code.
 
     Source: Section 3.3, after Roich et al. 2021 (PTI).
     """
     direction = sampled - codes
-    length = direction.flatten(1).norm(dim=1).clamp_min(1e-8).view(-1, 1, 1)
+    length = direction.reshape(len(codes), -1).norm(dim=1).clamp_min(1e-8).view(-1, *[1] * (codes.ndim - 1))
     return codes + distance * direction / length
 
 

@@ -57,7 +57,7 @@ def typical_codes(generator: ImageGenerator) -> WhitenedLatentSpace:
     """Return the whitened latent space of a generator, on the CPU. The result is deterministic."""
     if not isinstance(generator, FaceGenerator):
         codes = generator.sample_codes(SAMPLES // generator.n_latent + 2, torch.Generator().manual_seed(0))
-        return WhitenedLatentSpace((codes - codes.mean(0)).flatten(0, 1), slope=1.0)
+        return WhitenedLatentSpace(generator.to_rows(codes - codes.mean(0)).flatten(0, 1), slope=1.0)
     mapping = b"".join(weight.cpu().numpy().tobytes() for weight in generator.style.parameters())
     if (key := hash(mapping)) not in _cache:  # each stage has its own copy of the generator
         noise = torch.randn(SAMPLES, generator.z_dim, generator=torch.Generator().manual_seed(0))

@@ -1,4 +1,4 @@
 """The controls' keys in ``metrics.json``. This module can be imported without PyTorch."""
 
-TRIVIAL, TARGET = ("smoothed_codes", "flow_warped_mean"), "target_alone"
-CONTROLS = *TRIVIAL, TARGET
+TRIVIAL, TARGET, SOURCE = ("smoothed_codes", "flow_warped_mean"), "target_alone", "source_alone"
+CONTROLS = *TRIVIAL, TARGET, SOURCE

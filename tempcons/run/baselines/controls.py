@@ -2,7 +2,8 @@
 
 Smoothing the codes over time freezes motion. Averaging warped neighbours is hard to beat on neighbouring frames, but
 does little over long ranges. A useful method must beat both when all metrics are considered. The third control is the
-recipe's target, which shows what the phases add to it or lose of it.
+recipe's target, which shows what the phases add to it or lose of it. The fourth is the source, which doesn't flicker:
+an error below its own is probably bought with detail or motion.
 """
 
 from collections.abc import Iterator
@@ -19,12 +20,12 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.render import render_frames
-from tempcons.run.baselines.control_names import TARGET, TRIVIAL
+from tempcons.run.baselines.control_names import SOURCE, TARGET, TRIVIAL
 from tempcons.run.cached_phases import CachedPhases
 
 
 def controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:
-    """Return the frames of both controls by the names in ``TRIVIAL``. Each scene is processed separately."""
+    """Return the frames of the ``TRIVIAL`` controls and of the ``SOURCE`` by name. Scenes are processed separately."""
     family = context.family
 
     def make(folder: Path) -> None:
@@ -38,7 +39,7 @@ def controls(edited: EditedCrops, context: Context) -> dict[str, Frames]:
     scenes = [slice(scene.start, scene.stop) for scene in edited.scenes]
     depends = {"codes": edited.codes, "generator": edited.generator, "frames": edited.frames, "scenes": edited.scenes}
     folder = context.cache.get("controls", depends | family.cache_key("measuring_flow"), make)
-    return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL}
+    return {name: Frames.open(folder / f"{name}.npy") for name in TRIVIAL} | {SOURCE: edited.aligned}
 
 
 def target_control(edited: EditedCrops, recipe: Recipe, context: Context) -> dict[str, Frames]:

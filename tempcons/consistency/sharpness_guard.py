@@ -1,0 +1,60 @@
+"""Keeps a phase from lowering the warping error by blurring. Not in the paper.
+
+A warp resamples, so even a perfect video has an error along its flow, and blur lowers that error.
+"""
+
+import logging
+from collections.abc import Callable
+from typing import TypedDict
+
+from tempcons.base.frames import Frames
+from tempcons.consistency.metrics.quality import sharpness
+
+log = logging.getLogger(__name__)
+
+STEP = 0.25  # the part of a phase's change that is undone at a time
+WARNING_BELOW = 0.9  # the sharpness at which a recipe without a minimum warns
+
+
+class GuardOutcome(TypedDict):
+    """What the guard did. Sharpness is relative to the direct edit's."""
+
+    share: float  # the part of the phase's change that is kept
+    trained: float  # the sharpness with all of it
+    kept: float  # the sharpness with that part
+
+
+def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum: float) -> tuple[Frames, GuardOutcome]:
+    """Go back from a phase's result towards its start, until the frames are sharp enough.
+
+    Args:
+        render: takes the phase to a share of its change, from 0 to 1, and renders it. The last call's state is kept.
+        direct: the same frames of the direct edit.
+        minimum: the least sharpness, relative to theirs.
+    """
+    reference = _total_sharpness(direct)
+
+    def relative(frames: Frames) -> float:
+        return _total_sharpness(frames) / reference if reference else 1.0
+
+    frames = render(share := 1.0)
+    trained = kept = relative(frames)
+    while kept < minimum and share:
+        del frames  # the file that they map is written again
+        frames = render(share := share - STEP)
+        kept = relative(frames)
+    return frames, GuardOutcome(share=share, trained=trained, kept=kept)
+
+
+def report_blur(phase: str, outcome: GuardOutcome, minimum: float) -> None:
+    """Warn if a phase was partly undone, or has blurred the frames of a recipe that has no minimum."""
+    finding = f"{phase} lowered the sharpness to {outcome['trained']:.2f} of the direct edit's"
+    if outcome["share"] < 1:
+        kept = f"{outcome['share']:.0%} of its change, at a sharpness of {outcome['kept']:.2f}"
+        log.warning("%s, so it keeps its last good state: %s (min_sharpness=%g)", finding, kept, minimum)
+    elif not minimum and outcome["trained"] < WARNING_BELOW:
+        log.warning("%s, so blur explains a part of its lower E_warp", finding)
+
+
+def _total_sharpness(frames: Frames) -> float:
+    return sum(sharpness(frames.images([index])).item() for index in range(len(frames)))

@@ -1,0 +1,190 @@
+"""An adapter that lets the phases train any module that renders images from codes."""
+
+import math
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
+
+import torch
+import torch.nn.functional as F
+from torch import Tensor, nn
+from torch.utils.checkpoint import checkpoint
+
+from tempcons.errors import ConfigError
+from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise, Sampler
+
+MIN_SIZE, SIZE_STEP = 64, 16  # px; LPIPS and the flow need the first, and the grid of patches the second
+MAX_OVERSHOOT = 10.0  # images beyond this are on another scale; StyleGAN's leave [-1, 1] too, but not as far
+MIN_WEIGHT_SCALE = 1e-2  # for tensors that are zero, such as fresh biases
+MAX_ROW = 1024  # phase 1 has matrices of D x D for rows of length D, so a longer row is split into single values
+MAX_SAMPLED_VALUES, MIN_SAMPLES = 1 << 24, 16  # fewer than MEAN_SAMPLES are drawn of large codes
+CPU = torch.device("cpu")
+
+
+class ModuleGenerator(ImageGenerator):
+    """Adapts a module that maps codes (B, ...) to images (B, 3, H, W) in [-1, 1]. It is frozen and not copied.
+
+    Small images are enlarged, and others than squares are padded; :meth:`to_square` does the same to source frames.
+    The layers are the submodules that have parameters of their own, in the order of their definition.
+
+    Args:
+        module: is called in evaluation mode, and must be deterministic and differentiable. It may return an object
+            that has the images as ``sample``, as the models of diffusers do. It is left on the CPU.
+        code: one code to try it with. A code with three axes or more is spatial, with its channels first.
+        sampler: samples the module's typical codes; None takes standard normal ones. It is called only here.
+        device: where the module is tried, since some run only on CUDA.
+
+    Raises:
+        ConfigError: the module or the sampler fails, or gives something else.
+    """
+
+    def __init__(
+        self, module: nn.Module, code: Tensor, sampler: Sampler | None = None, device: torch.device = CPU
+    ) -> None:
+        row = len(code) if code.ndim > 2 else math.prod(code.shape[-1:])
+        row = row if row <= MAX_ROW else 1
+        super().__init__(MIN_SIZE, code.numel() // row, row)
+        self.module, self.code_shape = module, tuple(code.shape)
+        self.freeze()
+        self.image_size = _probe(module.to(device), code.to(device))
+        self.zoom = math.ceil(MIN_SIZE / max(self.image_size))
+        self.size = SIZE_STEP * math.ceil(self.zoom * max(self.image_size) / SIZE_STEP)
+        self.samples = None if sampler is None else self._draw(sampler, device)
+        module.to(CPU)
+
+    @classmethod
+    def of_component(cls, module: nn.Module, device: torch.device) -> ImageGenerator:
+        """Adapt the module that ``family.generator`` names. It has ``code_shape``, and may have ``sample_codes``."""
+        if isinstance(module, ImageGenerator):
+            return module.freeze()
+        if len(shape := tuple(getattr(module, "code_shape", ()))) != 2:
+            finding = f"family.generator: {type(module).__name__} doesn't tell the shape of its codes"
+            raise ConfigError("config", finding, "give it the attribute code_shape = (L, D)")
+        return cls(module.float(), torch.zeros(shape), getattr(module, "sample_codes", None), device)
+
+    def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
+        # Half precision would round the codes of neighbouring frames to the same values.
+        with torch.autocast(w.device.type, enabled=False):
+            if not (self.checkpointing and torch.is_grad_enabled()):
+                return self.to_square(images_of(self.module(w)))
+            with _checkpointed(self.module):  # image by image, so that only one block of one image is recomputed
+                return self.to_square(torch.cat([images_of(self.module(code)) for code in w.split(1)]))
+
+    def to_square(self, images: Tensor) -> Tensor:
+        """Bring images (B, 3, H, W) of the module's size to (B, 3, S, S)."""
+        if self.zoom > 1:
+            images = F.interpolate(images, scale_factor=self.zoom, mode="bilinear")
+        return F.pad(images, (0, self.size - images.shape[-1], 0, self.size - images.shape[-2]), mode="replicate")
+
+    def to_rows(self, codes: Tensor) -> Tensor:
+        """Arrange codes as (B, L, D). Each place of a spatial code becomes a row."""
+        codes = codes.movedim(1, -1) if len(self.code_shape) > 2 else codes
+        return codes.reshape(len(codes), self.n_latent, self.style_dim)
+
+    def from_rows(self, rows: Tensor) -> Tensor:
+        if len(self.code_shape) > 2:
+            return rows.reshape(len(rows), *self.code_shape[1:], self.code_shape[0]).movedim(-1, 1).contiguous()
+        return rows.reshape(len(rows), *self.code_shape)
+
+    def sample_codes(self, count: int, random: torch.Generator) -> Tensor:
+        if self.samples is None:
+            return torch.randn(count, *self.code_shape, generator=random)
+        order = torch.randperm(len(self.samples), generator=random)
+        return self.samples[order[torch.arange(count) % len(order)]]
+
+    @torch.no_grad()
+    def _draw(self, sampler: Sampler, device: torch.device) -> Tensor:
+        """Draw the codes that :meth:`sample_codes` chooses from.
+
+        The sampler may use the module, so the module, the random generator and new tensors are all on one device. That
+        is the CPU, which gives every machine the same codes, unless the sampler works only on the GPU.
+        """
+        shape = sample_count(self), *self.code_shape
+        for place in dict.fromkeys([CPU, device]):
+            self.module.to(place)
+            try:
+                with place:
+                    codes = sampler(shape[0], torch.Generator(place).manual_seed(0))
+                break
+            except Exception as error:
+                if place == device:
+                    hint = "it takes a count and a torch.Generator"
+                    raise ConfigError("generator", f"sample_codes fails: {_one_line(error)}", hint) from error
+        if not isinstance(codes, Tensor) or codes.shape != shape:
+            raise ConfigError("generator", f"sample_codes gave {_describe(codes)}", f"{shape} expected")
+        return codes.float().cpu()
+
+    @property
+    def num_layers(self) -> int:
+        return len(self._layers())
+
+    def layer_parameters(self, first: int) -> list[nn.Parameter]:
+        return [parameter for layer in self._layers()[first:] for parameter in layer]
+
+    def lr_scale(self, parameter: Tensor) -> float:
+        return max(MIN_WEIGHT_SCALE, parameter.detach().square().mean().sqrt().item())
+
+    def _layers(self) -> list[list[nn.Parameter]]:
+        layers = ([p for p in part.parameters(recurse=False) if p.is_floating_point()] for part in self.modules())
+        return [layer for layer in layers if layer]
+
+
+def sample_count(generator: ImageGenerator) -> int:
+    """Return how many codes of a generator are sampled to describe their distribution."""
+    return max(MIN_SAMPLES, min(MEAN_SAMPLES, MAX_SAMPLED_VALUES // (generator.n_latent * generator.style_dim)))
+
+
+def images_of(output: Tensor) -> Tensor:
+    """Return the images in a module's output, which are its ``sample`` if it has one."""
+    return getattr(output, "sample", output)
+
+
+@contextmanager
+def _checkpointed(module: nn.Module) -> Iterator[None]:
+    """Let the blocks of a module keep only their inputs, and compute the rest again in the backward pass."""
+    blocks = set(_blocks(module) or [module])
+    own = {block: vars(block).get("forward") for block in blocks}
+    for block in blocks:
+        block.forward = partial(checkpoint, block.forward, use_reentrant=False)
+    try:
+        yield
+    finally:
+        for block, forward in own.items():
+            del block.forward
+            if forward is not None:
+                block.forward = forward
+
+
+def _blocks(module: nn.Module) -> list[nn.Module]:
+    """Return the innermost submodules that consist of several layers, such as residual blocks."""
+    blocks = []
+    for child in module.children():
+        is_list = isinstance(child, nn.ModuleList | nn.ModuleDict)
+        blocks += _blocks(child) or ([child] if not is_list and len(list(child.children())) > 1 else [])
+    return blocks
+
+
+def _probe(module: nn.Module, code: Tensor) -> tuple[int, int]:
+    """Render one code, and return the height and width of its image."""
+    name, hint = type(module).__name__, "a generator maps codes (B, ...) to images (B, 3, H, W) in [-1, 1]"
+    try:
+        # Nothing is saved for a backward pass, which would take gigabytes for a large image.
+        with torch.enable_grad(), torch.autograd.graph.saved_tensors_hooks(lambda tensor: None, lambda none: none):
+            image = images_of(module(code[None].clone().requires_grad_(True)))
+    except Exception as error:
+        raise ConfigError("generator", f"{name} fails on codes {(1, *code.shape)}: {_one_line(error)}", hint) from error
+    if not isinstance(image, Tensor) or image.ndim != 4 or image.shape[:2] != (1, 3):
+        raise ConfigError("generator", f"{name} gives {_describe(image)} for one code", hint)
+    if not image.requires_grad:
+        raise ConfigError("generator", f"{name} has no gradient for its codes", "remove no_grad() and detach()")
+    if not (largest := image.detach().abs().max().item()) <= MAX_OVERSHOOT:
+        raise ConfigError("generator", f"{name} gives values of up to {largest:.4g}", hint)
+    return image.shape[2], image.shape[3]
+
+
+def _describe(value: object) -> str:
+    return str(tuple(value.shape)) if isinstance(value, Tensor) else f"a {type(value).__name__}"
+
+
+def _one_line(error: Exception) -> str:
+    return " ".join(f"{type(error).__name__}: {error}".split())
