@@ -74,7 +74,7 @@ class Phases:
         return Rendering(codes=codes, generator=generator, frames=frames)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
-        """Phase 2: tune a copy of the generator likewise, for the codes (T, L, D) of phase 1 or of the direct edit."""
+        """Phase 2: tune a copy of the generator likewise, for the codes (T, ...) of phase 1 or of the direct edit."""
         module = self.generator_phase()
         with TemporaryDirectory(prefix="tempcons-") as folder:
             self.fit(module, codes, Path(folder))
@@ -120,7 +120,7 @@ class Phases:
         return target_frames(self.video, self.recipe, self.networks) if self.recipe.lambda_target else None
 
     def solved_residuals(self) -> Tensor | None:
-        """Return the changes (T, L, D) of the codes that phase 1 starts at; None unless the recipe solves for them."""
+        """Return the changes (T, ...) of the codes that phase 1 starts at; None unless the recipe solves for them."""
         recipe = self.recipe
         if recipe.mapper_init != "solved" or recipe.mapper == "levels" or self.target is None or not recipe.alpha:
             return None
@@ -150,13 +150,13 @@ class Phases:
         return module
 
     def pairs(self, codes: Tensor | None = None) -> AnchorPairDataModule:
-        """Create the data module for these codes (T, L, D); None takes the direct edit's."""
+        """Create the data module for these codes (T, ...); None takes the direct edit's."""
         codes, recipe = self.video.codes if codes is None else codes, self.recipe
         options = recipe.pairs_per_step, self.seed, self.trainer.workers, recipe.rare_frames
         return AnchorPairDataModule(self.video, codes, recipe.pairs, self.target, *options)
 
     def fit(self, module: ConsistencyPhase, codes: Tensor, folder: Path) -> None:
-        """Train a phase on the codes (T, L, D) that it renders, and leave it on the CPU.
+        """Train a phase on the codes (T, ...) that it renders, and leave it on the CPU.
 
         Args:
             folder: for the checkpoint, from which a later call resumes, and for the curves and masks.

@@ -25,7 +25,7 @@ Domain = Literal["in", "out"]
 class Rendering:
     """The result of the direct edit or of a phase: codes, a generator, and the frames rendered from them."""
 
-    codes: Tensor  # (T, L, D)
+    codes: Tensor  # (T, ...); those of a StyleGAN are (T, L, D)
     generator: ImageGenerator
     frames: Frames  # T frames of side S
     folder: Path = field(default=Path(), compare=False)  # in a run, the cached stage that made it

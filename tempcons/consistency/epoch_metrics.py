@@ -21,7 +21,7 @@ class EpochMetrics(pl.Callback):
 
     Args:
         edited: the direct edit; no pair across a cut is measured.
-        codes: (T, L, D) codes that the phase renders.
+        codes: (T, ...) codes that the phase renders.
         networks: flow and perceptual networks.
         every: epochs between two measurements; 0 disables them.
     """

@@ -25,7 +25,7 @@ class GeneratorTunePhase(ConsistencyPhase):
 
     Args:
         generator: the generator of the direct edit. A copy is tuned; the original is the reference of L_r.
-        sample_codes: maps (n, random generator) to (n, L, D) random latent codes W_z.
+        sample_codes: maps (n, random generator) to (n, ...) random latent codes W_z.
         alpha_interp: distance in W+ between W_r and a frame's code.
         lpips: perceptual network of the losses.
         recipe: loss weights and optimiser settings.
@@ -59,6 +59,8 @@ class GeneratorTunePhase(ConsistencyPhase):
         patch, batch = self.next_patch(batch, batch_idx)  # the entire crop in the paper
         codes = stack_pair(batch["codes"])  # W, fixed
         images = self.generator.render_window(codes, *patch.window(self.generator.size))  # G(W), as tuned so far
+        if not images.requires_grad:
+            raise ConfigError("phase2", "the generator uses none of the tuned weights", "unfreeze others")
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
@@ -113,7 +115,7 @@ class GeneratorTunePhase(ConsistencyPhase):
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
-        """Render (B, L, D) codes with the generator's current weights."""
+        """Render codes (B, ...) with the generator's current weights."""
         return self.generator.synthesis(codes.to(self.device)).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:

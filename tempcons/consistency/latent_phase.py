@@ -25,7 +25,7 @@ class LatentMLPPhase(ConsistencyPhase):
 
     Args:
         generator: the generator of the direct edit; frozen.
-        mapper: the MLP f, which maps (B, L, D) codes to (B, L, D) residuals.
+        mapper: the MLP f, which maps the rows (B, L, D) of codes to residuals of that shape.
         lpips: perceptual network of the losses.
         recipe: loss weights, optimiser settings and the step size alpha.
         proxy: low-resolution network that replaces the generator during training; None uses the generator.
@@ -57,7 +57,7 @@ class LatentMLPPhase(ConsistencyPhase):
         }
 
     def render_pairs(self, refined: Tensor, codes: Tensor, batch: Batch, patch: TrainingPatch) -> Tensor:
-        """Render the refined codes (2B, L, D) of a batch. With ``fixed_anchor``, anchors show the direct edit."""
+        """Render the refined codes (2B, ...) of a batch. With ``fixed_anchor``, anchors show the direct edit."""
         direct = stack_pair(batch["direct"])
         frame_ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
         fixed = len(codes) // 2 if self.recipe.fixed_anchor else 0
@@ -67,7 +67,7 @@ class LatentMLPPhase(ConsistencyPhase):
     def render_refined(
         self, refined: Tensor, codes: Tensor, direct: Tensor, frame_ids: list[int], patch: TrainingPatch
     ) -> Tensor:
-        """Render a patch of refined codes (B, L, D), with gradients.
+        """Render a patch of refined codes (B, ...), with gradients.
 
         With a proxy, the result is the direct edit plus the change that the code update causes in the proxy's images.
         """
@@ -107,7 +107,7 @@ class LatentMLPPhase(ConsistencyPhase):
 
     @torch.no_grad()
     def render(self, codes: Tensor) -> Tensor:
-        """Refine (B, L, D) codes of the direct edit and render them with the generator."""
+        """Refine codes (B, ...) of the direct edit and render them with the generator."""
         return self.generator.synthesis(self.refine(codes.to(self.device))).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:

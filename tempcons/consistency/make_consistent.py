@@ -25,6 +25,7 @@ class Consistent:
         generator: a frozen float32 copy of the given module, after phase 2.
         frames: (T, 3, H, W) in [-1, 1], rendered from these two.
         metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
+            With a source, "source/e_warp" is its own error; one below that may have cost detail or motion.
     """
 
     codes: Tensor

@@ -34,7 +34,7 @@ class MaskImages(pl.Callback):
     Args:
         folder: the phase's cache folder.
         edited: the direct edit.
-        codes: (T, L, D) codes that the phase renders.
+        codes: (T, ...) codes that the phase renders.
     """
 
     def __init__(self, folder: Path, edited: EditedVideo, codes: Tensor) -> None:

@@ -86,13 +86,13 @@ class RaritySampler(DistributedSampler):
 class AnchorPairDataModule(pl.LightningDataModule):
     """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
-    A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, L, D) and the images ``direct``, ``input`` (in-domain) and
+    A batch holds ``frame_ids`` (B, 2), ``codes`` (B, 2, ...) and the images ``direct``, ``input`` (in-domain) and
     ``target`` (if there is one), (B, 2, 3, H, W) in [-1, 1]; the anchor, or earlier neighbour, comes first. If the
     edit has ``masks``, there also are ``unoccluded`` and ``parts`` (B, 2, 1, H, W); see :mod:`.part_masks`.
 
     Args:
         edited: the direct edit.
-        codes: (T, L, D) codes to train on: the edit's in phase 1, those of phase 1 in phase 2.
+        codes: (T, ...) codes to train on: the edit's in phase 1, those of phase 1 in phase 2.
         pairs: "anchor", "neighbour" or "both"; with "both", anchor pairs occur twice per epoch.
         target: frames for the target loss.
         pairs_per_step: batch size B per device.

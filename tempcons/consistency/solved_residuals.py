@@ -20,7 +20,7 @@ MIN_RIDGE = 0.02  # below it, the mixes reach codes at which the image is no lon
 
 
 def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float) -> Tensor:
-    """Return residuals (T, L, D) for the codes of the direct edit. Overlapping windows are cross-faded.
+    """Return residuals (T, ...) for the codes of the direct edit. Overlapping windows are cross-faded.
 
     Args:
         size: px at which the frames are compared.

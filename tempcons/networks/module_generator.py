@@ -2,13 +2,13 @@
 
 import math
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 
 import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
-from torch.utils.checkpoint import checkpoint
+from torch.utils.checkpoint import checkpoint, set_checkpoint_early_stop
 
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise, Sampler
@@ -142,23 +142,22 @@ def images_of(output: Tensor) -> Tensor:
 @contextmanager
 def _checkpointed(module: nn.Module) -> Iterator[None]:
     """Let the blocks of a module keep only their inputs, and compute the rest again in the backward pass."""
-    blocks = set(_blocks(module) or [module])
-    own = {block: vars(block).get("forward") for block in blocks}
-    for block in blocks:
-        block.forward = partial(checkpoint, block.forward, use_reentrant=False)
-    try:
+    with ExitStack() as restore:
+        restore.enter_context(set_checkpoint_early_stop(False))  # it stops by an exception, which breaks TorchScript
+        for block in set(_blocks(module) or [module]):
+            forward, attributes = block.forward, vars(block)
+            if "forward" in attributes:
+                restore.callback(attributes.update, forward=forward)
+            else:
+                restore.callback(attributes.pop, "forward")
+            attributes["forward"] = partial(checkpoint, forward, use_reentrant=False)
         yield
-    finally:
-        for block, forward in own.items():
-            del block.forward
-            if forward is not None:
-                block.forward = forward
 
 
 def _blocks(module: nn.Module) -> list[nn.Module]:
     """Return the innermost submodules that consist of several layers, such as residual blocks."""
-    blocks = []
-    for child in module.children():
+    blocks: list[nn.Module] = []
+    for child in [] if isinstance(module, torch.jit.ScriptModule) else module.children():  # a script calls no Python
         is_list = isinstance(child, nn.ModuleList | nn.ModuleDict)
         blocks += _blocks(child) or ([child] if not is_list and len(list(child.children())) > 1 else [])
     return blocks

@@ -102,6 +102,13 @@ def test_frozen_weights_stay_frozen_unless_all_are(frozen, tuned):
     assert {name.split(".")[0] for name, weight in weights if not weight.equal(decoder.get_parameter(name))} == tuned
 
 
+def test_only_unused_weights_to_tune_are_one_error():
+    decoder = Decoder().requires_grad_(False)
+    decoder.encoder.requires_grad_(True)
+    with pytest.raises(ConfigError, match="uses none of the tuned weights"):
+        tempcons.make_consistent(decoder, flickering()[1], *SHORT, "phase=generator")
+
+
 def test_checkpointing_keeps_only_the_inputs_of_blocks_and_changes_no_gradient():
     latents = flickering()[1]
     generator = ModuleGenerator(Decoder(), latents[0])
