@@ -32,6 +32,9 @@ FLICKER_TOLERANCE = 2
 GUIDE_DATA_WEIGHT = 0.7  # target_data of a stand-in for the source; with less, it loses motion that the flow misses
 REACH_PER_ANCHOR_WEIGHT = 2  # reference frames on either side that the steady solver averages, per target_anchor
 DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.0, 6.0  # what counts as fine detail, and over what area its contrast is measured
+# The share of the lost contrast that is restored. Least squares leaves the finest detail as it is, flicker included.
+# With all of the contrast, that flicker is amplified, and the sharpness loss takes the result too far.
+RESTORED = {"steady": 1.0, "least_squares": 0.6}
 MAX_GAIN = 2.0  # of the detail; what has lost more than that is mostly noise
 FLAT = 0.05  # the mean square of the detail that rounding to 8 bits gives a flat area
 
@@ -39,12 +42,13 @@ FLAT = 0.05  # the mean square of the detail that rounding to 8 bits gives a fla
 def target_frames(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks, path: Path | None = None) -> Frames:
     """Solve for the frames of the target loss, and write them to a ``.npy`` file, or for None keep them in memory."""
     solved = (steadied if recipe.target_solver == "steady" else least_squares)(edited, recipe, networks)
-    sharp = (with_contrast(frame, direct)[None] for frame, direct in zip(solved, edited.frames.stream(), strict=True))
+    pairs, share = zip(solved, edited.frames.stream(), strict=True), RESTORED[recipe.target_solver]
+    sharp = (with_contrast(frame, direct, share)[None] for frame, direct in pairs)
     return store_frames(path, (len(edited.frames), *edited.frames.size), sharp)
 
 
-def with_contrast(frame: np.ndarray, direct: np.ndarray) -> np.ndarray:
-    """Give the fine detail of a solved frame (H, W, 3) the local contrast that the direct edit's has. Returns uint8.
+def with_contrast(frame: np.ndarray, direct: np.ndarray, share: float) -> np.ndarray:
+    """Give the fine detail of a solved frame (H, W, 3) back a share of the local contrast that it lost. Returns uint8.
 
     Both solvers resample and average frames, which blurs them. The phases would learn that blur, since it also lowers
     the warping error. Only the contrast is taken from the direct edit, because its detail flickers.
@@ -52,7 +56,7 @@ def with_contrast(frame: np.ndarray, direct: np.ndarray) -> np.ndarray:
     pixels = frame.astype(np.float32)
     detail, wanted = (grey - blur(grey, DETAIL_SIGMA_PX) for grey in (luma(pixels), luma(direct.astype(np.float32))))
     ratio = (blur(wanted**2, CONTRAST_SIGMA_PX) + FLAT) / (blur(detail**2, CONTRAST_SIGMA_PX) + FLAT)
-    added = (np.sqrt(ratio).clip(1, MAX_GAIN) - 1) * detail
+    added = share * (np.sqrt(ratio).clip(1, MAX_GAIN) - 1) * detail
     return (pixels + added[..., None]).round().clip(0, 255).astype(np.uint8)
 
 

@@ -22,7 +22,6 @@ from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.settings import TrainerConfig
-from tempcons.run import cached_phases as cached
 from tempcons.run.cached_phases import CachedPhases, run_phases
 
 PHASES = pytest.mark.parametrize("phase", ["phase1", "phase2"])
@@ -80,7 +79,7 @@ def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monke
         EpochMetrics, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
     )
     with monkeypatch.context() as patch:
-        patch.setattr(cached, "render_frames", Mock(side_effect=KeyboardInterrupt))
+        patch.setattr("tempcons.consistency.driver.render_frames", Mock(side_effect=KeyboardInterrupt))
         with pytest.raises(KeyboardInterrupt):
             run_phase(phase, tmp_path / "stopped")
     resumed = run_phase(phase, tmp_path / "stopped")

@@ -13,6 +13,7 @@ from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.solver.arrays import blur, warp
+from tempcons.consistency.target import RESTORED
 
 
 def test_flicker_is_removed_and_content_is_kept():
@@ -51,7 +52,7 @@ def test_scenes_are_solved_separately(tmp_path):
 
 def drifting_texture() -> tuple[np.ndarray, np.ndarray]:
     """A source whose texture moves by fractions of a pixel, and an edit of it that flickers in brightness."""
-    texture = 128 + 150 * blur(np.random.default_rng(0).normal(size=(SIZE, SIZE, 3)).astype(np.float32), 1.2)
+    texture = 128 + 50 * blur(np.random.default_rng(0).normal(size=(SIZE, SIZE, 3)).astype(np.float32), 0.6)
     shifts = (np.full((SIZE, SIZE, 2), 0.4 * index, np.float32) for index in range(FRAMES))
     source = np.stack([warp(texture, shift, sharp=True) for shift in shifts])
     edit = source + 8 * np.resize([1, -1], FRAMES)[:, None, None, None]
@@ -69,10 +70,13 @@ def brightness_flicker(video: torch.Tensor) -> float:
 
 
 @pytest.mark.parametrize("solver", ["least_squares", "steady"])
-def test_the_target_loses_flicker_and_no_sharpness(tmp_path, solver):
+def test_the_target_loses_flicker_and_gets_its_contrast_back(tmp_path, monkeypatch, solver):
     target, direct = solved_target(tmp_path, target_solver=solver, target_data=0.0)
     assert brightness_flicker(target) < 0.3 * brightness_flicker(direct)
-    assert 0.85 < sharpness(target).mean() / sharpness(direct).mean() < 1.15
+    monkeypatch.setitem(RESTORED, solver, 0.0)
+    blurred, _ = solved_target(tmp_path / "blurred", target_solver=solver, target_data=0.0)
+    left, lost = (sharpness(direct).mean() - sharpness(video).mean() for video in (target, blurred))
+    assert left.abs() < 0.75 * lost
 
 
 def test_target_data_ties_the_steady_target_to_the_direct_edit(tmp_path):
