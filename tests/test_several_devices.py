@@ -41,6 +41,7 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
         *("align.steady_s=0", "inversion=encoder", "edit=smile", "phase=both", "logger.wandb=disabled"),
         *(f"phase{phase}.{length}" for phase in (1, 2) for length in ("epochs=2", f"steps={STEPS}")),
         *("trainer=cpu", "trainer.precision=32-true", "trainer.devices=2", "trainer.workers=1"),
+        "min_sharpness=0",  # the guard would undo both phases of these random networks
     )
     with random_weights(tmp_path / "weights"), few_open_files():
         pipeline.run_pipeline(parsed(*settings), folder := tmp_path / "run")
