@@ -11,7 +11,7 @@ from experiments.folders import ROOT
 from experiments.table import Command, Job, Options, Row
 from tempcons.run.sweep.results import read_metrics
 
-CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS; nothing was tuned on the last one
+CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS
 EDITS = {
     "table1": ("nada_sketch", "nada_pixar", "nada_disney_princess", "nada_elf", "nada_zombie"),
     "table2": ("angry", "beard", "depp", "eyeglasses", "surprised"),

@@ -4,6 +4,7 @@ It needs an edited video and a few frozen networks, and knows nothing of faces. 
 as it is; a run adds a cache (:mod:`tempcons.run.cached_phases`).
 """
 
+import copy
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
@@ -104,12 +105,11 @@ class Phases:
         self, module: GeneratorTunePhase, codes: Tensor, path: Path | None = None
     ) -> tuple[Frames, GuardOutcome]:
         """Undo as much of a fit as ``min_sharpness`` requires, and render the frames into a file or into memory."""
-        kept = 1.0
+        trained = copy.deepcopy(module.generator.state_dict())
 
         def render(share: float) -> Frames:
-            nonlocal kept
-            module.move_towards_original(1 - share / kept)
-            kept = share
+            module.generator.load_state_dict(trained)
+            module.move_towards_original(1 - share)
             return render_frames(module.generator, codes, path, self.networks.device)
 
         return last_sharp_state(render, self.video.frames, self.recipe.min_sharpness)

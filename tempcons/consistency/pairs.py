@@ -44,7 +44,8 @@ class PairDataset(Dataset):
         self.pairs += neighbour_pairs(edited.scenes) if pairs in ("neighbour", "both") else []
         self.codes, self.frame_ids, self.masks = codes.detach().cpu(), edited.frame_ids, edited.masks
         self.videos = {"direct": edited.frames}
-        if edited.domain == "in" and edited.aligned is not None:
+        if edited.domain == "in":
+            assert edited.aligned is not None, "an in-domain edit needs its source"
             self.videos["input"] = edited.aligned
         if target is not None:
             self.videos["target"] = target

@@ -12,7 +12,7 @@ from tempcons.consistency.metrics.quality import sharpness
 
 log = logging.getLogger(__name__)
 
-STEP = 0.25  # the part of a phase's change that is undone at a time
+SHARES = (1.0, 0.75, 0.5, 0.25, 0.0)  # of a phase's change, in the order in which they are tried
 WARNING_BELOW = 0.9  # the sharpness at which a recipe without a minimum warns
 
 
@@ -27,32 +27,32 @@ class GuardOutcome(TypedDict):
 def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum: float) -> tuple[Frames, GuardOutcome]:
     """Go back from a phase's result towards its start, until the frames are sharp enough.
 
+    If not even the start is sharp enough, the sharpest state on the way is kept.
+
     Args:
         render: takes the phase to a share of its change, from 0 to 1, and renders it. The last call's state is kept.
         direct: the same frames of the direct edit.
         minimum: the least sharpness, relative to theirs.
     """
-    reference = _total_sharpness(direct)
-
-    def relative(frames: Frames) -> float:
-        return _total_sharpness(frames) / reference if reference else 1.0
-
-    frames = render(share := 1.0)
-    trained = kept = relative(frames)
-    while kept < minimum and share:
+    reference, measured = _total_sharpness(direct), dict[float, float]()
+    for share in SHARES:
+        frames = render(share)
+        measured[share] = _total_sharpness(frames) / reference if reference else 1.0
+        if measured[share] >= minimum:
+            break
         del frames  # the file that they map is written again
-        frames = render(share := share - STEP)
-        kept = relative(frames)
-    return frames, GuardOutcome(share=share, trained=trained, kept=kept)
+    else:
+        frames = render(share := max(measured, key=measured.__getitem__))
+    return frames, GuardOutcome(share=share, trained=measured[1.0], kept=measured[share])
 
 
 def report_blur(phase: str, outcome: GuardOutcome, minimum: float) -> None:
-    """Warn if a phase was partly undone, or has blurred the frames of a recipe that has no minimum."""
+    """Warn if a phase was partly undone, or is kept although its frames are blurred."""
     finding = f"{phase} lowered the sharpness to {outcome['trained']:.2f} of the direct edit's"
     if outcome["share"] < 1:
         kept = f"{outcome['share']:.0%} of its change, at a sharpness of {outcome['kept']:.2f}"
         log.warning("%s, so it keeps its last good state: %s (min_sharpness=%g)", finding, kept, minimum)
-    elif not minimum and outcome["trained"] < WARNING_BELOW:
+    elif outcome["trained"] < (minimum or WARNING_BELOW):
         log.warning("%s, so blur explains a part of its lower E_warp", finding)
 
 

@@ -1,5 +1,6 @@
 """A phase that blurs is partly undone in the default recipe, and only reported in the paper's."""
 
+import numpy as np
 import pytest
 import torch
 from small_family import small_context
@@ -7,9 +8,11 @@ from tiny import tiny_edited, tiny_recipe
 from torch import nn
 
 import tempcons
+from tempcons.base.frames import Frames
 from tempcons.consistency.added_losses import AddedLoss
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import LossConfig, PhaseSettings
+from tempcons.consistency.sharpness_guard import last_sharp_state
 from tempcons.run.cached_phases import run_phases
 
 
@@ -63,3 +66,11 @@ def test_a_run_stores_the_good_state_and_says_so_again_when_it_is_reused(tmp_pat
     stored = result.generator.synthesis(result.codes).clamp(-1, 1)
     assert sharpness(stored).mean() >= 0.89 * sharpness(edited.frames.images()).mean()
     assert caplog.text.count("phase2 lowered the sharpness") == 2
+
+
+def test_a_phase_that_sharpens_a_blurred_start_is_kept():
+    def texture(contrast: float) -> Frames:
+        return Frames((128 + contrast * np.random.default_rng(0).uniform(-100, 100, (1, 16, 16, 3))).astype(np.uint8))
+
+    frames, outcome = last_sharp_state(lambda share: texture(0.5 + 0.3 * share), texture(1), 0.9)
+    assert outcome["share"] == 1 and np.array_equal(frames.take(0), texture(0.8).take(0))

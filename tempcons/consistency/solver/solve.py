@@ -16,7 +16,7 @@ from tempcons.consistency.solver.scene import Box, SceneFrames
 from tempcons.consistency.solver.survey import SceneSurvey
 from tempcons.consistency.solver.videos import Videos
 
-REACH = 5
+REACH = 5  # reference frames on either side that are averaged to remove drift
 MARGIN_PX = 16  # around what the tool has changed
 
 
