@@ -6,7 +6,6 @@ As in the paper, E_warp follows each video's own flow. Here that is Farneback's,
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from typing import NamedTuple
-from unittest.mock import patch
 
 import cv2
 import numpy as np
@@ -64,7 +63,9 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
         direct, final = (score(read_all(result.folder / f"{name}.mp4")) for name in ("direct", "phase2"))
         return Scores(*np.divide(final, direct).tolist())
 
-    with patch("tempcons.consistency.mask_images.SAVED_PAIRS", 1):  # the report's pictures of the masks
+    with pytest.MonkeyPatch.context() as patch:  # two parts of the report, which the scores don't read
+        patch.setattr("tempcons.consistency.mask_images.SAVED_PAIRS", 1)
+        patch.setattr("tempcons.run.metrics.drift.SAMPLES", 1)
         yield relative_scores
 
 

@@ -20,6 +20,15 @@ TINY = {
     "02_read_a_sweep": ["clip.num_frames=2", *CLIP],
     "03_your_own_generator": PHASES,
 }
+# This notebook runs every stage. The page's tests and the main command do that with the real weights.
+WITH_RANDOM_WEIGHTS = "01_first_edit"
+RANDOM_WEIGHTS = f"""
+import contextlib, os, pathlib, sys
+sys.path.append({str(Path(__file__).with_name("helpers"))!r})
+from tiny_assets import random_weights
+weights = contextlib.ExitStack()
+weights.enter_context(random_weights(pathlib.Path(os.environ["TEMPCONS_OUTPUTS"], "weights")))
+"""
 PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml", "03_your_own_generator": "image/png"}
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
@@ -65,6 +74,9 @@ def test_it_runs(name, kernel):
     for cell in notebook.cells:  # neither the reader's own Trainer nor the number of jobs follows QUICK
         cell.source = cell.source.replace('"max_epochs": 1', '"max_steps": 2').replace("alpha=0.01,", "alpha=")
     notebook.cells.insert(0, nbformat.v4.new_code_cell("%reset -f"))  # no variable of the last notebook remains
+    if name == WITH_RANDOM_WEIGHTS:
+        notebook.cells.insert(1, nbformat.v4.new_code_cell(RANDOM_WEIGHTS))
+        notebook.cells.append(nbformat.v4.new_code_cell("weights.close()"))
     client = nbclient.NotebookClient(notebook, km=manager, timeout=TIMEOUT_S)
     client.execute()
     client.kc.stop_channels()

@@ -39,7 +39,8 @@ def run_on_filling_disk(disk: Path, target: str, arguments: list[str]) -> dict:
     files = [path.name for path in disk.glob("outputs/*/*/*") if path.is_file()]
     ballast.unlink()
     result = {"code": code, "err": errors.getvalue(), "files": files, "code_with_space": exit_code(run, arguments)}
-    for name in ("outputs", "cache"):
+    # All of a run's functions but the first come after its stages, so these needn't be computed again.
+    for name in ("outputs", "cache") if arguments[0] == "steady" else ("outputs",):
         shutil.rmtree(disk / name)
     return result
 

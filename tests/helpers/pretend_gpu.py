@@ -3,7 +3,7 @@
 Everything is computed on the CPU. Where a tensor is, its storage knows, which views share.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from types import SimpleNamespace
 from typing import Any
@@ -16,7 +16,6 @@ from pytorch_lightning.strategies import SingleDeviceStrategy
 from torch import Tensor
 from torch.overrides import TorchFunctionMode
 from torch.utils._python_dispatch import TorchDispatchMode
-from torch.utils._pytree import tree_leaves
 
 CPU, GPU = torch.device("cpu"), torch.device("cuda", 0)
 REAL_DEVICE, REAL_TO = torch._C.TensorBase.device, torch._C.TensorBase.to
@@ -34,6 +33,12 @@ MIXED = (
 def is_real(value: Any) -> bool:
     """Whether it is a tensor with numbers."""
     return isinstance(value, Tensor) and REAL_DEVICE.__get__(value).type == "cpu"
+
+
+def real_tensors(values: Iterable[Any]) -> list[Tensor]:
+    """Return the tensors with numbers among an operation's values, which may be lists of them."""
+    nested = (value if isinstance(value, list | tuple) else (value,) for value in values)
+    return [value for part in nested for value in part if is_real(value)]
 
 
 def address(tensor: Tensor) -> int:
@@ -79,19 +84,19 @@ class Operations(TorchDispatchMode):
     """Refuses tensors of both devices, and says where results are."""
 
     def __torch_dispatch__(self, func: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
-        name, given = func._schema.name, [t for t in tree_leaves((args, kwargs)) if is_real(t)]
-        places = {on_gpu(t) for t in given if t.dim() and t.numel()}
-        any_gpu, is_mixed = any(map(on_gpu, given)), name.startswith(MIXED)
+        kwargs = kwargs or {}
+        given = real_tensors((*args, *kwargs.values()))
+        if not any(places := [on_gpu(t) for t in given]):  # results are on the CPU unless they are marked
+            return func(*args, **kwargs)
+        is_mixed = (name := func._schema.name).startswith(MIXED)
         # A single number may be on the CPU, not the other way round.
-        if not is_mixed and False in places and any_gpu:
+        if not is_mixed and any(not gpu and t.dim() and t.numel() for t, gpu in zip(given, places, strict=True)):
             shapes = [(tuple(t.shape), device_of(t).type) for t in given]
             raise RuntimeError(f"Expected all tensors to be on the same device: {name} {shapes}")
-        result = func(*args, **kwargs or {})
-        gpu = on_gpu(given[0]) if is_mixed and given else any_gpu
-        known = {address(t) for t in given}
-        for made in tree_leaves(result):
-            if is_real(made) and address(made) not in known:
-                mark(made, gpu)
+        result, known = func(*args, **kwargs), {address(t) for t in given}
+        for made in real_tensors(result if isinstance(result, tuple) else [result]):
+            if address(made) not in known:
+                mark(made, places[0] or not is_mixed)
         return result
 
 

@@ -6,6 +6,7 @@ Those for Hydra use its private parts. A test that starts the real command in a 
 import copy
 import hashlib
 import pickle
+import re
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -15,13 +16,16 @@ import pytest
 from hydra._internal import defaults_list
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra._internal.config_repository import ConfigRepository
+from hydra._internal.hydra import Hydra
 from hydra.core.config_store import ConfigStore
 from omegaconf import DictConfig, grammar_parser
 
 from tempcons.base.settings.folders import CONF
+from tempcons.base.settings.recipes import resolve_recipes
 from tempcons.networks.lite import LiteNetwork
 
 MERGE = "_compose_config_from_defaults_list"
+OTHER_SECTIONS = "align", "clip", "inversion", "logger", "metrics", "output", "render", "stitch", "sweep", "trainer"
 MAX_BYTES = 300 << 20  # of remembered outputs
 
 
@@ -64,6 +68,13 @@ def share_composition(patch: pytest.MonkeyPatch) -> None:
                 return pickle.loads(pickle.dumps(config))
         return deep_copy(config, memo)
 
+    def mode_if_needed(hydra, config_name, overrides):
+        """Hydra composes all settings a second time to read ``hydra.mode``, which no bundled file sets."""
+        is_bundled = bundled_sources(hydra.config_loader.repository) and config_name == "config"
+        return None if is_bundled and "hydra" not in " ".join(overrides) else get_mode(hydra, config_name, overrides)
+
+    get_mode = Hydra.get_mode
+    patch.setattr(Hydra, "get_mode", mode_if_needed)
     create_map, deep_copy = defaults_list._create_interpolation_map, DictConfig.__deepcopy__
     patch.setattr(DictConfig, "__deepcopy__", copy_quickly)
     patch.setattr(defaults_list, "_create_interpolation_map", map_if_needed)
@@ -72,6 +83,21 @@ def share_composition(patch: pytest.MonkeyPatch) -> None:
         patch.setattr(f"omegaconf.{module}.parse", parse)
     patch.setattr(ConfigRepository, "load_config", load_once)
     patch.setattr(ConfigLoaderImpl, MERGE, merge_once)
+
+
+def share_recipes(patch: pytest.MonkeyPatch) -> None:
+    """Resolve a recipe once for all runs that differ only in sections which it doesn't refer to, such as the clip."""
+    resolved = {}
+
+    def resolve_once(raw, names, selectors, on_mesh):
+        key = repr(({name: raw[name] for name in raw if name not in OTHER_SECTIONS}, names, selectors, on_mesh))
+        if re.search(rf"\$\{{[^}}]*\b(env|{'|'.join(OTHER_SECTIONS)})\b", key):
+            return resolve_recipes(raw, names, selectors, on_mesh)
+        if key not in resolved:
+            resolved[key] = resolve_recipes(raw, names, selectors, on_mesh)
+        return copy.deepcopy(resolved[key])
+
+    patch.setattr("tempcons.run.config.resolve_recipes", resolve_once)
 
 
 def share_tracking(patch: pytest.MonkeyPatch) -> None:

@@ -57,7 +57,7 @@ def artwork(name: str, tmp_path: Path) -> AlignedPortrait:
 def aligned(tmp_path: Path, **pictures: np.ndarray):
     (tmp_path / "examples").mkdir(exist_ok=True)
     for name, pixels in pictures.items():
-        Image.fromarray(pixels).save(tmp_path / "examples" / f"{name}.png")
+        Image.fromarray(pixels).save(tmp_path / "examples" / f"{name}.png", compress_level=1)
     return align_examples(tmp_path / "examples", Cache(tmp_path))
 
 

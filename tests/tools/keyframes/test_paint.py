@@ -60,7 +60,7 @@ def paint(folder, take, pictures, *settings):
     """Pictures by their file's name, or one."""
     pictures = pictures if isinstance(pictures, dict) else {"painted.png": pictures}
     for name, pixels in pictures.items():
-        Image.fromarray(pixels).save(folder / name)
+        Image.fromarray(pixels).save(folder / name, compress_level=1)
     paths = [folder / name for name in pictures]
     return tempcons.paint(take.path, paths, f"output.root={folder / 'out'}", EXACT, *settings)
 

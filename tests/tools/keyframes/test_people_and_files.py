@@ -43,7 +43,7 @@ def test_look_alikes_keep_their_own_paint(tmp_path, frames, places, settings):
     heads, picture = heads_of(clip), read_all(clip)[0]
     for head, place in zip(heads[0], places, strict=True):
         picture = picture if place is None else dot(picture, head, place)
-    Image.fromarray(picture).save(tmp_path / "key.png")
+    Image.fromarray(picture).save(tmp_path / "key.png", compress_level=1)
     _, result = paint(tmp_path, clip, tmp_path / "key.png", *settings)
     for head, place in zip(heads[-1], places, strict=True):
         assert all(has_dot(result[-1], head, cheek) == (cheek == place) for cheek in (LEFT_CHEEK, RIGHT_CHEEK))

@@ -27,7 +27,7 @@ GREEN, EXACT, BADGE = (20, 230, 20), "render.lossless=true", (90, 335)
 
 def paint(folder, frames, picture):
     """Return the results, and the painted frames."""
-    Image.fromarray(picture).save(folder / "edit.png")
+    Image.fromarray(picture).save(folder / "edit.png", compress_level=1)
     clip = encode(folder / "clip.mp4", np.stack(frames))
     painted = tempcons.paint(clip, folder / "edit.png", f"output.root={folder}", EXACT, "frame=0")
     return painted, read_all(painted.result)

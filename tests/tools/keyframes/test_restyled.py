@@ -47,7 +47,7 @@ def heads_of(clip, *settings):
 def paint(folder, frames, pictures, *settings):
     """Return the results, and the restyled frames."""
     for number, picture in enumerate(pictures):
-        Image.fromarray(picture).save(folder / f"edit{number}.png")
+        Image.fromarray(picture).save(folder / f"edit{number}.png", compress_level=1)
     clip = encode(folder / "clip.mp4", np.stack(frames))
     painted = tempcons.paint(clip, sorted(folder.glob("edit*.png")), f"output.root={folder / 'out'}", EXACT, *settings)
     return painted, read_all(painted.result)
