@@ -25,12 +25,16 @@ defaults:
   - logger: wandb
   - experiment: null
   - ablation: null
+  - debug: null
   - optional local: default
+  - override hydra/job_logging: tempcons
   - override hydra/help: tempcons
 
 # direct: the edit frame by frame; latent: phase 1; generator: phase 2 alone; both; full: both, then compositing into the source video
 phase: full
 seed: 0
+# a file with your own codes (T, ...): the run then has only the phases, and clip.path is an optional source
+codes: null
 # render the edit on every frame; false: on reference frames only (docs/layers.md). A recipe may set it.
 every_frame: false
 # layers on the mesh are fitted on reference frames alone, at most this many for each scene (2 to 10); null: invert all frames
@@ -103,7 +107,7 @@ hydra:
     sweep:
       _target_: tempcons.run.sweep.callback.SweepCallback
   run:
-    dir: ${output.root}/${now:%Y-%m-%d}/${now:%H-%M-%S}_${hydra:runtime.choices.edit}_${run_id:}
+    dir: ${output.root}/${now:%Y-%m-%d}/${now:%H-%M-%S}_${run_label:${codes},${hydra:runtime.choices.edit}}_${run_id:}
   sweep:
     dir: ${sweep_folder:${output.root},${sweep.name},${oc.select:hydra.sweeper.params},${hydra.overrides.task}}
     subdir: ${job_key:}

@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from tempcons.consistency.generator_phase import GeneratorTunePhase
     from tempcons.consistency.latent_phase import LatentMLPPhase
     from tempcons.consistency.losses import masked_mean
-    from tempcons.consistency.make_consistent import Consistent, make_consistent, prepare_phases
     from tempcons.consistency.metrics.ewarp import e_warp
     from tempcons.consistency.pairs import AnchorPairDataModule, stack_pair
+    from tempcons.consistent import Consistent, load, make_consistent, prepare_phases
     from tempcons.editing.editor import Edit, Editor
     from tempcons.editing.inversion.interface import Inversion
     from tempcons.faces.masks.choice import choose_parser
@@ -71,6 +71,7 @@ __all__ = [
     "edit",
     "find_filter",
     "frame",
+    "load",
     "make_consistent",
     "masked_mean",
     "paint",
@@ -98,9 +99,9 @@ _LAZY = {
     "consistency.generator_phase": "GeneratorTunePhase",
     "consistency.latent_phase": "LatentMLPPhase",
     "consistency.losses": "masked_mean",
-    "consistency.make_consistent": "Consistent make_consistent prepare_phases",
     "consistency.metrics.ewarp": "e_warp",
     "consistency.pairs": "AnchorPairDataModule stack_pair",
+    "consistent": "Consistent load make_consistent prepare_phases",
     "editing.editor": "Edit Editor",
     "editing.inversion.interface": "Inversion",
     "faces.masks.choice": "choose_parser",

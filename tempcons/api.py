@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from tempcons.base.runtime.new_files import new_folder
 from tempcons.base.runtime.process_state import preserve_environment, preserve_training_state
+from tempcons.errors import ConfigError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from tempcons.run.config import Config
@@ -37,7 +38,9 @@ class Result:
 
 
 @preserve_training_state()
-def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str | Path | None = None) -> Result:
+def edit(
+    clip: str | Path, *settings: str, edit: str | list[str] | None = None, folder: str | Path | None = None
+) -> Result:
     """Edit the face in a video, as ``python train.py clip.path=CLIP edit=EDIT`` does.
 
     Args:
@@ -50,6 +53,14 @@ def edit(clip: str | Path, *settings: str, edit: str | None = None, folder: str 
     Raises:
         TempconsError: invalid input or settings.
     """
+    edit = f"[{','.join(edit)}]" if isinstance(edit, list) and all(isinstance(name, str) for name in edit) else edit
+    for value in (*settings, *([] if edit is None else [edit])):
+        if not isinstance(value, str):
+            remedy = (
+                "name an edit, or give a text prompt. To edit codes with your own function, subclass tempcons.Editor; "
+                "to edit pixels, apply it to the frames and pass them to tempcons.steady"
+            )
+            raise ConfigError("edit", f"an edit or a setting must be a string, not a {type(value).__name__}", remedy)
     if folder is not None:
         settings = (setting("output.root", Path(folder).parent), *settings)
     settings = tuple(override if "=" in override else f"edit={override}" for override in settings)
@@ -101,7 +112,6 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
     Raises:
         TempconsError: invalid input or settings.
     """
-    from tempcons.errors import ConfigError
     from tempcons.tools.deflicker.settings import is_setting, parse_steady_settings
 
     videos, settings = [value for value in arguments if not is_setting(value)], list(filter(is_setting, arguments))

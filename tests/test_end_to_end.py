@@ -3,15 +3,18 @@
 import itertools
 import json
 import math
+import re
 import time
 from collections.abc import Iterator
 from contextlib import nullcontext
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 import av
+import numpy as np
 import pytest
 from command_line import train
 from composed import parsed
@@ -19,9 +22,11 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 from torch.nn.functional import normalize
 
+import tempcons
 from tempcons.base.cache import find_damage
+from tempcons.base.frames import to_frames
 from tempcons.consistency.settings import PHASES
-from tempcons.errors import NotCachedError
+from tempcons.errors import InputError, NotCachedError
 from tempcons.networks.weights import registry
 from tempcons.run import pipeline
 from tempcons.run.stages import reference_frames
@@ -102,6 +107,45 @@ def test_every_phase_in_both_domains(base, phase, edit):
     assert (folder / "full.mp4").exists() == (phase == "full")
     assert phase != "full" or count_frames_and_audio(folder / "full.mp4") == (FRAMES, 1)
     assert (folder / "report.html").stat().st_size and (base.folder / "outputs" / "latest").resolve() == folder
+
+
+@pytest.mark.parametrize("edit", ["smile", "nada_sketch"])
+def test_a_result_loads_without_the_cache(base, edit, request):
+    folder, cache = base.run(f"{edit}_stored", f"edit={edit}", "phase=both"), base.folder / "cache"
+    stages = [step for step in read(folder, "manifest.json")["steps"] if step["step"] in ("phase2", "warped")]
+    rendered = np.load(Path(stages[-1]["path"], "frames.npy"))  # the frames of phase2.mp4, before they are encoded
+    request.addfinalizer(partial(cache.rename(cache.with_name("moved")).rename, cache))
+    result = tempcons.load(folder)
+    assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 2
+    assert result.frames[:1].equal(result.generator(result.codes[:1]).clamp(-1, 1))
+    assert result.frame_ids == list(range(FRAMES))
+    assert result.metrics["e_warp"] == read(folder, "metrics.json")["phase2"]["e_warp"]
+
+
+def test_each_layer_of_a_stack_loads(base):
+    folder = base.run("stack", "edit=stack", "edit.stack=[older,surprised,freckles]")
+    layers = {name: tempcons.load(folder, layer=name) for name in ("older", "surprised")}
+    assert not layers["older"].codes[0].equal(layers["surprised"].codes[0])
+    assert sorted(bool(result.metrics) for result in layers.values()) == [False, True]
+    assert tempcons.load(folder).metrics and "<video" in tempcons.load(folder, layer=1)._repr_html_()
+    with pytest.raises(InputError, match=r"has no layer 2; its layers are 0 \(\w+\), 1 \(\w+\)$"):
+        tempcons.load(folder, layer=2)
+
+
+def test_the_terminal_shows_a_line_for_each_stage_and_the_file_has_all(base, capsys):
+    folder = base.folder / "outputs" / "terminal"
+    ended = train(base.settings("edit=older", "metrics.controls=true", f"hydra.run.dir={folder}"), capsys)
+    stages = re.findall(r"^([\w ]+): (?:done in \d+ s|from the cache)", ended.out, re.MULTILINE)
+    assert stages == [
+        *("track and crop the face", "invert", "direct edit", "phase 1", "phase 2", "make the layer"),
+        *("composite and encode", "metrics and report"),
+    ]
+    lines = ended.out.splitlines()
+    assert (
+        len(lines) < 45 and not any("[INFO]" in line for line in lines) and "(1 epoch, at most 2 steps per" in ended.out
+    )
+    assert all(len(line) <= 100 for line in lines if str(base.folder) not in line)
+    assert "[tempcons.base.cache.stages][INFO] - metrics: " in (folder / "train.log").read_text(encoding="utf-8")
 
 
 def test_half_precision_is_close_to_single_precision(base):

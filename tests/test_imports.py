@@ -13,7 +13,8 @@ from tiny import ROOT
 
 # The folders within each folder, from the bottom up. The top level also lists its modules.
 ORDER = {
-    "": "errors base networks consistency video faces compositing editing run tools compat api app commands __main__",
+    "": "errors base networks consistency video faces compositing editing run tools compat consistent api app "
+    "commands __main__",
     "base": "runtime settings cache",
     "networks": "weights training",
     "consistency": "solver metrics",

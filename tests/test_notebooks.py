@@ -19,21 +19,33 @@ TINY = {
     "01_first_edit": ["clip.num_frames=5", "anchor=0", "stitch.detail=false", *CLIP],  # e_long needs frames 0 and 4
     "02_read_a_sweep": ["clip.num_frames=2", *CLIP],
     "03_your_own_generator": PHASES,
+    "04_editability": ["clip.num_frames=2", "inversion=encoder", "phase2.epochs=1", *PHASES],
 }
-# This notebook runs every stage. The page's tests and the main command do that with the real weights.
-WITH_RANDOM_WEIGHTS = "01_first_edit"
+# The notebooks run on small random networks, and start their sweeps in their own process, which saves the imports.
 RANDOM_WEIGHTS = f"""
-import contextlib, os, pathlib, sys
+import contextlib, os, pathlib, subprocess, sys, unittest.mock
 sys.path.append({str(Path(__file__).with_name("helpers"))!r})
+from command_line import exit_code, own_logging
 from tiny_assets import random_weights
+from tempcons.commands import train
+
+def run_here(command, run=subprocess.run, **options):
+    if command[1:3] != ["-m", "tempcons"]:
+        return run(command, **options)
+    with own_logging(), unittest.mock.patch("sys.argv", ["tempcons"]):
+        return subprocess.CompletedProcess(command, exit_code(train.main, command[3:]), "", "")
+
 weights = contextlib.ExitStack()
-weights.enter_context(random_weights(pathlib.Path(os.environ["TEMPCONS_OUTPUTS"], "weights")))
+weights.enter_context(unittest.mock.patch("subprocess.run", run_here))
+weights.enter_context(random_weights(pathlib.Path(os.environ["TEMPCONS_OUTPUTS"], "weights", "NAME")))
 """
 PLOTS = {"01_first_edit": "image/png", "02_read_a_sweep": "image/svg+xml", "03_your_own_generator": "image/png"}
+PLOTS["04_editability"] = "image/jpeg"
 RESULTS = {
     "01_first_edit": ["first_edit/side_by_side.mp4", "first_edit/report.html", "first_edit/masks_phase1.png"],
     "02_read_a_sweep": ["sweeps/notebook/report.html", "sweeps/notebook/pareto.svg"],
-    "03_your_own_generator": [],
+    "03_your_own_generator": ["ball/result.safetensors", "ball/report.html"],
+    "04_editability": ["sweeps/editability/report.html"],
 }
 
 
@@ -74,9 +86,8 @@ def test_it_runs(name, kernel):
     for cell in notebook.cells:  # neither the reader's own Trainer nor the number of jobs follows QUICK
         cell.source = cell.source.replace('"max_epochs": 1', '"max_steps": 2').replace("alpha=0.01,", "alpha=")
     notebook.cells.insert(0, nbformat.v4.new_code_cell("%reset -f"))  # no variable of the last notebook remains
-    if name == WITH_RANDOM_WEIGHTS:
-        notebook.cells.insert(1, nbformat.v4.new_code_cell(RANDOM_WEIGHTS))
-        notebook.cells.append(nbformat.v4.new_code_cell("weights.close()"))
+    notebook.cells.insert(1, nbformat.v4.new_code_cell(RANDOM_WEIGHTS.replace("NAME", name)))
+    notebook.cells.append(nbformat.v4.new_code_cell("weights.close()"))
     client = nbclient.NotebookClient(notebook, km=manager, timeout=TIMEOUT_S)
     client.execute()
     client.kc.stop_channels()

@@ -66,7 +66,8 @@ def test_a_run_uses_them_all_and_every_logger_gets_the_same(folder, train):
 
     refused = train(folder, "repeat run", code=1)
     assert "average.Average, damped.Damped, decoder.Decoder, warped_l1.WarpedL1, weight_norm.WeightNorm" in refused
-    assert "phase2: reused" in train(folder, "repeat run --allow-code")
+    command = printed.partition("For the whole video, run: python train.py ")[2].splitlines()[0]
+    assert "phase 2: from the cache" in train(folder, command.replace("phase=full", "phase=both"))
 
 
 @pytest.mark.slow
@@ -80,8 +81,10 @@ def test_they_reach_other_processes(folder, train):
 def test_a_sweep_runs_again_what_a_changed_loss_affects(folder, train):
     sweep = f"-m {OWN} {QUICK} logger=csv losses.l1.weight=1,100 sweep.name=l1 metrics.every_epochs=0 trainer=cpu"
     command = [sys.executable, command_line.PROGRAM, *sweep.split(), "hydra/launcher=joblib"]
-    assert subprocess.check_output(command, cwd=folder, encoding="utf-8").count("phase1: done") == 1
+    subprocess.run(command, cwd=folder, check=True, capture_output=True)
+    logs = [path.read_text(encoding="utf-8") for path in folder.glob("outputs/sweeps/l1/*/train.log")]
+    assert sorted(log.count("phase1: done") for log in logs) == [0, 1]
     path = folder / "lab" / "warped_l1.py"
     path.write_text(path.read_text(encoding="utf-8").replace("return ", "return 2 * "), encoding="utf-8")
     printed = train(folder, sweep)
-    assert [printed.count(text) for text in ("phase1: reused", "phase2: done", "2 done")] == [2, 2, 1]
+    assert [printed.count(text) for text in ("phase 1: from the cache", "phase 2: done", "2 done")] == [2, 2, 1]

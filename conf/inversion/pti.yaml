@@ -2,7 +2,7 @@
 _target_: tempcons.editing.inversion.methods.PTI
 pivot: e4e  # or restyle_psp, restyle_e4e, optimization
 pivotal:
-  steps: 6400  # 200 passes over 32 frames; longer clips take as many passes
+  steps: ${oc.select:budget.inversion.pivotal_steps,6400}  # 200 passes over 32 frames; longer clips take as many passes
   batch: 1
   lr: 3.0e-4
   lambda_l2: 1.0

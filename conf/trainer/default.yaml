@@ -2,7 +2,7 @@
 # Any other argument of Lightning's Trainer reaches both phases: +trainer.gradient_clip_val=1
 name: default
 accelerator: auto
-devices: 1  # the frame pairs of a clip are split across these; in a sweep, each job uses one
+devices: 1  # the frame pairs of a clip are split across these; -1 takes all GPUs; in a sweep, each job uses one
 precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-true
 num_threads: null
 checkpointing: false

@@ -18,8 +18,8 @@ def main(argv: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser("tempcons metrics", description=__doc__, formatter_class=formatter)
     add, flows = parser.add_argument, ["dis", "farneback"]
     add("videos", nargs="+", metavar="VIDEO", help="video files or folders of images, one for each clip")
-    add("--reference", nargs="+", default=[], help="the direct edit of each clip")
-    add("--input", nargs="+", default=[], help="the aligned input of each clip")
+    add("--reference", nargs="+", default=[], help="the direct edit of each video, or one for all")
+    add("--input", nargs="+", default=[], help="the aligned input of each video, or one for all")
     add("--flow", nargs="+", choices=flows, default=flows, help="flow networks, the main one first")
     add("--anchor", type=int, help="position of the anchor frame (default: the middle one)")
     add("--size", type=int, help="maximum side in px for flow and warping errors (default: full size)")

@@ -6,8 +6,8 @@ from pathlib import Path
 
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import train
+from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.sweep.repeat import repeat_arguments
-from tempcons.run.sweep.saved_code import ALLOW_FLAG
 
 DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
 

@@ -199,7 +199,7 @@ RENAMED = {
 }
 # Functions and classes that kept their names: the current name of the module that had them, the new module, the names.
 RELOCATED = (
-    ("api", "consistency.make_consistent", "Consistent make_consistent prepare_phases"),
+    ("api", "consistent", "Consistent make_consistent prepare_phases"),
     ("base.settings.cli", "run.arguments", "compose expand_arguments"),
     ("base.settings.quoting", "run.arguments", "edit_argument texts_in"),
     ("consistency.edited_video", "editing.inversion.latents", "Latents"),

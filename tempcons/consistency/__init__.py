@@ -5,7 +5,7 @@ Read it in this order:
 1. ``edited_video``: what the phases take and return.
 2. ``pairs`` and ``flow_masks``: the frame pairs, their optical flow and their masks (Section 3.2).
 3. ``losses``, ``latent_phase`` and ``generator_phase``: the equations, and the two phases (Section 3.3).
-4. ``driver``: runs both phases. ``make_consistent`` does that for any generator.
+4. ``driver``: runs both phases. ``method`` sets them up for any generator, and ``result_file`` stores their result.
 5. ``metrics``: E_warp (Eq. 9), and the measures that are reported with it.
 
 ``recipe=tempcons`` adds ``target``, ``added_losses``, ``motion_mapper``, ``frame_mapper``, ``solved_residuals``,

@@ -13,6 +13,7 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, to_frames
 from tempcons.base.settings.components import Component
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
+from tempcons.consistency.epoch_metrics import ESTIMATES
 from tempcons.consistency.settings import PHASE_NAMES, Recipe
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
@@ -39,9 +40,22 @@ def check_components(
     if trainer.arguments or trainer.callbacks:
         with preserve_determinism():
             build_trainer(trainer, logger=False)
+    _check_monitored(trainer)
 
 
-def checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
+def _check_monitored(trainer: TrainerConfig) -> None:
+    """Raise ConfigError if a callback monitors a key that the phases don't log, and no user's callback can log."""
+    only_lightning = all(callback.target.startswith("pytorch_lightning.") for callback in trainer.callbacks.values())
+    for name, key in trainer.monitored.items():
+        finding = f"callbacks.{name}.monitor = {key}"
+        if key in ESTIMATES and trainer.device_count > 1:
+            raise ConfigError("config", f"{finding}, which only the first device measures", "monitor train/loss")
+        if only_lightning and key not in ESTIMATES and not key.startswith(("train/loss", "loss", "lr-")):
+            remedy = "monitor train/loss, estimate/e_warp, estimate/lpips or estimate/sharpness"
+            raise ConfigError("config", f"{finding}, which the phases don't log", remedy)
+
+
+def checked_codes(codes: Tensor) -> Tensor:
     """Return a float32 copy of the codes (T, ...) on the CPU; InputError if they are no such tensor."""
     if not isinstance(codes, Tensor) or codes.ndim < 2 or len(codes) < 2 or not codes.numel():
         given = f"have the shape {tuple(codes.shape)}" if isinstance(codes, Tensor) else "are no tensor"
@@ -50,21 +64,24 @@ def checked_codes(codes: Tensor, anchor: int | None) -> Tensor:
         )
     if not codes.isfinite().all():
         raise InputError("codes", "the codes aren't all finite", "check how they were made")
-    if anchor is not None and not 0 <= anchor < len(codes):
-        raise ConfigError("config", f"anchor = {anchor} is not a frame", f"the frames are 0 to {len(codes) - 1}")
     return codes.detach().float().cpu().clone()
+
+
+def copy_of(generator: nn.Module) -> nn.Module:
+    """Return a float32 copy of the user's generator on the CPU; InputError if it is no module."""
+    if not isinstance(generator, nn.Module):
+        raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
+    # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
+    results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
+    module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
+    return module.float().cpu()
 
 
 def adapt_generator(
     generator: nn.Module, codes: Tensor, sample_codes: Sampler | None, device: torch.device
 ) -> ImageGenerator:
     """Return a frozen copy of the user's generator on the CPU, after trying it on the device of the phases."""
-    if not isinstance(generator, nn.Module):
-        raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
-    # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
-    results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
-    module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
-    module = module.float().cpu()
+    module = copy_of(generator)
     if isinstance(module, ImageGenerator):
         return module.freeze()
     if getattr(sample_codes, "__self__", None) is generator:  # the copy's method follows it to each device

@@ -5,11 +5,12 @@ as it is; a run adds a cache (:mod:`tempcons.run.cached_phases`).
 """
 
 import copy
+import logging
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, mkdtemp
 
 import torch
 from pytorch_lightning.loggers import Logger
@@ -18,14 +19,14 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, Positions
 from tempcons.consistency.curves import CurveRecord
 from tempcons.consistency.edited_video import EditedVideo, Rendering
-from tempcons.consistency.epoch_metrics import EpochMetrics
+from tempcons.consistency.epoch_metrics import ESTIMATES, EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
 from tempcons.consistency.mask_images import MaskImages
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.phase import ConsistencyPhase
-from tempcons.consistency.settings import Recipe
+from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
 from tempcons.consistency.target import target_frames
@@ -35,6 +36,8 @@ from tempcons.networks.thumbnail import Thumbnails
 from tempcons.networks.training.callbacks import EpochRecord
 from tempcons.networks.training.fit import fit
 from tempcons.networks.training.settings import TrainerConfig, steps_for
+
+log = logging.getLogger(__name__)
 
 
 @dataclass(kw_only=True)
@@ -50,6 +53,7 @@ class Phases:
     metrics_every: int = 0  # epochs between estimates of E_warp and LPIPS; 0 disables them
     log_id: str | None = None  # of the log that receives the curves
     log_gradients: bool = False  # record each loss term's gradient norm
+    records: Path | None = None  # a folder that keeps the curves and masks of each fit; None discards them
 
     def run(self, phase: str = "both") -> dict[str, Rendering]:
         """Run phase 1 ("latent"), phase 2 ("generator"), neither ("direct") or both, and return their results by name.
@@ -68,20 +72,35 @@ class Phases:
     def refine_codes(self) -> Rendering:
         """Phase 1: refine the direct edit's codes, so that the frames are consistent along their flow."""
         module, generator = self.latent_phase(), self.video.generator
-        with TemporaryDirectory(prefix="tempcons-") as folder:
-            self.fit(module, self.video.codes, Path(folder))
+        folder = self._fit_anew(module, self.video.codes)
         codes, frames, outcome = self.sharp_codes(module)
         report_blur("phase1", outcome, self.recipe.min_sharpness)
-        return Rendering(codes=codes, generator=generator, frames=frames)
+        return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
         """Phase 2: tune a copy of the generator likewise, for the codes (T, ...) of phase 1 or of the direct edit."""
         module = self.generator_phase()
-        with TemporaryDirectory(prefix="tempcons-") as folder:
-            self.fit(module, codes, Path(folder))
+        folder = self._fit_anew(module, codes)
         frames, outcome = self.sharp_weights(module, codes)
         report_blur("phase2", outcome, self.recipe.min_sharpness)
-        return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames)
+        return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames, folder=folder)
+
+    def _fit_anew(self, module: ConsistencyPhase, codes: Tensor) -> Path:
+        """Train a phase in a new folder, and return that folder. It remains only if ``records`` is set."""
+        with TemporaryDirectory(prefix="tempcons-") as scratch:
+            self.fit(module, codes, folder := Path(mkdtemp(dir=self.records or scratch)))
+        return folder
+
+    def epoch_steps(self, settings: PhaseSettings) -> int | None:
+        """Return the most steps in an epoch of a phase; None for no limit."""
+        frames = len(self.video.codes)
+        return settings.steps and max(settings.steps, steps_for(frames, settings.steps, settings.growth))
+
+    def describe_length(self, phase: str) -> str:
+        """Say for the log how long "phase1" or "phase2" trains, and that its steps count per epoch."""
+        settings = getattr(self.recipe, phase)
+        epochs, steps = self.trainer.arguments.get("max_epochs", settings.epochs), self.epoch_steps(settings)
+        return f"{epochs} epoch{'s' * (epochs != 1)}" + ("" if steps is None else f", at most {steps} steps per epoch")
 
     def sharp_codes(
         self, module: LatentMLPPhase, path: Path | None = None, shown: Positions | None = None
@@ -166,13 +185,14 @@ class Phases:
         """
         name, settings, pairs = module.phase_name, module.settings, self.pairs(codes)
         torch.manual_seed(self.seed)
-        metrics = EpochMetrics(self.video, codes, self.networks, self.metrics_every)
+        is_monitored = any(key in ESTIMATES for key in self.trainer.monitored.values())
+        metrics = EpochMetrics(self.video, codes, self.networks, 1 if is_monitored else self.metrics_every)
         callbacks = [
             MaskImages(folder, self.video, codes),
             metrics,
             CurveRecord(self.log_id, name, folder, metrics, self.log_gradients),
             EpochRecord(folder),
         ]
-        steps = settings.steps and max(settings.steps, steps_for(len(codes), settings.steps, settings.growth))
-        label, logger = f"{name} ({self.recipe.recipe})", self.loggers(name)
+        label, logger, steps = f"{name} ({self.recipe.recipe})", self.loggers(name), self.epoch_steps(settings)
+        log.info("%s: %s", label, self.describe_length(name))
         fit(module, pairs, folder, self.trainer, label, settings.epochs, -1, steps, callbacks, logger)

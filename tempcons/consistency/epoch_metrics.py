@@ -13,6 +13,7 @@ from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.pairs import neighbour_pairs
 from tempcons.networks.phase_networks import PhaseNetworks
 
+ESTIMATES = tuple(prefix + name for prefix in ("estimate/", "") for name in ("e_warp", "lpips", "sharpness"))
 MEASURED_PAIRS = 2  # frame pairs measured after an epoch; the final table covers all pairs
 
 
@@ -39,7 +40,8 @@ class EpochMetrics(pl.Callback):
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if self.every and (trainer.current_epoch + 1) % self.every == 0 and trainer.is_global_zero:
-            pl_module.log_dict(self.current(pl_module), rank_zero_only=True)
+            pl_module.log_dict(values := self.current(pl_module), rank_zero_only=True)
+            pl_module.log_dict({f"estimate/{name}": values[name] for name in values}, logger=False, rank_zero_only=True)
 
     @torch.no_grad()
     def current(self, pl_module: pl.LightningModule) -> dict[str, Tensor]:

@@ -2,9 +2,10 @@
 
 import logging
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import numpy as np
@@ -22,14 +23,16 @@ from tempcons.base.settings.typed import build_dataclass, convert_value
 from tempcons.consistency.checks import adapt_generator, check_components, checked_codes, checked_source
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering, anchor_windows
-from tempcons.consistency.metrics.evaluate import Evaluator, with_reduction
+from tempcons.consistency.mask_images import PairMasks, load_masks
+from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, with_reduction
 from tempcons.consistency.settings import PHASES, RECIPE, build_recipe
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
-from tempcons.networks.family import load_family
+from tempcons.networks.family import Family, load_family
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.module_generator import ModuleGenerator, images_of
 from tempcons.networks.render import render_frames
+from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.run_log import RunLog
 from tempcons.networks.training.settings import TrainerConfig
@@ -41,7 +44,7 @@ log = logging.getLogger(__name__)
 DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=both")
 # Spatial codes have too many values to share their residuals among frames. So each frame has its own, and needs its own
 # steps; the pairs of neighbours give all frames equally many.
-SPATIAL = ("mapper=frames", "pairs=neighbour", "phase1.steps=null", "phase1.epochs=5")
+SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 5}
 # The settings of a run that the method reads, next to the recipe's.
 READ = (
     *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),
@@ -50,56 +53,92 @@ READ = (
 )
 
 
+@dataclass(frozen=True, kw_only=True)
+class Outcome:
+    """Everything that the phases made and measured, in memory."""
+
+    direct: EditedVideo
+    phases: dict[str, Rendering]  # by name, in order
+    measured: dict[str, VideoMetrics]  # of the direct edit and of each phase
+    metrics: dict[str, float]  # the last stage's, and each stage's as ``STAGE/METRIC``
+    masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
+    curve: list[dict[str, float]]  # the losses of each step
+    epochs: dict[str, list[dict[str, float]]]  # by phase
+    family: Family
+    settings: dict[str, Any]
+
+    @property
+    def stages(self) -> dict[str, Rendering]:
+        """The direct edit and the phases, by name."""
+        return {"direct": self.direct, **self.phases}
+
+    @property
+    def last(self) -> Rendering:
+        """The result."""
+        return list(self.stages.values())[-1]
+
+
 @dataclass(frozen=True)
 class Method:
     """The phases for a user's generator, and the settings that say what to do with them."""
 
     phases: Phases
+    family: Family  # the networks of the phases
     phase: str  # which of them to run
     loggers: list[Component]
     settings: dict[str, Any]  # as plain values
 
-    def run(self, folder: Path) -> tuple[Rendering, dict[str, float]]:
-        """Run the phases; return the last result, and its metrics with those of each stage as ``STAGE/METRIC``.
+    def open_log(self, folder: Path) -> RunLog:
+        """Start the loggers. Their folder, which callbacks use too, is created only if any of them needs it."""
+        if self.loggers:
+            folder.mkdir(parents=True, exist_ok=True)
+        return RunLog(self.loggers, folder, self.settings)
 
-        Args:
-            folder: for the files of loggers and callbacks. It is created only if they write any.
-        """
+    def run(self, run_log: RunLog, wrap: Callable[[Phases], Phases] = lambda phases: phases) -> Outcome:
+        """Run and measure the phases. ``wrap`` may replace them, as a run does by cached ones."""
         phase, video = self.phase, self.phases.video
         if phase in ("both", "full") and not video.generator.num_layers:
             log.warning("phase 2 is skipped, as the generator has no weights")
             phase = "latent"
-        if self.loggers:
-            folder.mkdir(parents=True, exist_ok=True)
-        with RunLog(self.loggers, folder, self.settings) as run_log:
-            trainer = replace(self.phases.trainer, root_dir=str(folder))
-            phases = replace(self.phases, trainer=trainer, loggers=run_log.loggers, log_id=run_log.id)
-            results = {"direct": video, **phases.run(phase)}
-            metrics = self.measure(results)
-            run_log.log_results(metrics, {})
-        return list(results.values())[-1], metrics
-
-    def measure(self, results: dict[str, Rendering]) -> dict[str, float]:
-        """Measure the results as a run does. Metrics that need more frames, or motion, are left out."""
-        video, networks = self.phases.video, self.phases.networks
-        networks.to_device()
-        flows, perceptual = [networks.measuring_flow], networks.perceptual
-        evaluator = Evaluator(video.frames, flows, perceptual, video.anchor, (), networks.flow_size, networks.device)
-        measured = {name: evaluator.measure(result.frames, name) for name, result in results.items()}
-        source = {} if video.aligned is None else evaluator.measure(video.aligned, "source").summary
-        for name, problem in ((name, metrics.problem) for name, metrics in measured.items() if metrics.problem):
-            log.warning("%s can't be measured: %s", name, problem)
-        rows = with_reduction(
-            {name: metrics.relative_to(measured["direct"]).summary for name, metrics in measured.items()}
+        with TemporaryDirectory(prefix="tempcons-") as records:
+            trainer = replace(self.phases.trainer, root_dir=str(run_log.folder))
+            logged = replace(self.phases, loggers=run_log.loggers, log_id=run_log.id)
+            phases = wrap(replace(logged, trainer=trainer, records=Path(records))).run(phase)
+            masks = {name: load_masks(result.folder) for name, result in phases.items()}
+            epochs = {name: load_epochs(result.folder) for name, result in phases.items()}
+        measured, metrics = self.measure({"direct": video, **phases})
+        return Outcome(
+            direct=video,
+            phases=phases,
+            measured=measured,
+            metrics=metrics,
+            masks=masks,
+            curve=list(run_log.points.values()),
+            epochs=epochs,
+            family=self.family,
+            settings=self.settings,
         )
+
+    def measure(self, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
+        """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
+        video, family = self.phases.video, self.family
+        family.to_device()
+        flows = [flow for flow in (family.measuring_flow, family.second_flow) if flow is not None]
+        evaluator = Evaluator(video.frames, flows, family.perceptual, video.anchor, (), family.flow_size, family.device)
+        measured = {name: evaluator.measure(result.frames, name) for name, result in results.items()}
+        measured = {name: metrics.relative_to(measured["direct"]) for name, metrics in measured.items()}
+        source = {} if video.aligned is None else evaluator.measure(video.aligned, "source").summary
+        family.generator.cpu()
+        for name, metrics in measured.items():
+            for row in metrics.per_frame:
+                row["frame"] = int(video.frame_ids[row["frame"]])
+            if metrics.problem:
+                log.warning("%s can't be measured: %s", name, metrics.problem)
+        rows = with_reduction({name: metrics.summary for name, metrics in measured.items()})
         rows = {"": list(rows.values())[-1]} | {f"{name}/": row for name, row in rows.items()}
         rows["source/"] = {name: source.get(name) for name in ("e_warp", "e_long")}
-        return {
-            prefix + name: value
-            for prefix, row in rows.items()
-            for name, value in row.items()
-            if isinstance(value, float)
-        }
+        values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
+        return measured, {name: value for name, value in values.items() if isinstance(value, float)}
 
 
 def set_up(
@@ -108,8 +147,26 @@ def set_up(
     """Check the arguments of :func:`tempcons.make_consistent`, load the networks, and render the direct edit."""
     is_tensor = isinstance(codes, Tensor)
     raw, composed = _read(settings, on_gpu=is_tensor and codes.is_cuda, is_spatial=is_tensor and codes.ndim > 3)
+    return build_method(generator, codes, raw, composed, None if source is None else lambda _: source, sample_codes)
+
+
+def build_method(
+    generator: nn.Module,
+    codes: Tensor,
+    raw: dict[str, Any],
+    composed: dict[str, Any],
+    source: Callable[[ImageGenerator], Tensor] | None,
+    sample_codes: Sampler | None,
+    frame_ids: np.ndarray | None = None,
+) -> Method:
+    """Do the same for settings that are composed already; see :func:`resolve_settings`.
+
+    Args:
+        source: returns the source frames (T, 3, H, W), given the generator whose size they must have.
+        frame_ids: (T,) None numbers the frames from 0.
+    """
     domain = choose_domain(raw["domain"], "out" if source is None else "in")
-    composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, ["custom"])
+    composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, [composed["family"]["name"]])
     recipe, family = build_recipe(composed), build_dataclass(FamilyConfig, composed["family"], "family")
     trainer = TrainerConfig.from_settings(composed["trainer"], composed["callbacks"])
     loggers = parse_loggers(composed["logger"])
@@ -122,14 +179,21 @@ def set_up(
     if composed["phase"] not in PHASES:
         raise ConfigError("config", f"phase = {composed['phase']!r}", near_names(composed["phase"], PHASES))
     if domain["name"] == "in" and source is None:
-        raise ConfigError("config", "domain=in keeps the result close to the source frames", "pass source=FRAMES")
+        raise ConfigError(
+            "config",
+            "domain=in keeps the result close to the source frames",
+            "pass source=FRAMES, or in a run set clip.path",
+        )
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     check_components(family, [recipe], trainer, loggers)
-    codes = checked_codes(codes, anchor)
+    codes = checked_codes(codes)
+    ids = list(range(len(codes))) if frame_ids is None else frame_ids.tolist()
+    if anchor is not None and anchor not in ids:
+        raise ConfigError("config", f"anchor = {anchor} is not a frame", f"the frames are {ids[0]} to {ids[-1]}")
     limit_threads(trainer.num_threads)
     device = pick_device(trainer, family)
     adapted = adapt_generator(generator, codes, sample_codes, device)
-    source_frames = None if source is None else checked_source(source, len(codes), adapted)
+    source_frames = None if source is None else checked_source(source(adapted), len(codes), adapted)
 
     fetch_packaged(family.official_weights(None))
     networks = load_family(family, device, generator=adapted)
@@ -140,9 +204,9 @@ def set_up(
         generator=adapted,
         frames=frames,
         domain=domain["name"],
-        frame_ids=np.arange(len(codes)),
+        frame_ids=np.array(ids),
         aligned=source_frames,
-        windows=anchor_windows(scenes, window, anchor),
+        windows=anchor_windows(scenes, window, None if anchor is None else ids.index(anchor)),
         scenes=scenes,
     )
     phases = Phases(
@@ -154,7 +218,7 @@ def set_up(
         metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the estimates
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
-    return Method(phases, composed["phase"], loggers, composed)
+    return Method(phases, networks, composed["phase"], loggers, composed)
 
 
 def _read(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -165,7 +229,7 @@ def _read(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> tuple[dict
     quiet = [] if any(name.startswith("logger") for name in names) else ["logger.wandb=disabled"]
     device = [] if on_gpu or "trainer" in names else ["trainer.accelerator=cpu"]
     is_ours = "recipe" not in names or "recipe=tempcons" in settings
-    spatial = [setting for setting in SPATIAL if is_spatial and is_ours and setting.partition("=")[0] not in names]
+    spatial = [f"{name}={SPATIAL[name] or 'null'}" for name in SPATIAL if is_spatial and is_ours and name not in names]
     check_values(overrides := renew([*DEFAULTS, *quiet, *device, *spatial, *settings]))
     return resolve_settings(compose_overrides(overrides), [*RECIPE, *bundled_names()], folders_in(settings), on_gpu)
 
@@ -182,7 +246,6 @@ def render_images(generator: nn.Module, codes: Tensor, device: torch.device) -> 
     The images and the generator end on the device of the codes.
     """
     generator.to(device)
-    render = generator.synthesis if isinstance(generator, ImageGenerator) else generator
-    images = [images_of(render(code.to(device))).clamp(-1, 1).to(codes.device) for code in codes.split(1)]
+    images = [images_of(generator(code.to(device))).clamp(-1, 1).to(codes.device) for code in codes.split(1)]
     generator.to(codes.device)
     return torch.cat(images)

@@ -1,6 +1,7 @@
 """Base class of both phases: flow and masks of a rendered pair, the total loss and the optimiser."""
 
 from collections.abc import Sequence
+from functools import partial
 from typing import ClassVar
 
 import torch
@@ -89,7 +90,10 @@ class ConsistencyPhase(PartialCheckpointModule):
         self.loss_terms = losses
         loss = torch.stack(list(losses.values())).sum()
         logged = {f"loss/{name}": value.detach() for name, value in losses.items()} | {"loss": loss.detach()}
-        self.log_dict(logged, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
+        log = partial(self.log_dict, on_step=False, on_epoch=True, batch_size=1, sync_dist=self.trainer.world_size > 1)
+        log(logged)
+        # Callbacks may monitor the same means by the keys of the training curve.
+        log({f"train/{name.replace('/', '_', 1)}": value for name, value in logged.items()}, logger=False)
         if self.trainer.world_size > 1:  # DDP waits for the gradient of every weight, even of one that no loss uses
             loss = loss + 0 * torch.stack([weight.sum() for weight in self.parameters() if weight.requires_grad]).sum()
         return loss

@@ -33,7 +33,7 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     if family.needs_gpu:
         raise ConfigError("runtime", f"family={family.name} needs a GPU: {finding}", "trainer=cpu takes days")
     if trainer.accelerator == "gpu":
-        setting = f"trainer={trainer.name}" if trainer.name in PRESETS else "trainer.accelerator=gpu"
+        setting = f"trainer={trainer.name}" if trainer.name in (*PRESETS, "gpu", "ddp") else "trainer.accelerator=gpu"
         raise ConfigError("runtime", f"{setting} needs a GPU: {finding}", "use trainer=cpu instead")
     level = logging.WARNING if remedy else logging.INFO
     log.log(level, "computing on the CPU, without a GPU: %s", finding)

@@ -22,7 +22,13 @@ from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.thumbnail import ThumbnailHead
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import list_assets, load_asset
-from tempcons.networks.weights.load import load_encoder, load_generator, load_mobile_generator, load_state_dict
+from tempcons.networks.weights.load import (
+    LoadedGenerator,
+    load_encoder,
+    load_generator,
+    load_mobile_generator,
+    load_state_dict,
+)
 from tempcons.networks.weights.settings import ENCODERS, LPIPS, MOBILE, FamilyConfig, FlowConfig
 
 ENCODER = "encoder"  # the bundled encoder
@@ -128,17 +134,27 @@ def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[I
     if config.generator is None:
         raise ConfigError("config", "family.generator is not set", "give a checkpoint's path, or a _target_")
     if isinstance(config.generator, Component):
-        with torch.random.fork_rng([]):  # its initial weights are the same for every seed, as its key is
-            torch.manual_seed(0)
-            return ModuleGenerator.of_component(config.generator.build(nn.Module), device), None, []
-    is_published = config.generator in registry.entries()
-    path = registry.entry(config.generator).path if is_published else Path(config.generator).expanduser()
-    if config.generator == MOBILE:
-        loaded = load_mobile_generator(path, config.size or (CPU_SIZE if device.type == "cpu" else GPU_SIZE))
+        return ModuleGenerator.of_component(build_module(config.generator), device), None, []
+    if config.generator in registry.entries():
+        default_size = (CPU_SIZE if device.type == "cpu" else GPU_SIZE) if config.generator == MOBILE else None
+        loaded, own = load_published(config.generator, config.size or default_size), []
     else:
-        loaded = load_generator(path, config.size)
-    own = [] if is_published else [registry.own_record(path, "generator")]
+        path = Path(config.generator).expanduser()
+        loaded, own = load_generator(path, config.size), [registry.own_record(path, "generator")]
     return loaded.generator.requires_grad_(False), loaded.latent_avg, [*loaded.files, *own]
+
+
+def load_published(name: str, size: int | None) -> LoadedGenerator:
+    """Load a published generator by the name of its weights; WeightsError if they haven't been downloaded."""
+    path = registry.require([name])[name]
+    return load_mobile_generator(path, size or CPU_SIZE) if name == MOBILE else load_generator(path, size)
+
+
+def build_module(generator: Component) -> nn.Module:
+    """Create a user's generator. Its initial weights are the same for every seed, as its cache key is."""
+    with torch.random.fork_rng([]):
+        torch.manual_seed(0)
+        return generator.build(nn.Module)
 
 
 @torch.no_grad()

@@ -38,6 +38,10 @@ class ImageGenerator(nn.Module, ABC):
     def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
         """Render images from codes. A network without noise inputs ignores ``noise``."""
 
+    def forward(self, codes: Tensor) -> Tensor:
+        """Render images from codes, as any user's generator does."""
+        return self.synthesis(codes)
+
     def render_window(self, w: Tensor, rows: slice, columns: slice, *, noise: Noise = "const") -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""
         return self.synthesis(w, noise)[..., rows, columns]

@@ -9,6 +9,7 @@ from torch import Tensor
 
 from tempcons.base.cache import component_key
 from tempcons.base.frames import Frames, Positions
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.consistency.added_losses import losses_of_phase
 from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.driver import Phases
@@ -16,7 +17,6 @@ from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.sharpness_guard import report_blur
 from tempcons.consistency.target import target_frames
-from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
 
@@ -31,7 +31,7 @@ NOT_IN_KEY = ("recipe", "typical_anchor", "refit_motion")
 
 
 def run_phases(
-    phase: str, edited: EditedCrops, recipe: Recipe, context: Context, measured: Positions | None = None
+    phase: str, edited: EditedVideo, recipe: Recipe, context: Context, measured: Positions | None = None
 ) -> dict[str, Rendering]:
     """Run the phases that ``phase`` selects, or take them from the cache; see :meth:`Phases.run`.
 
@@ -48,13 +48,12 @@ def run_phases(
 class CachedPhases(Phases):
     """Keeps the target and each phase's result in the run's cache."""
 
-    video: EditedCrops
     context: Context
     measured: list[int]
 
     @classmethod
     def of(
-        cls, edited: EditedCrops, recipe: Recipe, context: Context, measured: Positions | None = None
+        cls, edited: EditedVideo, recipe: Recipe, context: Context, measured: Positions | None = None
     ) -> "CachedPhases":
         """Take the networks, the trainer and the loggers from a run's context."""
         shared = ("trainer", "seed", "loggers", "metrics_every", "log_id", "log_gradients")
@@ -129,7 +128,8 @@ class CachedPhases(Phases):
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
-        folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
+        with logged_stage(f"phase {phase[-1]}", self.describe_length(phase)):
+            folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
         replay_curve(self.log_id, phase, folder)
         report_blur(phase, self.context.cache.info(folder)["guard"], self.recipe.min_sharpness)
         return folder

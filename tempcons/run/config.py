@@ -33,12 +33,13 @@ from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
+from tempcons.run.bundled_targets import BUNDLED
 from tempcons.run.planning.unused_settings import warn_of_edit_with_people
 from tempcons.video.clip import ClipConfig
 from tempcons.video.output import RenderConfig
 
 DIRECT_EDIT = ("every_frame", "residual_motion")  # settings of the run that a recipe's file may have
-DERIVED = ("composed", "others", "mesh_recipe")  # fields of Config that are no settings
+DERIVED = ("composed", "others", "mesh_recipe", "may_run_own_code")  # fields of Config that are no settings
 
 
 @dataclass(frozen=True)
@@ -107,6 +108,7 @@ class Config:
     dry_run: bool
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
+    may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
     # parses the settings for a run on a GPU, where ``budget=auto`` has other values; a changed copy has none
     on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, init=False, compare=False, repr=False)
 
@@ -168,6 +170,7 @@ SETTINGS = (
     *RECIPE,
     "budget",
     "callbacks",
+    "codes",
     "flow",
     "people",
     *(name for name in settings_of(Config) if name not in DERIVED),
@@ -187,10 +190,13 @@ def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False
     Raises:
         ConfigError: the first invalid setting.
     """
+    if config.get("codes") is not None:
+        raise ConfigError("config", "codes=FILE works only for train.py", "from Python, call tempcons.make_consistent")
     raw, composed = resolve_settings(config, SETTINGS, folders, on_gpu)
     with explain_settings():
         first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
-    parsed = dataclasses.replace(first, others=tuple(others))
+    has_own_code = bool(folders) or any(component.target not in BUNDLED for component in components_in(composed))
+    parsed = dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
     if not on_gpu:
         warn_of_edit_with_people(composed)
         object.__setattr__(parsed, "on_gpu", partial(parse, config, folders, on_gpu=True))
@@ -207,7 +213,8 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
     }
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
     composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
-    values = {name: value for name, value in composed.items() if name not in (*RECIPE, "budget", "callbacks", "people")}
+    converted = *RECIPE, "budget", "callbacks", "codes", "people"
+    values = {name: value for name, value in composed.items() if name not in converted}
     values |= {
         "family": family,
         "edit": edit,

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.compositing.baking.build import LayerSource, make_layer
 from tempcons.compositing.baking.retouch import make_retouch_layer
 from tempcons.compositing.clip_layers import ClipLayer, SceneLayers
@@ -86,8 +87,13 @@ class CompositedPerson(NamedTuple):
 
     clip: Clip
     composite: Composite
-    references: PhaseResults | None  # of the first layer that the user asked for; None if all are retouches
+    rendered: list[tuple[str, PhaseResults]]  # the edit's name and result, for each generated layer that was asked for
     sources: list[LayerSource | None]  # the inputs of each layer; None for a retouch
+
+    @property
+    def references(self) -> PhaseResults | None:
+        """The result of the first layer that the user asked for; None if all are retouches."""
+        return self.rendered[0][1] if self.rendered else None
 
     def filter_layers(self) -> tuple[Layer, ...] | None:
         """Return the layers of the longest scene; None if the edit needs the generator's pixels for each frame."""
@@ -110,14 +116,15 @@ def invert_person(config: Config, clip: Clip, context: Context, for_any_edit: bo
     """
     family, needs_codes = context.family, for_any_edit or config.generated_parts
     is_open = not needs_codes and all(is_openly_licensed(part.prompt_retouches) for part in config.edit.parts)
-    geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
-    references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
-    inverted = store_crops(
-        geometry.aligned if references is None else geometry.aligned.select(references), context.cache
-    )
+    with logged_stage("track and crop the face"):
+        geometry = track_face(clip, config.align, family.size, context.cache, commercial_use=is_open)
+        references = None if for_any_edit else _sufficient_references(config, EditProbe(geometry, family))
+        crops = geometry.aligned if references is None else geometry.aligned.select(references)
+        inverted = store_crops(crops, context.cache)
     if needs_codes:
         inversion = config.inversion if references is None else config.inversion.for_references()
-        latents = inversion.invert(inverted, context, config.draft)
+        with logged_stage("invert"):
+            latents = inversion.invert(inverted, context, config.draft)
     else:
         codes = family.mean_code.expand(len(inverted.frames), -1, -1)
         latents = Latents(codes, inverted.frame_ids, family.generator)
@@ -167,12 +174,12 @@ def edit_person(
             continue
         rendered = render(planned)
         source = LayerSource(person.clip, person.geometry, rendered.edited, rendered.last, planned.spec)
-        layers.append(make_layer(source, stitch, context, quick))
+        with logged_stage("make the layer"):
+            layers.append(make_layer(source, stitch, context, quick))
         sources.append(source)
-        references += [] if planned.spec.precedes_new_glasses else [rendered]
-    main = references[0] if references else None
+        references += [] if planned.spec.precedes_new_glasses else [(planned.edit.name, rendered)]
     composite = Composite(person.clip, person.geometry, layers, edit.span)
-    return CompositedPerson(composite.onto(background), composite, main, sources)
+    return CompositedPerson(composite.onto(background), composite, references, sources)
 
 
 def without_phases(

@@ -3,13 +3,13 @@
 clip -> geometry -> aligned frames -> latents -> direct edit -> phase 1 -> phase 2 -> layers -> video -> metrics, report
 """
 
-import logging
 from contextlib import nullcontext
 from pathlib import Path
 
 import numpy as np
 
 from tempcons.base.runtime.latest import point_latest
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.networks.context import Context
 from tempcons.run.config import Config
 from tempcons.run.person import Person, PhaseResults, invert_person
@@ -22,8 +22,6 @@ from tempcons.run.stages.evaluation import evaluate
 from tempcons.run.stages.job import open_job
 from tempcons.run.stages.phases import run_recipe
 from tempcons.run.stages.reference_frames import direct_edit, reference_indices
-
-log = logging.getLogger(__name__)
 
 
 def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
@@ -47,11 +45,12 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
             person_config = adapt_editors(person_config, person, job)
             edits.append(apply_edit(person_config, person, edits, job, edit_consistently))  # and bake the layers
         files = deliver(edits, job)  # video, filter
-        report = evaluate(edits, job)  # baselines, metrics
-        if config.dry_run:
-            print("all stages are in the cache")
-            return {}
-        files = save_report(report, edits, files, job)
+        with nullcontext() if job.is_direct or config.dry_run else logged_stage("metrics and report"):
+            report = evaluate(edits, job)  # baselines, metrics
+            if config.dry_run:
+                print("all stages are in the cache")
+                return {}
+            files = save_report(report, edits, files, job)  # and the result that tempcons.load reads
     point_latest(folder, Path(config.output.root))
     print_summary(report, files, job)
     return {} if report is None else report.result
@@ -60,10 +59,12 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
 def edit_consistently(config: Config, person: Person, layer: PlannedLayer | None, context: Context) -> PhaseResults:
     """Apply the paper's method to a layer's reference frames, or for None to all crops: direct edit, phases 1 and 2."""
     edit, indices, recipe = config.edit, np.arange(len(person.latents.codes)), config.recipe
+    note = f"{edit.name}, on {len(indices)} frames"
     if layer is not None:
         edit, indices = layer.edit, reference_indices(person, layer.spec, config)
         recipe = choose_recipe(layer.spec, not config.renders_every_frame, config.recipe, config.mesh_recipe)
-        log.info("edit: %s, as %s layer from %d reference frames", edit.name, layer.spec.kind, len(indices))
+        note = f"{edit.name}, as {layer.spec.kind} layer from {len(indices)} reference frames"
     replaces_face = layer is not None and layer.spec.kind == "replacement"
-    edited = direct_edit(person, edit, indices, config, context, layer is not None, replaces_face)
+    with logged_stage("direct edit", note):
+        edited = direct_edit(person, edit, indices, config, context, layer is not None, replaces_face)
     return run_recipe(config.phase, edited, person.geometry.select(indices), recipe, config, context)  # phases 1, 2

@@ -19,6 +19,7 @@ class OfflineRun:
     config: dict[str, Any]
     history: list[dict[str, Any]]
     summary: dict[str, Any]
+    axes: dict[str, str]  # the key of the x axis, by a pattern of keys
 
 
 def read_run(folder: Path) -> OfflineRun:
@@ -28,7 +29,8 @@ def read_run(folder: Path) -> OfflineRun:
     info = next(record.run for record in records if record.HasField("run"))
     history = [_values(record.history.item) for record in records if record.HasField("history")]
     summary = _values(item for record in records for item in record.summary.update)
-    return OfflineRun(info, _values(info.config.update), history, summary)
+    axes = {record.metric.glob_name: record.metric.step_metric for record in records if record.HasField("metric")}
+    return OfflineRun(info, _values(info.config.update), history, summary, axes)
 
 
 def _values(items: Iterable[Any]) -> dict[str, Any]:

@@ -80,7 +80,7 @@ WITHOUT_CASE = {
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
-    "they need other files or processes": "clip.fps stitch.tuning trainer.devices",
+    "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]
 SAMPLE = {(STYLE, "refit_motion=false"), *random.Random(0).sample(CASES, 5)}  # the others are slow

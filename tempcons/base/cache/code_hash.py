@@ -17,6 +17,7 @@ PACKAGE = "tempcons"
 IGNORED = {
     PACKAGE,
     *(f"{PACKAGE}.{name}" for name in ("base.cache", "errors", "base.runtime.events", "base.runtime.progress")),
+    f"{PACKAGE}.base.runtime.stage_log",
     *(f"{PACKAGE}.base.settings.{name}" for name in ("catalogue", "cli", "help", "migration", "old_names")),
 }
 INSTALL_FOLDERS = {"site-packages", "dist-packages"}

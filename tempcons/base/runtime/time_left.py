@@ -209,7 +209,7 @@ def log_time_left(stages: Sequence[Stage], frames: int, file: Path, is_typical: 
         left_s = estimate.update(event.time_s).left_s
         if is_reliable and left_s and event.time_s - logged_s > LOG_EVERY_S:
             logged_s = event.time_s
-            log.info("the whole run: %s left", format_duration(left_s))
+            log.getChild("updates").info("the whole run: %s left", format_duration(left_s))
 
     if is_reliable:
         log.info("this run takes %s, or less with stages from the cache", format_duration(estimate.left_s))

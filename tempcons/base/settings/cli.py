@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 
 from hydra.errors import HydraException, MissingConfigException, OverrideParseException
@@ -17,6 +17,16 @@ from tempcons.base.settings.quoting import for_shell
 from tempcons.errors import ConfigError, near_names
 
 SWEEP_FLAGS = ("-m", "--multirun")
+# Settings that users of lightning-hydra-template expect, each with our way of doing the same.
+TEMPLATE_SETTINGS = {
+    "trainer.max_epochs": "each phase has its own: phase1.epochs and phase2.epochs",
+    "tags": "set logger.tags=[a,b]",
+    "ckpt_path": "repeat the command to resume a stopped run; tempcons.load(FOLDER) loads a finished one",
+    "task_name": "set logger.name or sweep.name",
+    "model": "family chooses the networks, and recipe the losses",
+    "data": "set clip.path, or codes",
+    "paths": "set output.root and output.cache",
+}
 
 
 @contextmanager
@@ -53,7 +63,7 @@ def _explain(error: HydraException) -> ConfigError:
         options = Catalogue().names(str(cause.key))
         # "recipe" is a plain value without children, so for recipe.lambda_r suggest the top-level lambda_r.
         node = cause.parent_node or cause.parent_node._get_root()
-        suggestion = near_names(str(cause.key), map(str, node))
+        suggestion = suggest_setting(str(cause.full_key), map(str, node))
         hint = f"first choose {cause.key}: {', '.join(sorted(options))}" if options else suggestion
         return ConfigError("config", f"no setting {cause.full_key}", hint)
     finding, *hints = filter(None, f"{error}\n{cause or ''}".splitlines())
@@ -61,6 +71,17 @@ def _explain(error: HydraException) -> ConfigError:
         name, value = ambiguous.groups()
         hints = [f"quote the value: {for_shell(name, value)}, or add --multirun to run one job per value"]
     return ConfigError("config", finding, " ".join(hints))
+
+
+def suggest_setting(name: str, siblings: Iterable[str]) -> str:
+    """Return the remedy for a setting that doesn't exist, given the names that its section has."""
+    if remedy := TEMPLATE_SETTINGS.get(name):
+        return remedy
+    suggestion = near_names(name.rpartition(".")[2], siblings)
+    if name.startswith("trainer.") and name.count(".") == 1:
+        plus = f"an argument of Lightning's Trainer needs a plus sign: +{name}=VALUE"
+        return f"{suggestion} Otherwise, {plus}" if suggestion.endswith("?") else plus
+    return suggestion
 
 
 def check_values(arguments: Sequence[str]) -> None:

@@ -9,7 +9,7 @@ from hydra.core.override_parser.types import Quote, QuotedString
 from hydra.errors import HydraException
 
 # Settings that name a user's file or folder.
-FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator")
+FILES = ("clip.path", "align.landmarks_path", "edit.file", "edit.examples", "family.generator", "codes")
 TEXTS = ("edit.source", "edit.target")
 STACKS = ("edit", "edit.stack")
 LISTS = (*STACKS, "people")

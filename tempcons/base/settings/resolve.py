@@ -6,12 +6,13 @@ from typing import Any
 
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.settings.cli import suggest_setting
 from tempcons.base.settings.components import TARGET, components_in
 from tempcons.base.settings.files import read_settings
 from tempcons.base.settings.folders import CONF, make_importable
 from tempcons.base.settings.migration import migrate
 from tempcons.base.settings.recipes import plain_values, with_budget
-from tempcons.errors import ConfigError, near_names
+from tempcons.errors import ConfigError
 
 
 def resolve_settings(
@@ -25,7 +26,7 @@ def resolve_settings(
     config = with_budget(config, on_gpu)
     composed = migrate(plain_values(config))
     for name in composed.keys() - set(known):
-        raise ConfigError("config", f"no setting {name}", near_names(str(name), known))
+        raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
     for group in ("losses", "callbacks"):
         if not isinstance(entries := composed.get(group) or {}, dict):  # Hydra found no folder of that name
             hint = f"add --config-dir=FOLDER with {group}/NAME.yaml, or set +{group}.NAME.{TARGET}=MODULE.CLASS"

@@ -16,6 +16,8 @@ from tempcons.errors import ConfigError
 log = logging.getLogger(__name__)
 
 EPOCHS_FILE = "epochs.jsonl"
+# The keys of the training curve. Callbacks also get their values for each epoch, which are recorded under other names.
+CURVE_KEYS = ("train/", "estimate/")
 
 
 class SaveEpoch(pl.Callback):
@@ -102,6 +104,7 @@ class EpochRecord(pl.Callback):
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         if trainer.is_global_zero:
             values = {name: value.item() for name, value in trainer.callback_metrics.items()}
+            values = {name: value for name, value in values.items() if not name.startswith(CURVE_KEYS)}
             with self.path.open("a" if trainer.current_epoch else "w", encoding="utf-8") as file:
                 file.write(json.dumps({"epoch": trainer.current_epoch, "step": trainer.global_step, **values}) + "\n")
 

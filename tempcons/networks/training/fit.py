@@ -103,7 +103,7 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         # Use the same device as the other stages; on a Mac, Lightning would choose MPS.
         accelerator="cuda" if config.uses_gpu else "cpu",
         plugins=[LightningEnvironment()],  # otherwise Lightning waits for the other tasks of a Slurm job
-        devices=config.devices,
+        devices=config.device_count,
         strategy=_strategy(config),
         use_distributed_sampler=False,
         precision=config.used_precision,
@@ -130,7 +130,7 @@ def preserve_determinism() -> Iterator[None]:
 
 def _strategy(config: TrainerConfig) -> Strategy | str:
     """Return the Lightning strategy: one process per device."""
-    if config.devices == 1:
+    if config.device_count == 1:
         return "auto"
     gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
     if gpus and config.devices > gpus:

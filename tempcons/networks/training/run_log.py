@@ -18,6 +18,7 @@ from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.logger_settings import CURVES_FILE
 
 PHASES = ("phase1", "phase2")
+Rows = Sequence[Mapping[str, float]]
 
 
 class RunLog:
@@ -89,16 +90,14 @@ class RunLog:
 
     def log_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
         """Write ``curves.csv`` and ``epochs.csv``, and log the epochs of cached phases."""
-        import pandas as pd
+        write_curves(self.folder, list(self.points.values()), {phase: load_epochs(folders[phase]) for phase in folders})
+        self.replay_epochs(folders, reused)
 
-        if self.points:
-            pd.DataFrame(self.points.values()).to_csv(self.folder / CURVES_FILE, index=False)
-        epochs = [(phase, epoch) for phase, folder in folders.items() for epoch in load_epochs(folder)]
-        if epochs:
-            rows = [{"phase": phase, **epoch} for phase, epoch in epochs]
-            pd.DataFrame(rows).to_csv(self.folder / "epochs.csv", index=False)
-        for phase, epoch in epochs:
-            if folders[phase] in reused:  # Lightning logs an epoch at the index of its last step
+    def replay_epochs(self, folders: Mapping[str, Path], reused: Collection[Path]) -> None:
+        """Log the epochs of those phases whose folder is among the ``reused`` ones."""
+        for phase, folder in folders.items():
+            for epoch in load_epochs(folder) if folder in reused else []:
+                # Lightning logs an epoch at the index of its last step.
                 self._on_event(EpochPoint(self.id, phase, int(epoch["step"]) - 1, epoch))
 
     def log_results(self, metrics: Mapping[str, float], files: Mapping[str, Path]) -> None:
@@ -108,6 +107,17 @@ class RunLog:
                 logger.log_results(metrics, files)
             else:
                 logger.log_metrics(dict(metrics), int(self._last_step))
+
+
+def write_curves(folder: Path, points: Rows, epochs: Mapping[str, Rows]) -> None:
+    """Write the points of the training curve to ``curves.csv``, and each phase's epochs to ``epochs.csv``."""
+    import pandas as pd
+
+    rows = [{"phase": phase, **epoch} for phase in epochs for epoch in epochs[phase]]
+    if points:
+        pd.DataFrame(points).to_csv(folder / CURVES_FILE, index=False)
+    if rows:
+        pd.DataFrame(rows).to_csv(folder / "epochs.csv", index=False)
 
 
 def _finalize(logger: Logger, kind: type[BaseException] | None, *_: object) -> None:
@@ -131,7 +141,7 @@ class PhaseLogger(Logger):
 
     @property
     def name(self) -> str:
-        return self.phase
+        return ""  # ModelCheckpoint appends it to the Trainer's folder, which is the phase's already
 
     @property
     def version(self) -> str:

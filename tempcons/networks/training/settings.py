@@ -13,6 +13,7 @@ from tempcons.errors import ConfigError, check_number
 if TYPE_CHECKING:
     import torch
 
+ALL_DEVICES = -1  # as in Lightning
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
 
@@ -35,7 +36,7 @@ class TrainerConfig:
 
     name: str  # name of the preset (conf/trainer)
     accelerator: Literal["auto", "cpu", "gpu"]  # "auto" takes a GPU if there is one
-    devices: int  # number of devices among which one clip's frame pairs are split
+    devices: int  # number of devices among which one clip's frame pairs are split; -1 for all GPUs
     precision: Literal["32-true", "bf16-mixed", "auto"]
     num_threads: int | None  # CPU threads, at most one for each core; None leaves PyTorch's choice
     checkpointing: bool  # gradient checkpointing: recompute the generator's blocks in the backward pass
@@ -61,7 +62,7 @@ class TrainerConfig:
         return build_dataclass(cls, own, "trainer")
 
     def __post_init__(self) -> None:
-        check_number("trainer.devices", self.devices, 1)
+        check_number("trainer.devices", None if self.devices == ALL_DEVICES else self.devices, 1)
         check_number("trainer.workers", self.workers, 0)
         if self.num_threads is not None:
             check_number("trainer.num_threads", self.num_threads, 1)
@@ -71,6 +72,18 @@ class TrainerConfig:
         from tempcons.networks.training.gpu import gpu_problem
 
         return self.accelerator != "cpu" and gpu_problem() is None
+
+    @property
+    def device_count(self) -> int:
+        """The number of devices in effect."""
+        import torch
+
+        return self.devices if self.devices != ALL_DEVICES else torch.cuda.device_count() if self.uses_gpu else 1
+
+    @property
+    def monitored(self) -> dict[str, str]:
+        """The key that each callback monitors, by the name of the callback."""
+        return {name: str(key) for name, callback in self.callbacks.items() if (key := callback.values.get("monitor"))}
 
     @property
     def used_precision(self) -> Precision:
@@ -88,4 +101,4 @@ class TrainerConfig:
     def cache_key(self) -> dict[str, Any]:
         """Return the settings that may change results by more than rounding."""
         additions = component_key({"arguments": self.arguments, "callbacks": self.callbacks})
-        return {"precision": self.used_precision, "devices": self.devices, **additions}
+        return {"precision": self.used_precision, "devices": self.device_count, **additions}

@@ -51,7 +51,7 @@ class WandbRunLogger(WandbLogger):
         """The run was started with them."""
 
     def log_metrics(self, metrics: Mapping[str, float], step: int | None = None) -> None:
-        """Log a row, unless an earlier attempt at the job has. Its own ``step`` or epoch is the axis of its panels."""
+        """Log a row, unless an earlier attempt at the job has. Its own step is the axis of its panels."""
         if all(position > self._uploaded.get(axis, ()) for axis, position in positions(metrics).items()):
             self.experiment.log(dict(metrics))
 
@@ -154,7 +154,7 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
     for section in ("train", "estimate", "gradient"):
         run.define_metric(f"{section}/*", step_metric="step")
     for phase in PHASES:
-        run.define_metric(f"{phase}-*", step_metric=f"{phase}-epoch")
-        for name in ("step", "e_warp", "lpips", "sharpness"):  # no automatic panels: the last don't say "estimate"
-            run.define_metric(f"{phase}-{name}", step_metric=f"{phase}-epoch", hidden=True)
+        run.define_metric(f"{phase}-*", step_metric=f"{phase}-step")  # a callback may log several times in an epoch
+        for name in ("epoch", "e_warp", "lpips", "sharpness"):  # no automatic panels: the last don't say "estimate"
+            run.define_metric(f"{phase}-{name}", step_metric=f"{phase}-step", hidden=True)
     return run

@@ -4,6 +4,7 @@ import copy
 from pathlib import Path
 from typing import Any
 
+import torch
 from torch import Tensor
 
 from tempcons.networks.generator import FaceGenerator
@@ -17,15 +18,15 @@ CONSTANT_TOLERANCE = 5e-6  # entries of the codes that vary less over a clip dif
 
 
 def save_codes(path: Path, codes: Tensor) -> None:
-    """Write codes (T, L, D) as the first frame's code plus, for all frames, the entries that vary."""
+    """Write codes (T, ...) as the first frame's code plus, for all frames, the entries that vary."""
     varies = ~((codes - codes[0]).abs() < CONSTANT_TOLERANCE).all(0)
     save_state(path, {"first": codes[0], "moves": varies, "moving": codes[:, varies]}, {})
 
 
 def saved_codes(path: Path) -> Tensor:
-    """Load the codes (T, L, D) written by :func:`save_codes`."""
+    """Load the codes (T, ...) written by :func:`save_codes`."""
     tensors, _ = load_state(path)
-    codes = tensors["first"].repeat(len(tensors["moving"]), 1, 1)
+    codes = torch.stack([tensors["first"]] * len(tensors["moving"]))
     codes[:, tensors["moves"]] = tensors["moving"]
     return codes
 

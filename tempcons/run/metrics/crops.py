@@ -9,6 +9,7 @@ from typing import Any
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.progress import track
 from tempcons.base.warp import ABSOLUTE_THRESHOLD_PX2, RELATIVE_THRESHOLD
+from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.metrics.evaluate import LONG_STEP, Evaluator, VideoMetrics
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
@@ -57,7 +58,7 @@ def measure(
     return {name: metrics.relative_to(absolute["direct"]) for name, metrics in absolute.items()}
 
 
-def metric_conditions(edited: EditedCrops, family: Family) -> dict[str, Any]:
+def metric_conditions(edited: EditedVideo, family: Family) -> dict[str, Any]:
     """Describe how a run's metrics were computed, for ``metrics.json`` and the report."""
     height, width = reduced_size(edited.frames.size, family.flow_size)
     return {

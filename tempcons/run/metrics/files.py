@@ -33,8 +33,10 @@ def run(arguments: argparse.Namespace) -> None:
     count = len(arguments.videos)
     for option in ("reference", "input"):
         given = len(getattr(arguments, option))
-        if given not in (0, count):
-            hint = "give one for each, in the same order"
+        if given == 1:
+            setattr(arguments, option, count * getattr(arguments, option))
+        elif given not in (0, count):
+            hint = "give one for all, or one for each in the same order"
             raise ConfigError("metrics", f"{count} videos but {given} given with --{option}", hint)
     if arguments.size is not None:
         check_number("--size", arguments.size, 12)  # the smallest size that DIS accepts

@@ -1,13 +1,12 @@
-"""Prints metrics as a table, and writes per-frame values as CSV."""
+"""Formats metrics as a table."""
 
-from collections.abc import Mapping, Sequence
+import math
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from rich.console import Console
-from rich.markup import escape
-from rich.table import Table
-
 COLUMNS = ("e_warp", "e_long", "lpips", "sharpness", "motion")
+WIDTH, GAP = 100, "   "  # characters of a line, and between columns
+DECIMALS, MAX_DECIMALS = 3, 5
 
 
 def print_table(
@@ -21,13 +20,32 @@ def print_table(
     Args:
         rows: metric -> value by label; a value may also be None, or (mean, low, high) for a confidence interval.
     """
-    table = Table(title=title)
-    table.add_column("")
-    for name in columns:
-        table.add_column(name, justify="right")
-    for label, texts in cells(rows, columns, baseline).items():
-        table.add_row(escape(label), *texts.values())
-    Console(width=160).print(table)
+    texts = cells(rows, columns, baseline)
+    lines = [["", *columns], *([label, *row.values()] for label, row in texts.items())]
+    if _width(lines) > WIDTH and len(rows) < len(columns):  # a column for each video is narrower
+        lines = [list(line) for line in zip(*lines, strict=True)]
+    print(f"\n{title}")
+    while len(lines[0]) > 1:  # columns that don't fit continue below
+        count = max([2, *(n for n in range(2, len(lines[0]) + 1) if _width([line[:n] for line in lines]) <= WIDTH)])
+        label_width, *widths = _widths(lines)[:count]
+        for label, *values in lines:
+            print(GAP.join([label.ljust(label_width), *map(str.rjust, values, widths)]))
+        print()
+        lines = [[line[0], *line[count:]] for line in lines]
+
+
+def _widths(lines: Sequence[Sequence[str]]) -> list[int]:
+    return [max(map(len, column)) for column in zip(*lines, strict=True)]
+
+
+def _width(lines: Sequence[Sequence[str]]) -> int:
+    return sum(_widths(lines)) + len(GAP) * (len(lines[0]) - 1)
+
+
+def decimals_for(values: Iterable[float]) -> int:
+    """Return the decimals that give a column's largest value three significant digits, and its smallest up to two."""
+    exponents = [math.floor(math.log10(abs(value))) for value in values if value and math.isfinite(value)] or [0]
+    return max(0, min(max(2 - max(exponents), 1 - min(exponents)), 4 - max(exponents)))
 
 
 def cells(
@@ -35,21 +53,30 @@ def cells(
 ) -> dict[str, dict[str, str]]:
     """Format rows as label -> metric -> text. Warping errors include their change from the row ``baseline``."""
     texts: dict[str, dict[str, str]] = {}
+    decimals = {name: _column_decimals([row.get(name) for row in rows.values()]) for name in columns}
     for label, row in rows.items():
         reference = rows[baseline] if baseline and label != baseline else {}
-        texts[label] = {name: format_cell(name, row.get(name), reference.get(name)) for name in columns}
+        texts[label] = {name: format_cell(name, row.get(name), reference.get(name), decimals[name]) for name in columns}
     return texts
 
 
-def format_cell(name: str, value: float | tuple[float, float, float] | None, baseline: float | None = None) -> str:
+def _column_decimals(values: Sequence[Any]) -> int:
+    """Return ``DECIMALS``, or more if a value would have fewer than two significant digits."""
+    smallest = min((abs(value) for value in values if isinstance(value, float) and value), default=1.0)
+    return next((count for count in range(DECIMALS, MAX_DECIMALS) if smallest >= 10 ** (1 - count)), MAX_DECIMALS)
+
+
+def format_cell(
+    name: str, value: float | tuple[float, float, float] | None, baseline: float | None = None, decimals: int = DECIMALS
+) -> str:
     """Format one value. Warping errors are in units of 1e-4, followed by their change from the baseline."""
     if value is None:
         return "-"
     if isinstance(value, tuple):
-        mean, low, high = (format_cell(name, number) for number in value)
+        mean, low, high = (format_cell(name, number, None, decimals) for number in value)
         return f"{mean} [{low}, {high}]"
     if not name.startswith("e_"):
-        return f"{value:.3f}" if not value or abs(value) >= 0.01 else f"{value:.2g}"
+        return f"{value:.{decimals}f}"
     percent = 100 * (value / baseline - 1) if baseline else 0
     change = f"{percent:+.0f}%" if abs(percent) >= 0.5 else "0%"
     return f"{1e4 * value:.2f}e-4" + (f" ({change})" if baseline else "")

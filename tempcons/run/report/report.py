@@ -76,6 +76,7 @@ class Run:
     masks: Mapping[str, Mapping[int, PairMasks]] = field(default_factory=dict)
     # face metrics by preview video: the source, and the composited video without and with the phases
     full: Mapping[Path, Metrics] = field(default_factory=dict)
+    are_faces: bool = True  # the videos show aligned face crops; a user's own codes may show anything
 
     @property
     def summaries(self) -> dict[str, dict[str, Any]]:
@@ -200,6 +201,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         clock=aligned[0],
         aligned=aligned,
         slice_row=run.slice_row,
+        are_faces=run.are_faces,
         full=[Video.read(path, title=FULL_TITLES.get(path.stem, "")) for path in run.full],
         full_table=table(run.face, FULL_COLUMNS, "source") if run.full else {},
         metrics_table=table(run.summaries, columns_of(run.summaries), "direct"),

@@ -7,8 +7,12 @@ from pathlib import Path
 
 from tempcons.base.cache import write_json
 from tempcons.base.runtime.new_files import all_or_nothing
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.base.settings.help import program
+from tempcons.consistency.method import unwrapped
+from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.metrics.delivered import FRAME_GAPS
 from tempcons.run.report.report import Run, print_tables, provenance, write_report
 from tempcons.run.stages.each_person import PersonResult, composited_clip
@@ -35,12 +39,13 @@ def deliver(edits: Sequence[PersonResult], job: Job) -> dict[str, Path]:
             frames = composite.render(prefetch(frames), job.clip)
         return frames
 
-    if not job.is_photo and any(person.config.edit.domain == "out" for person in edits):
-        # Added to subsampled planes, a change of all colours would leave fringes of the old ones.
-        files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
-    else:
-        with opencv_in_one_thread():
-            files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
+    with logged_stage("composite and encode"):
+        if not job.is_photo and any(person.config.edit.domain == "out" for person in edits):
+            # Added to subsampled planes, a change of all colours would leave fringes of the old ones.
+            files = write_full(targets, composited_clip(edits, job), job.clip, config.render, title, config.draft)
+        else:
+            with opencv_in_one_thread():
+                files = write_edited(targets, job.clip, edit, config.render, title, config.draft)
     weights = provenance(config, job.clip, job.context)["weights"]
     files |= save_run_filter(job.folder, config.edit.name, first.filter_layers(), weights)
     if not job.is_direct:
@@ -60,11 +65,24 @@ def save_report(
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
+    original = unwrapped(job.context.family.generator)
     with all_or_nothing(job.folder):
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
+        write_results(job.folder, stored_results(report, edits), original, job.config.family.generator)
         all_files = write_report(job.folder, report, files)
     job.run_log.log_results(report.logged, all_files)
     return all_files
+
+
+def stored_results(report: Run, edits: Sequence[PersonResult]) -> list[StoredResult]:
+    """Return the result of each generated layer of each person. The one that the report measures has its metrics."""
+    results = []
+    for config, _, references, composited in edits:
+        for name, rendered in composited.rendered if composited else [(config.edit.name, references)]:
+            last, metrics = rendered.last, report.logged if rendered is edits[0].references else {}
+            frame_ids = rendered.edited.frame_ids.tolist()
+            results.append(StoredResult(name, last.codes, unwrapped(last.generator), frame_ids, metrics))
+    return results
 
 
 def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> None:
@@ -82,6 +100,7 @@ def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> No
                     print(f"{name}: {direct:.2f} frame by frame, {result:.2f} after the phases (the source has 1)")
         if not job.composites:
             command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
+            command += f" {ALLOW_FLAG}" if job.config.may_run_own_code else ""
             print(f"phase={job.config.phase} ends with the face crops. For the whole video, run: {command}")
     elif job.is_photo:
         print(f"picture: {files['full']}")

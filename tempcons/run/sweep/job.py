@@ -24,7 +24,7 @@ from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.run.sweep.gpu import reserve_gpu
-from tempcons.run.sweep.names import hash_files, run_name
+from tempcons.run.sweep.names import hash_files, run_name, setting_name
 
 log = logging.getLogger(__name__)
 
@@ -50,7 +50,12 @@ def run_job(config: DictConfig, folder: Path) -> Objectives | None:
 
 
 def run(config: DictConfig, folder: Path) -> dict[str, float]:
-    """Check the configuration and that the clip exists, then run the pipeline."""
+    """Check the configuration and that the clip exists, then run the pipeline; with ``codes``, only the phases."""
+    if config.get("codes") is not None:
+        with uncollected_imports():
+            from tempcons.run.own_codes import run_on_codes
+
+        return run_on_codes(config, folder, list(map(setting_name, HydraConfig.get().overrides.task)), user_folders())
     # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
     from tempcons.run.config import parse
     from tempcons.video.clip import DEMO, find_source

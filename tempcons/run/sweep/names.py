@@ -85,6 +85,7 @@ def sweep_folder(root: str, name: str | None, grid: Mapping[str, Any] | None, ta
 OmegaConf.register_new_resolver("run_id", lambda: secrets.token_hex(3), use_cache=True, replace=True)
 OmegaConf.register_new_resolver("sweep_folder", sweep_folder, use_cache=True, replace=True)
 OmegaConf.register_new_resolver("job_key", lambda *, _root_: job_key(_root_), replace=True)
+OmegaConf.register_new_resolver("run_label", lambda codes, edit: "codes" if codes else edit, replace=True)
 OmegaConf.register_new_resolver("program", program, replace=True)
 OmegaConf.register_new_resolver("edits", edits, replace=True)
 # Hydra warns because the files in conf/hydra/launcher have the same names as the launchers that they configure.

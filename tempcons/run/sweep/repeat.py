@@ -25,8 +25,9 @@ from tempcons.base.settings.quoting import FILES, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
+from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.sweep.names import NOT_IN_KEY, setting_name, swept_settings
-from tempcons.run.sweep.saved_code import ALLOW_FLAG, check_search_path, check_targets
+from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
 FOLDER_FLAG = re.compile(r"(?P<flag>--config-path|-cp|--config-dir|-cd)(=(?P<folder>.*))?")
 # They suit any edit, so they stay when another one is chosen.
@@ -146,8 +147,8 @@ def _moved_files(saved: SavedRun) -> Iterator[str]:
     """Yield absolute paths for the files that were given relative to another working directory."""
     directory = Path(saved.runtime.get("cwd", Path.cwd()))
     for name in FILES:
-        group, key = name.split(".")
-        value = saved.values.get(group, {}).get(key)
+        group, _, key = name.rpartition(".")
+        value = (saved.values.get(group, {}) if group else saved.values).get(key)
         path = "" if isinstance(value, dict) else str(value or "")  # a generator may be a component
         if path and directory != Path.cwd() and not Path(path).is_absolute() and (directory / path).exists():
             yield f"++{name}={quoted(str(directory / path))}"

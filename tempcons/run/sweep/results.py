@@ -11,6 +11,7 @@ import pandas as pd
 import yaml
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
 from tempcons.base.settings.saved_run import load_saved_run
@@ -80,7 +81,11 @@ def command_line(folder: Path) -> str:
     """Return the command that runs the sweep."""
     command = read_command(folder)
     arguments = command.overrides.task if command else []
-    return f"python train.py -m {shlex.join(a for a in arguments if not a.startswith('output.'))}"
+    # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
+    sources = command.runtime.get("config_sources", []) if command else []
+    folders = [f"--config-dir={source.path}" for source in sources if source.provider == "command-line"]
+    folders += [a for a in command.overrides.hydra if "hydra.searchpath=" in a] if command else []
+    return f"{program()} -m {shlex.join([*folders, *(a for a in arguments if not a.startswith('output.'))])}"
 
 
 def count_states(jobs: pd.DataFrame) -> str:
@@ -127,6 +132,8 @@ def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
         "seed": config.seed,
         "settings": settings,
     }
+    if codes := config.get("codes"):  # they stand for both, and the clip is optional
+        job_info |= {"edit": Path(codes).stem, "clip": codes}
     document = json.loads((run / METRICS).read_text(encoding="utf-8"))
     methods = {**document, **document.get("controls", {})}
     result = next(name for name in ("phase2", "phase1", "direct") if name in methods)

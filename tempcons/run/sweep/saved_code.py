@@ -13,26 +13,11 @@ from tempcons.base.settings.components import TARGET
 from tempcons.base.settings.files import read_settings
 from tempcons.base.settings.folders import folders_in
 from tempcons.base.settings.hydra_internals import expand_jobs
-from tempcons.base.settings.migration import OUR_TARGETS
-from tempcons.base.settings.old_names import TARGETS
 from tempcons.base.settings.saved_run import SavedRun
 from tempcons.errors import ConfigError
-from tempcons.networks.training.logger_settings import WANDB_LOGGER
+from tempcons.run.bundled_targets import ALLOW_FLAG, BUNDLED
 
-ALLOW_FLAG = "--allow-code"
 CODE_KEYS = (TARGET, "()", "class")  # the latter two in Hydra's logging settings
-BUNDLED = {
-    *OUR_TARGETS,
-    *TARGETS,
-    *(f"tempcons.{name}" for name in ("DISFlow", "FarnebackFlow", "pretrained_raft")),
-    WANDB_LOGGER,
-    "pytorch_lightning.loggers.CSVLogger",
-    "pytorch_lightning.loggers.TensorBoardLogger",
-    "tempcons.run.sweep.callback.SweepCallback",
-    "optuna.samplers.NSGAIISampler",
-    "logging.FileHandler",
-    "logging.StreamHandler",
-}
 PLUGINS = ("hydra.launcher", "hydra.sweeper")  # Hydra itself accepts only installed plugins there
 NO_CODE = ("hydra.run", "hydra.sweep", "hydra.help", "hydra.hydra_help")  # and slow to resolve
 

@@ -11,6 +11,7 @@ import pandas as pd
 
 from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import CONTROLS
+from tempcons.run.metrics.table import decimals_for
 from tempcons.run.sweep.results import METRIC_COLUMNS
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
@@ -89,9 +90,10 @@ def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:
-    """Format cells as text: three significant digits, ``change`` in percent, and a dash for missing values."""
+    """Format cells as text: the same decimals down a column, ``change`` in percent, and a dash for none."""
     if {"distance", "lpips"} <= set(table):  # two names of one metric
         table = table.drop(columns="lpips").rename(columns={"distance": "lpips"})
-    formats = {name: "{:+.0%}" if name == "change" else "{:.3g}" for name in table.select_dtypes("number")}
+    formats = {name: f"{{:.{decimals_for(table[name].dropna())}f}}" for name in table.select_dtypes("number")}
+    formats["change"] = "{:+.0%}"
     texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}
     return pd.DataFrame(texts).fillna("-")

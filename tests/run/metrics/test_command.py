@@ -11,7 +11,7 @@ from PIL import Image
 
 from tempcons.commands import metrics as command
 from tempcons.run.metrics import files
-from tempcons.run.metrics.table import format_cell
+from tempcons.run.metrics.table import format_cell, print_table
 from tempcons.video.write import VideoSettings, write_video
 
 FRAMES, HEIGHT, WIDTH = 6, 32, 48
@@ -76,6 +76,23 @@ def test_several_clips_have_a_mean(clips, capsys):
     assert "1: clean" in output and "2: clean" in output
 
 
+def test_one_reference_serves_all_videos(clips, tmp_path):
+    arguments = [clips["clean"], clips["noisy"], "--reference", clips["clean"], "--out", tmp_path]
+    assert exit_code(command.main, [*map(str, arguments)]) == 0
+    rows = json.loads((tmp_path / "metrics.json").read_bytes())
+    assert rows["clean"]["lpips"] == 0 < rows["noisy"]["lpips"]
+
+
+def test_a_table_fits_the_terminal_and_a_column_has_the_same_decimals(capsys):
+    columns = [f"column_{number}" for number in range(12)]
+    for count in (2, 12):
+        rows = {f"video {row}": dict.fromkeys(columns, 0.5 if row else 0.0042) for row in range(count)}
+        print_table("title", rows, columns)
+        printed = capsys.readouterr().out
+        assert max(map(len, printed.splitlines())) <= 100 and all(name in printed for name in (*columns, *rows))
+        assert (printed.count("0.0042"), printed.count("0.5000")) == (12, 12 * (count - 1))
+
+
 def test_black_video_has_no_metrics(clips, capsys):
     assert exit_code(command.main, [str(clips["black"])]) == 0
     output = capsys.readouterr()
@@ -87,7 +104,7 @@ def test_black_video_has_no_metrics(clips, capsys):
     [
         (["clean", "--reference", "short"], "6 frames"),
         (["clean", "--reference", "narrow"], "48x32 pixels"),
-        (["clean", "noisy", "--reference", "clean"], "2 videos but 1 given with --reference"),
+        (["clean", "noisy", "clean", "--reference", "clean", "noisy"], "3 videos but 2 given with --reference"),
         (["single"], "has 1 frame"),
         (["missing"], "no such file or folder"),
         (["clean", "--anchor", "6"], "anchor 6 is not among 6 frames"),

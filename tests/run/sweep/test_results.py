@@ -71,7 +71,7 @@ def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str])
     main(["table", str(folder)])
     output = capsys.readouterr()
     assert re.search(r"\| 0.5 +\| 0.04 +\| 0.000107 \| -88% ", output.out) and "1 failed" in output.err
-    assert output.out.startswith("`python train.py -m")
+    assert output.out.startswith("`tempcons -m")
     main(["table", str(folder), "--format", "csv"])
     rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
     assert len(rows) == 4 and rows.e_warp[0] == pytest.approx(1e-4 * 1.5 / 1.4, rel=1e-12)

@@ -1,0 +1,158 @@
+"""The method as a function, for any generator and its codes; and saving and loading its result."""
+
+from __future__ import annotations
+
+import shutil
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from tempcons.base.runtime.exit_codes import explain_unwritable
+from tempcons.base.runtime.new_files import check_folder, new_folder
+from tempcons.base.runtime.process_state import preserve_training_state
+from tempcons.base.runtime.progress import show_progress
+
+if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
+    from torch import Tensor, nn
+
+    from tempcons.consistency.driver import Phases
+    from tempcons.consistency.method import Outcome
+    from tempcons.networks.image_generator import Sampler
+
+
+@dataclass(frozen=True, repr=False)
+class Consistent:
+    """The result of :func:`make_consistent`, on the device of the codes that it was given; or of :func:`load`.
+
+    In a notebook, it shows its videos and its metrics.
+
+    Attributes:
+        codes: (T, ...) after phase 1.
+        generator: a frozen float32 copy of the given module, after phase 2.
+        frames: (T, 3, H, W) in [-1, 1], rendered from these two.
+        metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
+            With a source, "source/e_warp" is its own error; one below that may have cost detail or motion.
+        frame_ids: the id of each frame in its clip. A run may have edited only some reference frames.
+    """
+
+    codes: Tensor
+    generator: nn.Module
+    frames: Tensor
+    metrics: dict[str, float]
+    frame_ids: list[int] = field(default_factory=list)
+    # The other stages for the report, or the folder that has their videos.
+    _origin: Outcome | Path | None = field(default=None, compare=False)
+
+    def save(self, folder: str | Path) -> Path:
+        """Write the folder of a run: videos, report, metrics, and the file that :func:`load` reads. Returns it.
+
+        Raises:
+            TempconsError: the folder can't be written.
+        """
+        from tempcons.errors import InputError
+        from tempcons.run.report.outcome import report_of, write_outcome
+
+        if self._origin is None:
+            raise InputError("save", "this result has no report of its own", "copy the folder of its run instead")
+        check_folder(folder := Path(folder).expanduser())
+        with explain_unwritable():
+            if not isinstance(self._origin, Path):
+                write_outcome(folder, self._origin, report_of(self._origin, "codes"))
+            elif not folder.samefile(self._origin):
+                shutil.copytree(self._origin, folder, symlinks=True, dirs_exist_ok=True)
+        return folder
+
+    def __repr__(self) -> str:
+        shapes = f"codes={tuple(self.codes.shape)}, frames={tuple(self.frames.shape)}"
+        return f"Consistent({shapes}, generator={type(self.generator).__name__})"
+
+    def _repr_html_(self) -> str:
+        from tempcons.base.frames import Frames, to_frames
+        from tempcons.run.report.outcome import notebook_view, videos_of
+
+        if isinstance(self._origin, Path) and (video := self._origin / "side_by_side.mp4").is_file():
+            return notebook_view(video, self.metrics)
+        if self._origin is None or isinstance(self._origin, Path):
+            return notebook_view({"result": Frames(to_frames(self.frames))}, self.metrics)
+        return notebook_view(videos_of(self._origin), self.metrics)
+
+
+@preserve_training_state()
+@show_progress()
+def make_consistent(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Consistent:
+    """Remove the flicker from the video that a generator renders from codes, with the paper's two phases.
+
+    The progress is printed to stderr, unless the logger "tempcons" has a level above INFO.
+
+    Args:
+        generator: any differentiable module that maps codes (B, ...) to images (B, 3, H, W) in [-1, 1], or to an object
+            with these as ``sample``. It is copied. Weights that are frozen aren't tuned, unless all are.
+        codes: one for each frame, such as (T, L, D) or (T, C, h, w). The phases run on a GPU if the codes are on one,
+            or with "trainer=default".
+        settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
+        source: (T, 3, H, W) in [-1, 1], the frames that were edited. They tell real change from flicker, and make
+            "domain=in" the default.
+        sample_codes: maps a count n and a ``torch.Generator`` to typical codes (n, ...), which set the scale of phase
+            1's steps and of L_r (Eq. 7). By default the generator's method of this name, or codes around the clip's.
+
+    Raises:
+        TempconsError: invalid input or settings, or training diverged.
+    """
+    from tempcons.consistency.method import render_images, set_up, unwrapped
+
+    method = set_up(generator, codes, settings, source, sample_codes)
+    with method.open_log(new_folder(method.settings["output"]["root"], "consistent")) as run_log:
+        outcome = method.run(run_log)
+        run_log.log_results(outcome.metrics, {})
+    tuned, refined = unwrapped(outcome.last.generator), outcome.last.codes.to(codes.device)
+    frames = render_images(tuned, refined, method.family.device)
+    return Consistent(refined, tuned, frames, outcome.metrics, outcome.direct.frame_ids.tolist(), outcome)
+
+
+@preserve_training_state()
+def load(folder: str | Path, generator: nn.Module | str | Path | None = None, layer: int | str = 0) -> Consistent:
+    """Load the result of a run, of a sweep's job, or of :meth:`Consistent.save`. No code from the folder runs.
+
+    Args:
+        generator: needed only if the run had a generator of your own: the module as the run got it, or the path of its
+            StyleGAN2 checkpoint. It is copied. The result is on the module's device, and otherwise on the CPU.
+        layer: for a stack or several people, the layer's number, or the name of its edit. Only layer 0 has metrics.
+
+    Raises:
+        TempconsError: the folder has no such result, its file is damaged or newer, or the generator is another.
+    """
+    import torch
+
+    from tempcons.consistency.method import render_images
+    from tempcons.consistency.result_file import read_result
+
+    stored = read_result(folder := Path(folder).expanduser(), generator, layer)
+    weights = [*generator.parameters(), *generator.buffers()] if isinstance(generator, torch.nn.Module) else []
+    codes = stored.codes.to(weights[0].device if weights else "cpu")
+    frames, origin = render_images(stored.generator, codes, codes.device), folder.resolve() if stored.metrics else None
+    return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin)
+
+
+@preserve_training_state()
+@show_progress()
+def prepare_phases(
+    generator: nn.Module,
+    codes: Tensor,
+    *settings: str,
+    source: Tensor | None = None,
+    sample_codes: Sampler | None = None,
+) -> Phases:
+    """Return the modules and the data of :func:`make_consistent`, whose arguments it takes, for your own Trainer.
+
+    Raises:
+        TempconsError: invalid input or settings.
+    """
+    from tempcons.consistency.method import set_up
+
+    return set_up(generator, codes, settings, source, sample_codes).phases

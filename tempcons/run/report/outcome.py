@@ -1,0 +1,78 @@
+"""The folder and the notebook view of the phases on a user's own codes. The folder has the files of a run."""
+
+import html
+from collections.abc import Mapping
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from tempcons.base.frames import Frames
+from tempcons.base.runtime.machine import environment
+from tempcons.base.runtime.new_files import all_or_nothing
+from tempcons.consistency.method import Outcome, unwrapped
+from tempcons.consistency.result_file import StoredResult, write_results
+from tempcons.networks.module_generator import ModuleGenerator
+from tempcons.networks.training.run_log import write_curves
+from tempcons.run.metrics.crops import metric_conditions
+from tempcons.run.metrics.table import COLUMNS, cells
+from tempcons.run.report.page import data_url, title_of
+from tempcons.run.report.report import Run, write_report
+from tempcons.video.clip import FOLDER_FPS
+from tempcons.video.labels import side_by_side
+from tempcons.video.write import VideoSettings, write_video
+
+STAGES = ("direct", "phase1", "phase2")
+
+
+def videos_of(outcome: Outcome) -> dict[str, Frames]:
+    """Return the source, if there is one, and the frames after each stage, without the padding of the phases."""
+    direct = outcome.direct
+    videos = {} if direct.aligned is None else {"input": direct.aligned}
+    videos |= {name: stage.frames for name, stage in outcome.stages.items()}
+    if not isinstance(direct.generator, ModuleGenerator):
+        return videos
+    height, width = (direct.generator.zoom * side for side in direct.generator.image_size)
+    return {name: Frames(frames.take(slice(None))[:, :height, :width]) for name, frames in videos.items()}
+
+
+def report_of(outcome: Outcome, name: str, fps: float = FOLDER_FPS, **manifest: Any) -> Run:
+    """Collect the contents of the report; ``manifest`` adds entries to the manifest."""
+    settings = outcome.settings
+    return Run(
+        title=f"{name}, {settings['recipe']}",
+        videos=videos_of(outcome),
+        fps=fps,
+        metrics=outcome.measured,
+        conditions=metric_conditions(outcome.direct, outcome.family),
+        manifest={"steps": [], "weights": outcome.family.records, **manifest, "environment": environment()},
+        settings=settings,
+        slice_row=settings["metrics"]["slice_row"],
+        masks=outcome.masks,
+        are_faces=False,
+    )
+
+
+def write_outcome(folder: Path, outcome: Outcome, report: Run) -> dict[str, Path]:
+    """Write the report, the curves and the result into a folder, and return the videos and images by name."""
+    direct, last, frame_ids = outcome.direct, outcome.last, outcome.direct.frame_ids.tolist()
+    result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics)
+    with all_or_nothing(folder):
+        write_curves(folder, outcome.curve, outcome.epochs)
+        write_results(folder, [result], unwrapped(direct.generator), outcome.settings["family"]["generator"])
+        return write_report(folder, report)
+
+
+def notebook_view(videos: Mapping[str, Frames] | Path, metrics: Mapping[str, float]) -> str:
+    """Return HTML with videos side by side, or a file of them, above the table of each stage's metrics."""
+    with TemporaryDirectory(prefix="tempcons-") as folder:
+        if not isinstance(videos, Path):
+            videos = write_video(Path(folder, "videos.mp4"), side_by_side(videos), VideoSettings(FOLDER_FPS))
+        source = data_url("video/mp4", videos.read_bytes())
+    player = f'<video src="{source}" controls loop autoplay muted style="max-width: 100%"></video>'
+    rows = {stage: {name: metrics.get(f"{stage}/{name}") for name in COLUMNS} for stage in STAGES}
+    rows = {stage: row for stage, row in rows.items() if row["e_warp"] is not None}
+    if "direct" not in rows:
+        return player
+    lines = [["", *COLUMNS], *([title_of(name), *row.values()] for name, row in cells(rows, COLUMNS, "direct").items())]
+    table = "".join(f"<tr>{''.join(f'<td>{html.escape(cell)}</td>' for cell in line)}</tr>" for line in lines)
+    return f"{player}<table>{table}</table>"
