@@ -116,7 +116,7 @@ def test_a_result_loads_without_the_cache(base, edit, request):
     rendered = np.load(Path(stages[-1]["path"], "frames.npy"))  # the frames of phase2.mp4, before they are encoded
     request.addfinalizer(partial(cache.rename(cache.with_name("moved")).rename, cache))
     result = tempcons.load(folder)
-    assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 2
+    assert np.abs(to_frames(result.frames) - rendered.astype(int)).max() <= 1
     assert result.frames[:1].equal(result.generator(result.codes[:1]).clamp(-1, 1))
     assert result.frame_ids == list(range(FRAMES))
     assert result.metrics["e_warp"] == read(folder, "metrics.json")["phase2"]["e_warp"]

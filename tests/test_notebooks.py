@@ -19,7 +19,7 @@ TINY = {
     "01_first_edit": ["clip.num_frames=5", "anchor=0", "stitch.detail=false", *CLIP],  # e_long needs frames 0 and 4
     "02_read_a_sweep": ["clip.num_frames=2", *CLIP],
     "03_your_own_generator": PHASES,
-    "04_editability": ["clip.num_frames=2", "inversion=encoder", "phase2.epochs=1", *PHASES],
+    "04_editability": ["clip.num_frames=2", "inversion=encoder", "phase2.epochs=1", *(f"++{s}" for s in PHASES)],
 }
 # The notebooks run on small random networks, and start their sweeps in their own process, which saves the imports.
 RANDOM_WEIGHTS = f"""

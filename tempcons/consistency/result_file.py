@@ -40,6 +40,7 @@ class StoredResult:
     generator: nn.Module
     frame_ids: Sequence[int]
     metrics: Mapping[str, float] = field(default_factory=dict)
+    late_fields: int = 0  # see FaceGenerator
 
 
 def write_results(folder: Path, results: Sequence[StoredResult], original: nn.Module, published: object = None) -> None:
@@ -66,6 +67,7 @@ def write_results(folder: Path, results: Sequence[StoredResult], original: nn.Mo
             "frame_ids": list(map(int, result.frame_ids)),
             "metrics": dict(result.metrics),
             "generator": base,
+            "late_fields": result.late_fields,
             "unchanged": {name: float(f"{_size(after[name]):.6g}") for name in after if name not in changed},
             "licence": LICENCE,
         }
@@ -98,12 +100,13 @@ def read_result(folder: Path, generator: nn.Module | str | Path | None = None, l
         for name in dict(tuned.noises.named_buffers()):
             setattr(tuned.noises, name, changed.get(f"noises.{name}", getattr(tuned.noises, name)).float().clone())
         tuned.motion = changed["motion"].float().clone() if "motion" in changed else tuned.motion
+        tuned.late_fields = header["late_fields"] or tuned.late_fields
     if problem := _mismatch(_tensors(tuned), changed, header["unchanged"]):
         finding = f"{path} was made with another generator: {problem}"
         raise InputError("load", finding, "pass the one that the run started from, with its weights, as generator=")
     tuned.load_state_dict(changed, strict=False)
     tuned.requires_grad_(False).eval()
-    return StoredResult(header["name"], codes, tuned, header["frame_ids"], header["metrics"])
+    return StoredResult(header["name"], codes, tuned, header["frame_ids"], header["metrics"], header["late_fields"])
 
 
 def _find(folder: Path, layer: int | str) -> Path:

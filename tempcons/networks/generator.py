@@ -80,12 +80,15 @@ class FaceGenerator(ImageGenerator):
         noises: holds the noise maps.
         motion: the flow fields of a clip (:mod:`.residual_motion`), or None. Like the fitted noise, they belong to the
             clip, and apply only with the stored noise.
+        late_fields: how many of the leading flow fields are applied in a second warp. A run warps a style's finished
+            frames once more, and its loaded generator needs this to render the same pixels.
     """
 
     input: ConstantInput
     conv1: Any
     channels: dict[int, int]
     motion: Tensor | None
+    late_fields = 0
 
     def __init__(self, size: int, n_latent: int, style_dim: int, n_mlp: int, z_dim: int | None) -> None:
         super().__init__(size, n_latent, style_dim)
@@ -113,7 +116,11 @@ class FaceGenerator(ImageGenerator):
 
     def warped(self, images: Tensor, w: Tensor, noise: Noise = "const") -> Tensor:
         """Warp full images (B, 3, S, S) of codes (B, L, D) by the clip's residual motion, if it has any."""
-        return warp_images(images, self.motion if noise == "const" else None, w[:, -1])
+        fields, weights = self.motion if noise == "const" else None, w[:, -1]
+        if fields is not None and self.late_fields:
+            fields, early = fields[: self.late_fields], fields[self.late_fields :]
+            images, weights = warp_images(images, early, weights).clamp(-1, 1), weights[:, : -len(early)]
+        return warp_images(images, fields, weights)
 
     @property
     def num_layers(self) -> int:

@@ -25,7 +25,7 @@ from tempcons.consistency.driver import Phases
 from tempcons.consistency.method import SPATIAL, build_method
 from tempcons.errors import ConfigError, InputError, WeightsError
 from tempcons.networks.context import Context
-from tempcons.networks.device import explain_memory, pick_device
+from tempcons.networks.device import explain_memory
 from tempcons.networks.family import build_module, load_family_generator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import ModuleGenerator
@@ -157,7 +157,7 @@ def _load_generator(family: FamilyConfig, trainer: TrainerConfig, codes: Tensor,
         generator = build_module(family.generator)
     else:
         fetch_packaged(family.official_weights(None))
-        generator = load_family_generator(family, pick_device(trainer, family))[0]
+        generator = load_family_generator(family, torch.device("cuda" if trainer.uses_gpu else "cpu"))[0]
     is_ours, given = isinstance(generator, ImageGenerator), tuple(codes.shape[1:])
     shape = (generator.n_latent, generator.style_dim) if is_ours else tuple(getattr(generator, "code_shape", given))
     if shape != given:
