@@ -224,7 +224,7 @@ def test_damaged_cache_files_are_detected_and_recomputed(base):
         ("inversion.noise.lr=0.1", "invert"),
         ("seed=1", "codes"),
         ("trainer.precision=bf16-mixed", "codes"),
-        ("edit=older", "edit"),
+        ("edit=angry", "edit"),
         ("edit.strength=2", "edit"),
         ("anchor=0", "target"),
         ("target_data=0.5", "target"),
