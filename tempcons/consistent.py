@@ -11,6 +11,7 @@ from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.runtime.new_files import check_folder, new_folder
 from tempcons.base.runtime.process_state import preserve_training_state
 from tempcons.base.runtime.progress import show_progress
+from tempcons.errors import InputError
 
 if TYPE_CHECKING:  # "import tempcons" must not import torch, which is slow
     from torch import Tensor, nn
@@ -47,9 +48,8 @@ class Consistent:
         """Write the folder of a run: videos, report, metrics, and the file that :func:`load` reads. Returns it.
 
         Raises:
-            TempconsError: the folder can't be written.
+            TempconsError: the folder can't be written, or this is a loaded layer other than layer 0.
         """
-        from tempcons.errors import InputError
         from tempcons.run.report.outcome import report_of, write_outcome
 
         if self._origin is None:

@@ -2,6 +2,7 @@
 
 import copy
 import json
+import pickle
 import shutil
 
 import pytest
@@ -43,6 +44,10 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
     loaded = tempcons.load(tempcons.load(folder, generator).save(tmp_path), generator)
     assert loaded.codes.equal(result.codes) and loaded.frames.equal(result.frames) and loaded.metrics == result.metrics
     assert not loaded.generator[2].weight.equal(generator[2].weight) and generator[2].weight.equal(before["2.weight"])
+
+
+def test_a_result_can_be_pickled(saved):
+    assert pickle.loads(pickle.dumps(saved[1])).frames.equal(saved[1].frames)
 
 
 def test_a_notebook_shows_the_videos_and_the_table(saved):

@@ -23,6 +23,9 @@ from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
+# How the keys begin that a callback can monitor, besides the estimates. Lightning itself adds the last three.
+MONITORABLE = ("train/loss", "loss", "lr-", "step", "epoch")
+
 
 def check_components(
     family: FamilyConfig, recipes: Sequence[Recipe | None], trainer: TrainerConfig, loggers: Sequence[Component]
@@ -50,7 +53,7 @@ def _check_monitored(trainer: TrainerConfig) -> None:
         finding = f"callbacks.{name}.monitor = {key}"
         if key in ESTIMATES and trainer.device_count > 1:
             raise ConfigError("config", f"{finding}, which only the first device measures", "monitor train/loss")
-        if only_lightning and key not in ESTIMATES and not key.startswith(("train/loss", "loss", "lr-")):
+        if only_lightning and key not in ESTIMATES and not key.startswith(MONITORABLE):
             remedy = "monitor train/loss, estimate/e_warp, estimate/lpips or estimate/sharpness"
             raise ConfigError("config", f"{finding}, which the phases don't log", remedy)
 

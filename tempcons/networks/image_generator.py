@@ -39,7 +39,7 @@ class ImageGenerator(nn.Module, ABC):
         """Render images from codes. A network without noise inputs ignores ``noise``."""
 
     def forward(self, codes: Tensor) -> Tensor:
-        """Render images from codes, as any user's generator does."""
+        """Render images (B, 3, S, S) from codes, so that it can be called like a user's generator."""
         return self.synthesis(codes)
 
     def render_window(self, w: Tensor, rows: slice, columns: slice, *, noise: Noise = "const") -> Tensor:

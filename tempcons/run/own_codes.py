@@ -60,6 +60,8 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
     Raises:
         TempconsError: invalid input or settings. The codes and the clip are checked before any work.
     """
+    if config.dry_run:
+        raise ConfigError("config", "a run on your own codes has no dry run", "try it with debug=default instead")
     path = Path(convert_value(str, config.codes, "codes")).expanduser()
     codes = read_codes(path)
     if unused := [name for name in typed if any(f"{name}.".startswith(f"{group}.") for group in UNUSED)]:
@@ -79,17 +81,13 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
     method = build_method(generator, codes, raw, composed, source, None, frame_ids)
-    cache = Cache(Path(output.cache), dry_run=convert_value(bool, composed["dry_run"], "dry_run"))
+    cache = Cache(Path(output.cache))
 
     def cached(phases: Phases) -> Phases:
         shared = phases.trainer, phases.seed, phases.loggers, composed["metrics"]["every_epochs"], phases.log_id
         context = Context(method.family, cache, *shared, phases.log_gradients)
         return CachedPhases.of(phases.video, phases.recipe, context)
 
-    if cache.dry_run:
-        cached(method.phases).run(method.phase)
-        print("all stages are in the cache")
-        return {}
     with explain_memory(trainer.name), method.open_log(folder) as run_log:
         outcome = method.run(run_log, cached)
         with logged_stage("metrics and report"):

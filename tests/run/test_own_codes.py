@@ -126,6 +126,7 @@ def test_spatial_codes_get_their_defaults_unless_one_is_typed(folder, run):
         ("codes=short.pt clip.path=source.mp4", "has 3 codes, but the clip has 4 frames"),
         ("codes=codes.safetensors clip.path=square.mp4", "the clip is 96x96 px, but the generator's images are 64x48"),
         ("codes=codes.safetensors anchor=9", "the frames are 0 to 3"),
+        ("codes=codes.safetensors --dry-run", "has no dry run"),
         ("trainer.max_epochs=1", "phase1.epochs and phase2.epochs"),
         ("trainer.gradient_clip_val=1", "needs a plus sign: +trainer.gradient_clip_val="),
         ("tags=[a]", "logger.tags"),
@@ -147,12 +148,13 @@ def test_callbacks_monitor_the_documented_keys_and_write_into_the_phases_folder(
     callbacks = {
         "stop": "EarlyStopping,monitor:train/loss,patience:1,min_delta:1e9",
         "best": "ModelCheckpoint,monitor:estimate/e_warp",
+        "last": "ModelCheckpoint,monitor:step,mode:max",
     }
     added = " ".join(f"+callbacks.{name}={{{CALLBACKS}.{rest}}}" for name, rest in callbacks.items())
     run(f"codes=codes.safetensors phase=generator phase2.epochs=9 phase2.steps=1 logger=csv hydra.run.dir=stop {added}")
     epochs = pd.read_csv(folder / "stop" / "epochs.csv")
     assert len(epochs) == 2 and "loss" in epochs and "train/loss" not in epochs
-    assert [path.parent for path in (folder / "stop").rglob("*.ckpt")] == [folder / "stop" / "phase2" / "checkpoints"]
+    assert {path.parent for path in (folder / "stop").rglob("*.ckpt")} == {folder / "stop" / "phase2" / "checkpoints"}
 
 
 @pytest.mark.parametrize(("option", "devices"), [("gpu", 1), ("ddp", 3)])

@@ -43,7 +43,10 @@ def _width(lines: Sequence[Sequence[str]]) -> int:
 
 
 def decimals_for(values: Iterable[float]) -> int:
-    """Return the decimals that give a column's largest value three significant digits, and its smallest up to two."""
+    """Return the decimals that give a column's largest value three significant digits, and its smallest two.
+
+    The largest value gets at most five digits.
+    """
     exponents = [math.floor(math.log10(abs(value))) for value in values if value and math.isfinite(value)] or [0]
     return max(0, min(max(2 - max(exponents), 1 - min(exponents)), 4 - max(exponents)))
 
@@ -53,17 +56,12 @@ def cells(
 ) -> dict[str, dict[str, str]]:
     """Format rows as label -> metric -> text. Warping errors include their change from the row ``baseline``."""
     texts: dict[str, dict[str, str]] = {}
-    decimals = {name: _column_decimals([row.get(name) for row in rows.values()]) for name in columns}
+    numbers = {name: [row[name] for row in rows.values() if isinstance(row.get(name), float)] for name in columns}
+    decimals = {name: min(max(decimals_for(numbers[name]), DECIMALS), MAX_DECIMALS) for name in columns}
     for label, row in rows.items():
         reference = rows[baseline] if baseline and label != baseline else {}
         texts[label] = {name: format_cell(name, row.get(name), reference.get(name), decimals[name]) for name in columns}
     return texts
-
-
-def _column_decimals(values: Sequence[Any]) -> int:
-    """Return ``DECIMALS``, or more if a value would have fewer than two significant digits."""
-    smallest = min((abs(value) for value in values if isinstance(value, float) and value), default=1.0)
-    return next((count for count in range(DECIMALS, MAX_DECIMALS) if smallest >= 10 ** (1 - count)), MAX_DECIMALS)
 
 
 def format_cell(
