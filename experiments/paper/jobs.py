@@ -20,8 +20,14 @@ LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a
 OURS_ALONE = "~compare", "baselines=[]"
 # The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
-# Their inversion and other settings. `recipe=paper` and Deep Video Prior are slow, so each is a job.
-COMPARISONS = {"paper": ("joint", "baselines=[]"), "dvp": ("joint", "~compare"), "encoder": ("encoder", *OURS_ALONE)}
+# Their inversion and other settings. `recipe=paper` and Deep Video Prior are slow, so each is a job of its own, which
+# needn't run again when only our recipe changes.
+COMPARISONS = {
+    "tempcons": ("joint", *OURS_ALONE),
+    "paper": ("joint", "baselines=[]"),
+    "dvp": ("joint", "~compare"),
+    "encoder": ("encoder", *OURS_ALONE),
+}
 RECIPES = "tempcons", "paper"
 RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
 TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"

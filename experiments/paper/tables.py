@@ -22,6 +22,8 @@ METHODS = {
     "recipe_paper": "`recipe=paper`",
     "phase2": "**tempcons**",
 }
+# Every job of the comparison also measures our recipe and the controls. These are the rows that the table takes from it.
+SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"], "encoder": ["direct", "phase2"]}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
 
@@ -80,10 +82,9 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
 
 
 def comparison_table(rows: pd.DataFrame) -> str:
-    """Format each method on one edit of each domain. Of the encoder's codes, only the direct edit and ours."""
+    """Format each method on one edit of each domain."""
     rows, cells = with_changes(rows), dict[str, Row]()
-    shown = rows[(rows.inversion != "encoder") | rows.method.isin(["direct", "phase2"])]
-    shown = shown.drop_duplicates(["edit", "inversion", "method"])  # two jobs have the direct edit, controls and ours
+    shown = rows[[method in SHOWN[job.rpartition("-")[2]] for job, method in zip(rows.job, rows.method, strict=True)]]
     for edit, runs in shown.groupby("edit"):
         for inversion, note in ("joint", ""), ("encoder", ", `inversion=encoder`"):
             methods = methods_of(runs[runs.inversion == inversion])

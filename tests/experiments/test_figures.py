@@ -122,12 +122,12 @@ def test_a_mean_change_is_the_mean_of_the_runs_changes():
 
 
 def test_a_method_that_two_jobs_measure_has_one_row_and_each_change_is_from_its_own_direct_edit():
-    methods = {"dvp": ["direct", "phase2", "dvp"], "paper": ["direct", "phase2", "recipe_paper"]}
-    errors = [1e-4, 6e-5, 5e-5, 2e-4, 1.2e-4, 1.8e-4]
+    methods = {"a-paper": ["direct", "phase2", "recipe_paper"], "a-tempcons": ["direct", "phase2"]}
+    errors = [2e-4, 1e-4, 1.8e-4, 1e-4, 6e-5]
     rows = pd.DataFrame([(job, name) for job in methods for name in methods[job]], columns=["job", "method"])
     rows = rows.assign(edit="a", inversion="joint", lpips=0.1, followed=1.0, sharpness=1.0)
     lines = TABLES["comparison"].format(rows.assign(e_warp=errors, e_warp_2=errors, e_long=errors)).splitlines()
-    assert [line.split(" | ")[1] for line in lines[2:]] == ["1.00", "-50 %", "-10 %", "-40 %"]
+    assert [line.split(" | ")[1] for line in lines[2:]] == ["1.00", "-10 %", "-40 %"]
 
 
 def test_table_3_shows_what_is_not_measured():
