@@ -1,6 +1,9 @@
 """Hair colour: the hair gets another pigment, and keeps its own strands, shading and highlights.
 
-Lengths are eye distances.
+Lengths are in eye distances, and intensities from 0 to 255.
+
+The constants were set by inspecting the sheets of ``experiments.benchmarks.filter_sheet``; none was fitted. "Lower" and
+"Higher" say what goes wrong if one is moved.
 """
 
 from __future__ import annotations
@@ -29,16 +32,58 @@ from tempcons.video.buffer import FrameBuffer
 
 log = logging.getLogger(__name__)
 
-STRANDS = 0.06  # blur that separates strands from shading
-BLACK = 13.0  # intensity that is added before a logarithm, since black hair is noisy
-SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2  # standard deviations of log intensity that dyed hair is given
-MAX_GAINS = 1.2, 2.0  # of shading and strands; more would show the codec's noise
-CODEC_NOISE = 1.5  # intensity
-MAX_HIGHLIGHT = 0.55  # log intensity; what is much brighter than the hair is mostly background between its strands
-# Hair is grey if it has more than this log brightness, relative to the face, and less than this log saturation.
-GREY_BRIGHTNESS_RAMP, GREY_SATURATION_RAMP = (-0.62, -0.3), (0.15, 0.3)
-AMBIENT_OCCLUSION = 1.0  # log intensity that hair loses where the head and neck hide all light
-COVERAGE = 0.92  # of the dye at strength 1
+# Probabilities of hair from which a pixel is examined, and from which it may be dyed.
+# Lower: more of the frame is processed. Higher: stray hairs stay undyed.
+MIN_EXAMINED, MIN_DYED = 0.03, 0.1
+# Opacity of the dye at strength 1. Lower: dark hair stays muddy. Higher: a larger strength adds nothing.
+COVERAGE = 0.92
+# The dye is fitted again when the visible hair grows by this factor.
+# Lower: its shade steps often. Higher: it keeps a shade that was measured on a few strands.
+REFIT_GROWTH = 2
+# Hair comes to count as grey over these log brightnesses, relative to the face.
+# Lower: dark hair is dyed. Higher: grey is missed.
+GREY_BRIGHTNESS_RAMP = -0.62, -0.3
+# It stops counting as grey over these log ratios of red to blue. Lower: grey is missed. Higher: blond hair is dyed.
+GREY_SATURATION_RAMP = 0.15, 0.3
+
+# Probabilities over which hair beside the skull counts as dense, and the distances at which the skull ends.
+# Lower: an ear or the scalp is dyed. Higher: hair in warm light stays undyed.
+DENSE_RAMP, SKULL_RAMP = (0.9, 1), (1.3, 1.7)
+# Density of a pixel that has exactly the hair's colour. Lower: noise leaves undyed specks. Higher: the scalp is dyed.
+HAIR_DENSITY = 1.12
+
+# The blur that separates strands from shading.
+# Lower: locks lose their contrast. Higher: shading is amplified as strands.
+STRANDS = 0.06
+# Intensity that is added before a logarithm. Lower: the noise of black hair is amplified. Higher: its strands are lost.
+BLACK = 13.0
+# Standard deviations of log intensity that dyed hair is given.
+# Lower: it looks like a helmet. Higher: it looks streaked.
+SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2
+# The largest factors on the source's shading and strands.
+# Lower: synthetic strands replace the real ones. Higher: the codec's noise shows.
+MAX_GAINS = 1.2, 2.0
+# Intensity of that noise. Lower: the codec's blocks become blotches. Higher: faint real strands are lost.
+CODEC_NOISE = 1.5
+# Log intensity of the brightest highlight. Lower: the hair is dull. Higher: background between the strands glows.
+MAX_HIGHLIGHT = 0.55
+# Values of the blurred mask over which a pixel comes to lie deep in the hair, and over which it leaves the outline.
+# Lower: skin and ringing at the outline count as highlights. Higher: thin locks are flat and dark.
+DEPTH_RAMP, INTERIOR_RAMP = (0.4, 1.0), (0.6, 1.0)
+# Synthetic strands fade with the cosine of a turn, down to this one.
+# Lower: turned hair is flat. Higher: the strands of the front view show in profile.
+MIN_VIEW_COSINE = 0.7
+# Fraction of the depth at which synthetic shading is neutral. Lower: the crown glows. Higher: the outline is too dark.
+NEUTRAL_DEPTH = 0.8
+# Log intensity that hair loses where head and neck hide all light, and the blur of that shadow.
+# Lower: light hair glows beside the neck, or the shadow has an edge. Higher: the hair there looks undyed.
+AMBIENT_OCCLUSION, OCCLUSION_BLUR = 1.0, 0.4
+# Fraction of that shadow that a single lock gets. The effects are the same.
+LOCK_OCCLUSION = 0.4
+# How fast log saturation falls with log brightness. Lower: the dye looks like paint. Higher: highlights turn grey.
+DESATURATION = 0.55
+# Highlights roll off from this fraction of white, over this further fraction. Lower: blond is dull. Higher: it clips.
+KNEE, HEADROOM = 0.7, 0.4
 
 
 @dataclass(frozen=True)
@@ -86,8 +131,8 @@ class HairColour(Layer):
         return replace(self, colour=colour, model=model, white=white, seen_area=area(head.masks.hair > CERTAIN))
 
     def needs_refit(self, head: Head) -> bool:
-        """Return whether a head shows more hair. Once the dye is on, it takes twice as much, as its shade may step."""
-        return area(head.masks.hair > CERTAIN) > (2 if self.model else 1) * self.seen_area + MIN_AREA / 2
+        """Return whether a head shows more hair. Once the dye is on, it must be much more, as the shade may step."""
+        return area(head.masks.hair > CERTAIN) > (REFIT_GROWTH if self.model else 1) * self.seen_area + MIN_AREA / 2
 
     def _measure(self, crop: HairCrop, head: Head, frame: FrameBuffer, white: np.ndarray) -> HairModel:
         view, small, maps = _surroundings(crop, head, frame, self.grid_px)
@@ -122,7 +167,7 @@ class HairColour(Layer):
             return
         around, small, maps = _surroundings(crop, head, frame, self.grid_px)
         mask, strays = hair_posterior(small, head.light, maps, model.colour_odds)
-        view, cells = around.trimmed(cv2.dilate((mask > 0.1).view(np.uint8), np.ones((9, 9), np.uint8)))
+        view, cells = around.trimmed(cv2.dilate((mask > MIN_DYED).view(np.uint8), np.ones((9, 9), np.uint8)))
         if min(view.grid) < 4:
             return
         before, coarse, mask = np.ascontiguousarray(frame.read(view.slices)), _intensity(small[cells]), mask[cells]
@@ -134,7 +179,7 @@ class HairColour(Layer):
         density = _hair_density(before, model.colour * head.light, head.light)
         # There is no scalp under loose locks or beside the skull: its colour there is warm light.
         density += view.upsample(
-            strays * (1 - opacity(probability)) + ramp(probability * mask, (0.9, 1)) * (1 - _skull(head, view))
+            strays * (1 - opacity(probability)) + ramp(probability * mask, DENSE_RAMP) * (1 - _skull(head, view))
         )
         alpha *= np.square(density.clip(0, 1))
         # Where background or scalp shows between the strands, the hair is as bright as denser hair nearby.
@@ -169,7 +214,7 @@ def _surroundings(
     crop: HairCrop, head: Head, frame: FrameBuffer, grid_px: int
 ) -> tuple[Viewport, np.ndarray, Sequence[np.ndarray]]:
     """Return a viewport around all that may be hair, and on its grid the pixels (h, w, 3) and the crop's maps."""
-    mask, size = crop.probability + crop.reach > 0.03, np.array(frame.size[::-1])
+    mask, size = crop.probability + crop.reach > MIN_EXAMINED, np.array(frame.size[::-1])
     step = int(np.clip(np.ceil(head.pose.scale / grid_px), 1, size.min()))
     left, top, width, height = cv2.boundingRect(mask.view(np.uint8))
     box = transform(crop_to_source(crop.quad, len(mask)), np.array([[left, top], [left + width, top + height]]) - 0.5)
@@ -200,7 +245,7 @@ def _hair_density(image: np.ndarray, hair: np.ndarray, skin: np.ndarray) -> np.n
     for values, axis in ((red, [1, 0, 0]), (cv2.subtract(red, green), [1, -1, 0])):
         start, length = (np.stack([hair, skin - hair]) @ axis).clip(0)
         slope = length / (length**2 + start**2 + BLACK)
-        densities.append(cv2.addWeighted(values, -255 * slope, values, 0, 255 * (1.12 + slope * start)))  # saturates
+        densities.append(cv2.addWeighted(values, -255 * slope, values, 0, 255 * (HAIR_DENSITY + slope * start)))
     return cv2.max(*densities) * np.float32(1 / 255)
 
 
@@ -209,7 +254,7 @@ def _skull(head: Head, view: Viewport) -> np.ndarray:
     x, y, _ = view.local(head.pose.to_image(np.array([0, -0.4, 0.9]))).tolist()
     rows, columns = (np.arange(side, dtype=np.float32) for side in view.grid)
     distance = np.sqrt(np.square(columns - x) + np.square(rows - y)[:, None]) * (view.step / head.pose.scale)
-    return 1 - ramp(distance, (1.3, 1.7))
+    return 1 - ramp(distance, SKULL_RAMP)
 
 
 def _shade(
@@ -229,14 +274,14 @@ def _shade(
         strands: (H, W) the rest of that log intensity.
     """
     unit = head.pose.scale / view.step
-    depth = ramp(coarse_blur(hair, 2 * MATTE_RADIUS * unit), (0.4, 1.0))
-    interior = ramp(cv2.blur(hair, (5, 5)), (0.6, 1.0))
+    depth = ramp(coarse_blur(hair, 2 * MATTE_RADIUS * unit), DEPTH_RAMP)
+    interior = ramp(cv2.blur(hair, (5, 5)), INTERIOR_RAMP)
     energy = coarse_blur(interior * np.square(cv2.resize(strands, hair.shape[::-1])), 3 * STRANDS * unit)
     energy /= coarse_blur(interior, 3 * STRANDS * unit) + np.float32(1e-3)
     # Wiener's gain, as a light dye on dark hair would amplify the codec's blocks to blotches.
     gain = model.gains[1] * energy / (energy + CODEC_NOISE**2 * cv2.exp(-2 * shading))
     missing = (STRAND_CONTRAST - gain * np.sqrt(energy)).clip(0, 1)
-    missing *= max(float(model.view @ head.pose.view), 0.7) ** 2  # the strands are those of one view
+    missing *= max(float(model.view @ head.pose.view), MIN_VIEW_COSINE) ** 2
     gain *= 0.5 + 0.5 * interior  # the codec rings at the outline
     shading = shading - np.float32(model.brightness + np.log(head.light.mean() + BLACK))
     # What is brighter at the hair's edge is skin or background, not a highlight.
@@ -246,9 +291,10 @@ def _shade(
     )
     # Hair curves away from the light towards its outline and its roots.
     bulk = cv2.blur(cv2.dilate(depth, np.ones((15, 15), np.uint8)), (9, 9))  # a single lock is lit from all sides
-    shading += 2 * model.flatness * (depth - 0.8 * bulk)
+    shading += 2 * model.flatness * (depth - NEUTRAL_DEPTH * bulk)
     near_skin = cv2.blur(1 - reach, (5, 5))
-    shading -= AMBIENT_OCCLUSION * ((0.4 + 0.6 * bulk) * _occlusion(head, view) + near_skin / 2)
+    shadow = (LOCK_OCCLUSION + (1 - LOCK_OCCLUSION) * bulk) * _occlusion(head, view)
+    shading -= AMBIENT_OCCLUSION * (shadow + near_skin / 2)
     matrix = crop_to_source(replace(view, step=1).local(texture_quad(head)), len(model.texture))
     texture = camera_blur(cv2.warpAffine(model.texture, matrix, view.size[::-1]), 0, head.velocity)
     return view.upsample(shading) + strands + view.upsample(missing) * texture
@@ -258,7 +304,7 @@ def _occlusion(head: Head, view: Viewport) -> np.ndarray:
     """Return the shadow (h, w) in [0, 1] beside the jaw and neck, which dark hair doesn't show and light hair does."""
     shape = head.pose.to_image(np.array([[x, y, 0.9] for x in (-1.1, 1.1) for y in (0.2, 2.2)]))
     shadow = silhouette(view.local(shape), view.grid)
-    return coarse_blur(shadow, 0.4 * head.pose.scale / view.step)
+    return coarse_blur(shadow, OCCLUSION_BLUR * head.pose.scale / view.step)
 
 
 def _shade_pigment(colour: np.ndarray, white: np.ndarray, shade: np.ndarray) -> np.ndarray:
@@ -269,8 +315,8 @@ def _shade_pigment(colour: np.ndarray, white: np.ndarray, shade: np.ndarray) -> 
     steps = np.linspace(-2, 2, 256)[:, None]
     steps = np.minimum(steps, MAX_HIGHLIGHT * np.tanh(steps.clip(0) / MAX_HIGHLIGHT))
     brightness = max(float(LUMA @ colour), 0.02)
-    hue = (colour.clip(0.02) / brightness) ** np.exp(-0.55 * steps)
+    hue = (colour.clip(0.02) / brightness) ** np.exp(-DESATURATION * steps)
     linear = brightness * np.exp(steps) * hue / (hue @ LUMA)[:, None]
-    table = white * np.where(linear < 0.7, linear, 0.7 + 0.4 * np.tanh((linear - 0.7) / 0.4))  # highlights roll off
+    table = white * np.where(linear < KNEE, linear, KNEE + HEADROOM * np.tanh((linear - KNEE) / HEADROOM))
     indices = cv2.convertScaleAbs(shade.clip(-2, 2), alpha=255 / 4, beta=255 / 2)
     return cv2.applyColorMap(indices, cv2.convertScaleAbs(table[:, None]))

@@ -6,6 +6,10 @@ edge. Colours are logarithmic and relative to the face's own skin in the frame, 
 matters.
 
 Lengths are in mask pixels, where the eyes are 32 apart. Masks are uint8, 0 or 1.
+
+The constants were set by inspecting the masks on the development clips of ``experiments/benchmarks/quality.yaml``; none
+was fitted. "Lower" and "Higher" say what goes wrong if one is moved. A missed occluder is painted over, and a false one
+leaves a hole in the edit.
 """
 
 from functools import cache
@@ -19,28 +23,69 @@ from tempcons.faces.head import MASK_PX
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 
+# Side of the chart. Lower: the model lacks the face's detail. Higher: it is slower, and gains nothing on such masks.
 CHART_PX = 112
-LOG_OFFSET = 0.15  # fraction of the skin's intensity that is added before the logarithm, as dark pixels are noisy
+# Fraction of the skin's intensity that is added before the logarithm.
+# Lower: the noise of dark pixels counts as a change. Higher: dark occluders lose their contrast.
+LOG_OFFSET = 0.15
 OPPONENT = np.array([[1 / 3, 1 / 3, 1 / 3], [1, -1, 0], [0.5, 0.5, -1]])  # brightness, red, yellow
-# Tolerances of a pixel against the running mean. That for darkening is larger, because shadows are common.
+# Factors from log colours to the 8-bit image of the watershed. Lower: faint edges round to 0. Higher: colours clip.
+WATERSHED_GAINS = np.array([80, 250, 250], np.float32)
+
+# Log colour by which a pixel may differ from the running mean. Darkening gets more, because shadows are common.
+# Lower: shadows and expressions count as occluders. Higher: a hand in the skin's colour is missed.
 DARK_TOLERANCE, BRIGHT_TOLERANCE, HUE_TOLERANCE = 0.35, 0.09, 0.05
-NON_SKIN_DARKNESS = 0.9  # a pixel that is this much darker than skin isn't skin
-NON_SKIN_HUE = 0.27  # nor is one whose hue differs by this much
-BEARD_HUE = 0.5  # the same for regions that may have facial hair
-RATE = 0.15  # update rate of the running mean
-LIGHT_PX = 8.0  # blur of the estimated change of lighting
-MIN_EDGE = 0.025  # colour gradient that counts as an edge
-KEPT_EDGE = 0.7  # fraction of that which suffices for an occluder of the previous frame
-MIN_EDGE_FRACTION = 0.75  # fraction of a new occluder's boundary that must be an edge
-KEPT_EDGE_FRACTION = 0.55  # the same for an occluder of the previous frame
-CHANGE_FACTOR, EDGE_FACTOR = 3.0, 1.8  # thresholds as multiples of the frame's typical change and edge
-DETAIL_PX = 1.5  # blur that separates fine detail
-MAX_TRANSMISSION = 0.3  # a region that keeps this fraction of the face's detail isn't an occluder
-MIN_DETAIL = 0.012  # weaker detail is no evidence
-CHANGED_RATE_FACTOR = 0.2  # scales the update rate in changed pixels, which may turn out to be occluded later
-MIN_CHANGED_FRACTION = 0.22  # fraction of an occluder that must differ from the face behind it
+# Log darkness and log hue by which a pixel must differ from skin to be something else.
+# Lower: deep shadows and blush count as occluders. Higher: hair and cloth are missed.
+NON_SKIN_DARKNESS, NON_SKIN_HUE = 0.9, 0.27
+# That log hue where a beard may grow. Lower: a beard counts as an occluder. Higher: a flower at the chin is missed.
+BEARD_HUE = 0.5
+
+# Fraction of the running mean that each frame replaces.
+# Lower: a new expression counts as a change for long. Higher: a slow occluder is learned as skin.
+RATE = 0.15
+# Factor of that rate in changed pixels, which may turn out to be occluded later. The effects are the same.
+CHANGED_RATE_FACTOR = 0.2
+# Blur of the estimated change of lighting. Lower: it explains occluders away. Higher: it misses the shading of a turn.
+LIGHT_PX = 8.0
+# That change fades out where less than this fraction of the pixels is usable. The effects are the same.
+MIN_LIGHT_SUPPORT = 0.02
+
+# Log colour per pixel that counts as an edge. Lower: shadows count as occluders. Higher: blurred hands are missed.
+MIN_EDGE = 0.025
+# Fraction of a new occluder's boundary that must be an edge. The effects are the same.
+MIN_EDGE_FRACTION = 0.75
+# A region continues an occluder of the previous frame if this fraction of it overlaps that one. It then needs only this
+# fraction of MIN_EDGE, along this fraction of its boundary. Lower: false occluders persist. Higher: real ones flicker.
+KEPT_OVERLAP, KEPT_EDGE, KEPT_EDGE_FRACTION = 0.25, 0.7, 0.55
+# A frame's typical change and typical edge are this percentile. An occluder must exceed them by these factors.
+# Lower: a grimace or noise counts as an occluder. Higher: occluders are missed in such frames.
+TYPICAL_PERCENTILE, CHANGE_FACTOR, EDGE_FACTOR = 60, 3.0, 1.8
+# One of the tried outlines needs this multiple of the change. Lower: it leaks into a shadow. Higher: it has holes.
+STRICT_FACTOR = 2
+# Fraction of an occluder that must differ from the face behind it.
+# Lower: an outline that has leaked into the face stays. Higher: a hand in the skin's colour is missed.
+MIN_CHANGED_FRACTION = 0.22
+# Pixels of the smallest occluder. Lower: specks of noise count. Higher: a fingertip is missed.
 MIN_AREA = 12
-BROW_RADIUS = 0.13  # eye distances around the points of brows and eyelids
+
+# Blur that separates fine detail. Lower: only noise is left. Higher: the edge of a shadow counts as detail.
+DETAIL_PX = 1.5
+# A region that keeps this fraction of the face's detail is a shadow.
+# Lower: occluders count as shadows by chance. Higher: shadows count as occluders.
+MAX_TRANSMISSION = 0.3
+# Log brightness of detail that is too weak to be evidence. The effects are the same.
+MIN_DETAIL = 0.012
+
+# Eye distances around brows and lids in which dark pixels are expected.
+# Lower: thick brows count as occluders. Higher: a fringe over the brows is missed.
+BROW_RADIUS = 0.13
+# Eye distances above the tip of the nose at which a beard may begin.
+# Lower: a high beard counts as an occluder. Higher: hair over the cheeks is missed.
+BEARD_LINE = 0.1
+# Eye distances from the middle of the face within which it is plain skin.
+# Lower: few pixels give the skin's colour. Higher: sideburns and hair tint it.
+PLAIN_HALF_WIDTH = 0.75
 BROWS = [70, 63, 105, 66, 107, 46, 53, 52, 65, 55, 300, 293, 334, 296, 336, 276, 283, 282, 295, 285]
 # Structuring elements. The border is wide, because the model learns nothing next to the outline.
 SQUARE, BORDER_KERNEL, GROWTH_KERNEL = (np.ones((side, side), np.uint8) for side in (3, 9, 21))
@@ -146,7 +191,7 @@ class SkinModel:
         outlines = (
             _grow_to_edges(seeds, colours, face),
             seeds,
-            _close_and_open((change > 2 * threshold).view(np.uint8) & face, DISC),
+            _close_and_open((change > STRICT_FACTOR * threshold).view(np.uint8) & face, DISC),
         )
         return np.max(
             [
@@ -202,7 +247,7 @@ def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
     )
     weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
     small = cv2.GaussianBlur(np.dstack([small * weights[..., None], weights]), (0, 0), LIGHT_PX / 4)
-    return cv2.resize(small[..., :3] / (small[..., 3:] + 0.02), change.shape[1::-1])
+    return cv2.resize(small[..., :3] / (small[..., 3:] + MIN_LIGHT_SUPPORT), change.shape[1::-1])
 
 
 def _colour_distance(colours: np.ndarray, expected: np.ndarray) -> np.ndarray:
@@ -225,7 +270,7 @@ def _gradient(colours: np.ndarray) -> np.ndarray:
 
 
 def _typical_value(values: np.ndarray) -> float:
-    return float(np.percentile(values, 60)) if values.size else 0.0
+    return float(np.percentile(values, TYPICAL_PERCENTILE)) if values.size else 0.0
 
 
 def _border_mask(face: np.ndarray) -> np.ndarray:
@@ -239,7 +284,7 @@ def _close_and_open(mask: np.ndarray, element: np.ndarray) -> np.ndarray:
 def _grow_to_edges(seeds: np.ndarray, colours: np.ndarray, face: np.ndarray) -> np.ndarray:
     """Grow a mask to the nearest strong edges by watershed, because parts of an occluder may match the face."""
     markers = (2 * cv2.erode(seeds, SQUARE) + (face > cv2.dilate(seeds, GROWTH_KERNEL))).astype(np.int32)
-    image = (128 + colours * np.array([80, 250, 250], np.float32)).clip(0, 255).astype(np.uint8)
+    image = (128 + colours * WATERSHED_GAINS).clip(0, 255).astype(np.uint8)
     grown = cv2.dilate((cv2.watershed(image, markers) == 2).view(np.uint8), SQUARE) & face
     count, labels = cv2.connectedComponents(grown)
     is_supported = np.bincount(labels[seeds > 0], minlength=count) > MIN_CHANGED_FRACTION * np.bincount(labels.ravel())
@@ -261,7 +306,8 @@ def _keep_edge_bounded(
 
     area, length = total(candidates), np.maximum(total(boundary), 1)
     is_new = (total(entry) > 0) & (total(boundary & (edges > 1)) > MIN_EDGE_FRACTION * length)
-    is_kept = (total(previous) > area / 4) & (total(boundary & (edges > KEPT_EDGE)) > KEPT_EDGE_FRACTION * length)
+    is_kept = total(previous) > KEPT_OVERLAP * area
+    is_kept &= total(boundary & (edges > KEPT_EDGE)) > KEPT_EDGE_FRACTION * length
     return ((area >= MIN_AREA) & (is_new | is_kept)).take(labels).view(np.uint8)
 
 
@@ -289,7 +335,7 @@ def _chart() -> Chart:
 
     eyes, sideways = template.shape[np.concatenate([BROWS, mesh.LEFT_EYE, mesh.RIGHT_EYE]), :2], np.abs(shape[..., 0])
     near_eyes = (np.linalg.norm(shape[:, :, None] - eyes, axis=3).min(2) < BROW_RADIUS) & (sideways < eyes[:, 0].max())
-    hairless = ~near_eyes & (shape[..., 1] < template.shape[mesh.NOSE_TIP, 1] - 0.1)
-    plain = within(mesh.OUTLINE) & hairless & (sideways < 0.75) & (shape[..., 1] > eyes[:, 1].min())
+    hairless = ~near_eyes & (shape[..., 1] < template.shape[mesh.NOSE_TIP, 1] - BEARD_LINE)
+    plain = within(mesh.OUTLINE) & hairless & (sideways < PLAIN_HALF_WIDTH) & (shape[..., 1] > eyes[:, 1].min())
     regions = Regions(plain, hairless, ~near_eyes & ~within(mesh.OUTER_LIPS), ~within(*mesh.OPENINGS))
     return Chart(points, raster, np.dstack(regions).astype(np.float32), plain.view(np.uint8))

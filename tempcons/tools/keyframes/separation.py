@@ -1,6 +1,10 @@
 """Separate a picture's edit into what belongs on the mesh, to the rest of the person, and to the background.
 
-Images are (H, W, 3) float32 intensities, masks (H, W) bool, and lengths in eye distances.
+Images are (H, W, 3) float32 intensities from 0 to 255, and masks are (H, W) bool. Lengths are in eye distances, unless
+a name ends in ``_PX``.
+
+The constants were set by inspecting the results on the clips of ``experiments.benchmarks.keyframes``; none was fitted.
+"Lower" and "Higher" say what goes wrong if one is moved.
 """
 
 from dataclasses import dataclass
@@ -15,14 +19,85 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.tools.keyframes.redrawing import is_redrawn
 
-WEAK, STRONG = 4.0, 14.0  # hysteresis thresholds on the change of intensity, on top of the picture's noise
-GAP = 0.1  # radius of the gaps in an edit that count as a part of it
-MIN_WIDTH = 0.05  # smaller specks are noise
-REACH = 2.5  # how far from the person an added thing may extend
-EDGE = 0.07  # uncertainty of the segmenter's outline
-LIP_HUE, LIP_BRIGHTNESS = 0.1, 0.3  # changes of their log colour from which lips count as edited
-MIN_PART = 0.02  # a speck of this area, relative to the main edit, is a slip of the image model
-MAX_OVERHANG = 0.04  # fraction of a mark that may lie off the skin, for the mark to go on the mesh
+# Intensity. An edit starts where the change exceeds STRONG, and extends as far as it exceeds WEAK.
+# Lower: compression artefacts count as edits. Higher: faint make-up is lost.
+WEAK, STRONG = 4.0, 14.0
+# Intensity of a change that counts even in a single pixel. Lower: specks of noise count. Higher: thin lines are lost.
+CERTAIN = 2 * STRONG
+# The blur before two images are compared. Lower: grain counts as a change. Higher: thin lines are lost.
+COMPARISON_BLUR_PX = 0.8
+# The picture's noise is this percentile of its difference to the frame, times this factor.
+# Lower: noise counts as an edit. Higher: a large or faint edit is taken for noise.
+NOISE_PERCENTILE, NOISE_FACTOR = 30, 1.5
+# Fraction of the local contrast that a slightly shifted edge explains.
+# Lower: unedited outlines count as edits. Higher: edits along an outline are lost.
+SHIFT_TOLERANCE = 0.6
+# Radius of the gaps that are closed within an edit. Lower: an edit falls apart. Higher: separate edits merge.
+GAP = 0.1
+# Width of the smallest mark. Lower: specks of noise count. Higher: freckles and thin lines are lost.
+MIN_WIDTH = 0.05
+# Fraction of the pixels within that width that must have changed, and that must have a new colour.
+# Lower: scattered noise starts an edit. Higher: sparse marks, such as stubble, are lost.
+MIN_DENSITY, MIN_NOVEL_DENSITY = 0.3, 0.25
+# How far a weak change may extend from a strong one. Lower: soft shadows are cut. Higher: an edit leaks into noise.
+WEAK_REACH = 5 * GAP
+# Width of the window in which a colour is looked for in the other image.
+# Lower: an edge that an image model has moved counts as new. Higher: marks next to a similar colour are lost.
+NOVELTY_WIDTH = 1.5 * GAP
+# Intensity of a smooth tint on redrawn skin. Lower: the image model's skin is copied. Higher: faint blush is lost.
+MIN_TINT = 2 * WEAK
+
+# The segmenter's probability of a person, from certain background to certain person.
+# Lower: background moves with the person. Higher: hair and edits at the outline are cut off.
+NO_PERSON, UNLIKELY_PERSON, POSSIBLE_PERSON, LIKELY_PERSON, SURE_PERSON = 0.12, 0.2, 0.3, 0.4, 0.6
+# Uncertainty of the segmenter's outline. Lower: its errors show as fringes. Higher: the outline gets soft.
+EDGE = 0.07
+# How far an added thing may begin from the person, and how far it may extend.
+# Lower: an earring or a wide hat counts as background. Higher: edits of the background move with the person.
+ATTACHED, REACH = 2 * GAP, 2.5
+# If more than this fraction of the background has changed, all of it counts as replaced.
+# Lower: a large hat is left out. Higher: patches of a new background stick to the person.
+REPLACED_BACKGROUND = 0.6
+# The picture has removed a thing if the frame differs this many times more from the surroundings than the picture does.
+# Lower: added things count as removed ones. Higher: the brim of a removed hat stays.
+REMOVAL_RATIO = 2
+
+# An eye or the mouth may be covered if this fraction of it, and of the skin around it, has changed.
+# Lower: make-up freezes the eyes or lips. Higher: they show through dark glasses or a veil.
+COVERED_FRACTION = 0.65
+# It is covered if it keeps less than this fraction of its contrast. Lower: it shows through. Higher: it freezes.
+COVERED_LIP_CONTRAST, COVERED_EYE_CONTRAST = 0.4, 0.7
+# Fraction of a mark that may lie off the skin, for the mark to go on the mesh.
+# Lower: make-up at the outline becomes a rigid sprite. Higher: a beard is cut off at the jaw.
+MAX_OVERHANG = 0.04
+# In a redrawn picture, a part is a slip of the image model if its area is below this fraction of the largest part's,
+# and below that of a square with this side. Lower: slips stay. Higher: an earring is lost.
+MIN_PART, MIN_PART_SIDE = 0.02, 2 * GAP
+
+# Changes of the lips' log colour from which they count as edited.
+# Lower: lips that are only redrawn replace the person's own. Higher: pale lipstick is lost.
+LIP_HUE, LIP_BRIGHTNESS = 0.1, 0.3
+# The blur of the lips' mask, and the values over which the blurred mask becomes opaque.
+# Lower: the person's lips get a hard edge or a ring of their skin. Higher: the picture's lips show as a ghost.
+LIP_FEATHER, LIP_RAMP = 0.04, (0.1, 0.8)
+# The blur of the edit's shadow on the lips. Lower: the redrawn lips' detail counts as shadow. Higher: the shadow fades.
+LIP_SHADOW_BLUR = 0.06
+
+# An added thing that the segmenter doesn't know must be larger than a square with this side.
+# Lower: the segmenter's errors grow into the person. Higher: a small brim is cut at the old outline.
+UNKNOWN_THING_SIDE = 2 * EDGE
+# A pixel belongs to such a thing if its colour is this many times closer to the thing's than to the background's.
+# Lower: the thing takes background with it. Higher: it gets holes.
+UNKNOWN_THING_RATIO = 2
+# The border of an added thing that may be transparent. Lower: it keeps a fringe of background. Higher: it thins out.
+SOFT_BORDER_PX = 1.5
+# Probabilities over which the segmenter's vote rises, where colours can't decide and where they are no mix of the two
+# sides. Lower: a halo of background. Higher: holes in hair that has the background's colour, or in a highlight.
+PRIOR_RAMP, HIGHLIGHT_RAMP = (0.1, 0.6), (0.1, 0.5)
+# Opacity from which a pixel counts as opaque. Lower: a hard edge. Higher: the old outline shows through.
+OPAQUE = 0.9
+# The blur of the matte. Lower: a jagged edge. Higher: a halo.
+MATTE_BLUR_PX = 0.6
 
 
 @dataclass(frozen=True)
@@ -48,23 +123,22 @@ class Separation:
     @cached_property
     def change(self) -> np.ndarray:
         """The change of intensity (H, W) beyond what noise, blur and a shift by a pixel explain."""
-        new, old, square = blur(self.picture, 0.8), blur(self.frame, 0.8), np.ones((3, 3), np.uint8)
+        (new, old), square = self._blurred(), np.ones((3, 3), np.uint8)
         contrast = cv2.min(*(cv2.morphologyEx(image, cv2.MORPH_GRADIENT, square) for image in (new, old)))
         difference = cv2.absdiff(new, old)
-        noise = min(float(np.percentile(channel_max(difference)[where], 30)) for where in (self.face, ...))
-        return channel_max(difference - 0.6 * contrast) - 1.5 * noise
+        largest = channel_max(difference)
+        noise = min(float(np.percentile(part, NOISE_PERCENTILE)) for part in (largest[self.face], largest))
+        return channel_max(difference - SHIFT_TOLERANCE * contrast) - NOISE_FACTOR * noise
 
     @cached_property
     def changed(self) -> np.ndarray:
         """Where the picture is edited."""
-        strong = blur((self.change > STRONG).astype(np.float32), MIN_WIDTH * self.scale / 2) > 0.3
+        strong = self._density(self.change > STRONG) > MIN_DENSITY
         if self.is_redrawn:
-            strong = connected_to(
-                strong, blur((self.novelty > STRONG).astype(np.float32), MIN_WIDTH * self.scale / 2) > 0.25
-            )
+            strong = connected_to(strong, self._density(self.novelty > STRONG) > MIN_NOVEL_DENSITY)
         else:
-            strong |= self.change > 2 * STRONG
-        return connected_to(self.change > WEAK, strong) & self.grown(strong, 5 * GAP)
+            strong |= self.change > CERTAIN
+        return connected_to(self.change > WEAK, strong) & self.grown(strong, WEAK_REACH)
 
     @cached_property
     def is_redrawn(self) -> bool:
@@ -74,8 +148,7 @@ class Separation:
     @cached_property
     def novelty(self) -> np.ndarray:
         """How far (H, W) either image has a colour that the other lacks nearby: a moved edge has none."""
-        images = (blur(self.picture, 0.8), blur(self.frame, 0.8))
-        nearby = np.ones((int(1.5 * GAP * self.scale) | 1,) * 2)
+        images, nearby = self._blurred(), np.ones((int(NOVELTY_WIDTH * self.scale) | 1,) * 2)
         excess = (cv2.max(a - cv2.dilate(b, nearby), cv2.erode(b, nearby) - a) for a, b in (images, images[::-1]))
         return channel_max(cv2.max(*excess))
 
@@ -85,7 +158,7 @@ class Separation:
         weight = 1 - self.feathered(self.regions)
         if self.is_redrawn:
             wash = channel_max(np.abs(blur((self.picture - self.frame) * weight[..., None], GAP * self.scale)))
-            marks = self.changed | (self.novelty > STRONG) | connected_to(wash > WEAK, wash > 2 * WEAK)
+            marks = self.changed | (self.novelty > STRONG) | connected_to(wash > WEAK, wash > MIN_TINT)
             weight *= self.feathered([self.grown(marks & (weight > 0.5), GAP)])
         return weight
 
@@ -97,32 +170,32 @@ class Separation:
         masks = (
             np.maximum(segment_person(image, eyes, self.scale, True), self.grown(self.face, -GAP)) for image in images
         )
-        return [mask * self.grown(connected_to(mask > 0.3, self.face), EDGE) for mask in masks]
+        return [mask * self.grown(connected_to(mask > POSSIBLE_PERSON, self.face), EDGE) for mask in masks]
 
     @cached_property
     def background(self) -> np.ndarray:
         """The edits of the background: those that don't touch the person, reach far away, or fill most of it."""
         if not (self.changed & ~self.skin).any():
             return np.zeros_like(self.skin)
-        distance = distance_to(np.maximum(*self.people) > 0.4) / self.scale
+        distance = distance_to(np.maximum(*self.people) > LIKELY_PERSON) / self.scale
         outside = self._closed(self.changed) & (distance > 0)
-        if outside.sum() > 0.6 * (distance > 0).sum():
+        if outside.sum() > REPLACED_BACKGROUND * (distance > 0).sum():
             return distance > 0
-        attached = connected_to(self._closed(self.changed), self.grown(self.people[0] > 0.5, 2 * GAP))
+        attached = connected_to(self._closed(self.changed), self.grown(self.people[0] > 0.5, ATTACHED))
         return self._closed(self.changed) & ~attached | connected_to(outside, distance > REACH)
 
     @cached_property
     def old_person(self) -> np.ndarray:
         """The first of ``people``, with the things that the picture takes away and the segmenter doesn't know."""
-        outside = self.people[1] < 0.4
-        surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > 0.4), EDGE))
+        outside = self.people[1] < LIKELY_PERSON
+        surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > LIKELY_PERSON), EDGE))
         things = outside & (self.people[0] < 0.5) & self.changed & ~self.background
         count, labels = cv2.connectedComponents(things.view(np.uint8))
         old, new = (
             np.bincount(labels[things], gray(cv2.absdiff(image, surroundings))[things] + STRONG, count)
             for image in (self.frame, self.picture)
         )
-        return np.maximum(self.people[0], (old > 2 * new)[labels])
+        return np.maximum(self.people[0], (old > REMOVAL_RATIO * new)[labels])
 
     @cached_property
     def covered(self) -> np.ndarray:
@@ -131,12 +204,10 @@ class Separation:
         for contour in mesh.OUTER_LIPS, *mesh.OPENINGS[1:]:
             inside = fill_polygon(self.points[contour], self.skin.shape) > 0.5
             areas = inside, self.grown(inside, GAP) & ~inside
-            is_covered = inside.any() and all((self.change[area] > STRONG).mean() > 0.65 for area in areas)
+            is_covered = inside.any() and all((self.change[area] > STRONG).mean() > COVERED_FRACTION for area in areas)
             if is_covered:  # a feature that is only redrawn keeps its contrast
                 new, old = (gray(image[inside]).std() for image in (self.picture, self.frame))
-                is_covered = new < (0.4 if contour is mesh.OUTER_LIPS else 0.7) * old or (
-                    contour is not mesh.OUTER_LIPS and np.median(self.change[inside]) > 3 * STRONG
-                )
+                is_covered = new < (COVERED_LIP_CONTRAST if contour is mesh.OUTER_LIPS else COVERED_EYE_CONTRAST) * old
             flags.append(is_covered)
         return np.array(flags, bool)
 
@@ -150,7 +221,7 @@ class Separation:
         strong = changed & (self.change > STRONG)
         areas, overhangs = (np.bincount(labels[mask], minlength=count) for mask in (strong, strong & off_skin))
         least = np.maximum(MAX_OVERHANG * areas, (MIN_WIDTH * self.scale) ** 2)
-        is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (2 * GAP * self.scale) ** 2))
+        is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (MIN_PART_SIDE * self.scale) ** 2))
         regions = [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
         # People who touch are one to the segmenter. An edit belongs to the one whose face is nearest to most of it.
         own = distance_to(self.face)
@@ -169,15 +240,14 @@ class Separation:
         Each frame's own lips speak better than the picture's, so the shadow is all that they take from it.
         """
         size = self.skin.shape
-        lower = fill_polygon(
-            self.points[[*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]], size
-        )  # nothing hangs over it
+        # The lower lip is compared, because a moustache may hang over the upper one.
+        lower = fill_polygon(self.points[[*mesh.OUTER_LIPS[10:], *mesh.INNER_LIPS[:9:-1]]], size)
         new, old = (np.tensordot(lower, image, 2) / (lower.sum() + 1) + STRONG for image in (self.picture, self.frame))
         is_same = np.ptp(ratio := np.log(new / old)) < LIP_HUE and abs(ratio.mean()) < LIP_BRIGHTNESS
         if not (self.is_redrawn and is_same) or self.covered[0]:
             return np.zeros((*size, 2), np.float32)
-        weight = ramp(blur(fill_polygon(self.points[mesh.OUTER_LIPS], size), 0.04 * self.scale), (0.1, 0.8))
-        new, old = (blur(gray(image), 0.06 * self.scale) + 1 for image in (self.picture, self.frame))
+        weight = ramp(blur(fill_polygon(self.points[mesh.OUTER_LIPS], size), LIP_FEATHER * self.scale), LIP_RAMP)
+        new, old = (blur(gray(image), LIP_SHADOW_BLUR * self.scale) + 1 for image in (self.picture, self.frame))
         return np.dstack([weight, weight * (1 - new / old).clip(0)])
 
     @cached_property
@@ -188,28 +258,33 @@ class Separation:
         that the segmenter doesn't know. In the remaining band, a pixel is a mix of the nearest colours on either side.
         """
         old, new, picture = self.old_person, self.people[1], self.picture
-        was_empty = ~self.grown(old > 0.3, EDGE)
+        was_empty = ~self.grown(old > POSSIBLE_PERSON, EDGE)
         empty = was_empty & (~self._closed(self.changed) | self.background) & ~self.grown(new > 0.5, EDGE / 2)
         unlike_empty = channel_max(np.abs(picture - _filled(picture, empty)))
-        added = was_empty & ~empty & (self.change > 2 * STRONG) & (unlike_empty > STRONG)
-        if (added & (new < 0.2)).sum() > (
-            2 * EDGE * self.scale
-        ) ** 2:  # an unknown thing continues over the old outline
+        added = was_empty & ~empty & (self.change > CERTAIN) & (unlike_empty > STRONG)
+        if (added & (new < UNLIKELY_PERSON)).sum() > (UNKNOWN_THING_SIDE * self.scale) ** 2:
+            # The thing continues over the old outline.
             unlike_added = channel_max(np.abs(picture - _filled(picture, added)))
-            added |= connected_to(added | (self.changed & (2 * unlike_added < unlike_empty)), added)
-        uncovered = ~was_empty & self.grown((new < 0.12) & ~added, -EDGE)
+            added |= connected_to(added | (self.changed & (UNKNOWN_THING_RATIO * unlike_added < unlike_empty)), added)
+        uncovered = ~was_empty & self.grown((new < NO_PERSON) & ~added, -EDGE)
         empty |= connected_to(uncovered, self.grown(empty, EDGE) | (unlike_empty < STRONG))
-        solid = (grown(added, -1.5) | self.grown(new > 0.6, -EDGE / 2)) & ~empty
+        solid = (grown(added, -SOFT_BORDER_PX) | self.grown(new > SURE_PERSON, -EDGE / 2)) & ~empty
         solid |= ~connected_to(~solid, empty)
         is_known = was_empty & ~empty & ~self.grown(self.background, 2 * EDGE)
         behind = _filled(np.where(is_known[..., None], self.frame, picture), empty | is_known)
         contrast, doubt = _filled(picture, solid) - behind, STRONG**2
-        mixed = (gray((picture - behind) * contrast) + doubt * ramp(new, (0.1, 0.6))) / (gray(contrast**2) + doubt)
+        mixed = (gray((picture - behind) * contrast) + doubt * ramp(new, PRIOR_RAMP)) / (gray(contrast**2) + doubt)
         # A colour that is no such mix, like a highlight, is the person's.
         unexplained = channel_max(np.abs(picture - behind - mixed.clip(0, 1)[..., None] * contrast))
-        mixed = np.maximum(mixed, ramp(unexplained, (WEAK, 2 * STRONG)) * ramp(new, (0.1, 0.5)))
-        alpha = np.where(solid, 1, np.where(empty, 0, ramp(mixed, (0, 0.9))))
-        return blur(alpha.astype(np.float32), 0.6), behind
+        mixed = np.maximum(mixed, ramp(unexplained, (WEAK, CERTAIN)) * ramp(new, HIGHLIGHT_RAMP))
+        alpha = np.where(solid, 1, np.where(empty, 0, ramp(mixed, (0, OPAQUE))))
+        return blur(alpha.astype(np.float32), MATTE_BLUR_PX), behind
+
+    def _blurred(self) -> tuple[np.ndarray, np.ndarray]:
+        return blur(self.picture, COMPARISON_BLUR_PX), blur(self.frame, COMPARISON_BLUR_PX)
+
+    def _density(self, mask: np.ndarray) -> np.ndarray:
+        return blur(mask.astype(np.float32), MIN_WIDTH * self.scale / 2)
 
     def _closed(self, mask: np.ndarray) -> np.ndarray:
         return mask | self.grown(self.grown(mask, GAP), -GAP)

@@ -1,4 +1,10 @@
-"""Bake the part of a keyframe's edit that lies beyond the mesh into sprites. Lengths are in eye distances."""
+"""Bake the part of a keyframe's edit that lies beyond the mesh into sprites.
+
+Intensities are from 0 to 255. Lengths are in eye distances, unless a name ends in ``_PX``.
+
+The constants were set by inspecting the results on the clips of ``experiments.benchmarks.keyframes``; none was fitted.
+"Lower" and "Higher" say what goes wrong if one is moved.
+"""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -17,15 +23,87 @@ from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person
 from tempcons.faces.template import load_template
 from tempcons.tools.keyframes.keyframe import Keyframe
-from tempcons.tools.keyframes.separation import EDGE, GAP, STRONG, WEAK, Separation
+from tempcons.tools.keyframes.separation import (
+    CERTAIN,
+    COMPARISON_BLUR_PX,
+    EDGE,
+    GAP,
+    LIKELY_PERSON,
+    OPAQUE,
+    STRONG,
+    UNLIKELY_PERSON,
+    WEAK,
+    Separation,
+)
 from tempcons.video.buffer import RgbBuffer
 
-# Heights below the centre of the skull.
-EARS, CHIN, SHOULDERS = 1.2, 2.1, 2.9
-REMOVAL_REACH = 0.5  # how far the unedited person may stick out from under a sprite
-GRID_PX = 115  # the flow of a large sprite is computed on about this many samples squared
-SMOOTHED_BEYOND, FADED_BEYOND = (0.15, 0.5), (0.6, 1.0)  # distances from the frame's border
-WINDOW = 0.05  # in which the picture's detail is compared with the frame's
+# Distances below the centre of the skull, which divide head and body.
+# Lower: a beard or an earring stays with the body. Higher: a collar turns with the head.
+EARS, CHIN = 1.2, 2.1
+# An edit that hangs below the chin rests on the body, unless this fraction of it lies on the face.
+# Lower: long hair turns like a hat. Higher: a long beard stays with the body.
+MAX_ON_FACE = 0.3
+# How far around an edit the flow is checked. Lower: a thin edit's coverage is noisy. Higher: unedited parts count.
+CHECKED_MARGIN = 2 * GAP
+# The flow of a large sprite is computed on a square of this side. Lower: it misses small motions. Higher: it is slow.
+GRID_PX = 115
+# The blur of the keyframe, in steps of that grid. Lower: the flow follows aliasing. Higher: it has no detail to follow.
+GRID_BLUR = 0.27
+# Values of a sliding pixel's weight over which it loses its detail.
+# Lower: the edge of a beard is blurred. Higher: the pattern of a collar moves with the beard.
+SLIDING_RAMP = 0.2, 0.7
+# The blur of a mask's edge. Lower: the edge is jagged. Higher: it has a halo.
+ANTIALIAS_PX = 0.7
+
+# The window in which the picture's detail is compared with the frame's, and its least size.
+# Lower: the opacity is noisy. Higher: it spreads over the edit's border.
+WINDOW, MIN_WINDOW_PX = 0.05, 2
+# Squared intensity of detail that is only noise. Lower: flat areas correlate by chance. Higher: faint detail is hidden.
+NOISE_VARIANCE = 0.5
+# Correlations of the two details over which an edit turns from opaque into a tint.
+# Lower: the old hair shows through the new. Higher: a shadow carries the keyframe's detail along.
+TINT_RAMP = 0.6, 0.85
+# Changes of intensity over which an edit turns opaque, whatever its detail.
+# Lower: deep shadows become opaque. Higher: the old pattern shows through new clothes.
+OPAQUE_CHANGE_RAMP = 3 * STRONG, 5 * STRONG
+# Distances from the outline over which a tint becomes possible.
+# Lower: the old outline shows as a ghost. Higher: a tint on the hair freezes its strands.
+OUTLINE_RAMP = GAP, 3 * GAP
+# An edit is wide if it holds a disc of this radius. Lower: a chain carries skin along. Higher: a hat gets holes.
+WIDE_RADIUS = 2 * GAP
+# How far a wide edit's thin parts may extend from it. Lower: they are transparent. Higher: they carry skin along.
+WIDE_REACH = 5 * GAP
+# Holes in a wide edit are closed by growing it by WIDE_RADIUS and shrinking it by this, which leaves an opaque margin.
+# Lower: unedited pixels move with the edit. Higher: its border is transparent.
+WIDE_SHRINK = 1.7 * GAP
+# Intensities over which a colour stops counting as a mix of the edit and the frame.
+# Lower: the collar moves with a beard. Higher: strands of another colour turn transparent.
+MIX_RAMP = STRONG, 3 * STRONG
+# Distances from a wide edit over which such a mix stops being considered. The effects are the same.
+MIX_REACH_RAMP = 4 * GAP, 6 * GAP
+# Opacity below which the matte's colour is faded out. Lower: noise of the background stays. Higher: fine hair darkens.
+FAINT_OPACITY = 0.15
+
+# Beyond the frame's border, a sprite is smoothed at these distances, and fades out between those.
+# Lower: a hat that the border has cut ends too soon. Higher: its last row is drawn out into streaks.
+SMOOTHED_BEYOND, FADED_BEYOND = (0.15, 0.5), (0.6, 1.0)
+# How far a cut thing continues, as a fraction of its depth. Lower: a flat crown. Higher: a tall block.
+CONTINUATION = 0.3
+
+# How far the unedited person may stick out from under a sprite.
+# Lower: a removed hat reappears in a turn. Higher: unedited hair is erased.
+REMOVAL_REACH = 0.5
+# The outline is buried if it lies this far inside the edited person.
+# Lower: old hair sticks out from under new hair. Higher: the background is replaced without need.
+BURIED_DEPTH = 2 * GAP
+# A zone of removal must hold a disc of the first radius, and extends the second from it, or the third from uncovered
+# background. A lower first value erases slivers of the person; lower other values leave a rim of the old outline.
+ZONE_RADIUS, ZONE_REACH, UNCOVERED_REACH = 4 * GAP, 7 * GAP, 3 * GAP
+# The blur of that zone. Lower: its edge shows. Higher: the old outline shows through.
+ZONE_FEATHER = 0.02
+# Opacity or probability up to which a pixel counts as clean background.
+# Lower: little background is known. Higher: it has traces of the person.
+CLEAN_BACKGROUND = 0.1
 
 
 def bake_sprites(
@@ -42,7 +120,7 @@ def bake_sprites(
     to_head = cv2.invertAffineTransform(upright(load_template().pose_of(parts.points)))
     height = cv2.transform(pixel_grid(parts.face.shape), to_head)[..., 1]
     on_body = [_is_on_body(parts, region, height[region]) for region in parts.regions]
-    was_person, opacity = parts.old_person > 0.4, _opacity(parts)
+    was_person, opacity = parts.old_person > LIKELY_PERSON, _opacity(parts)
     uncovered = parts.grown(was_person & (parts.matte[0] < 0.5) & parts.changed & ~parts.background, -EDGE / 2)
     plate = cache(lambda: _clean_plate(parts, other_frames if parts.grown(uncovered, -EDGE).any() else ()))
     sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
@@ -52,17 +130,17 @@ def bake_sprites(
         )
         support = was_person if is_body else was_person & (height < EARS) | parts.face
         lacking += keyframe.describe((weight > 0.5) & (height > CHIN), "on the body")[: int(is_body)]
-        removed = _removal(parts, weight * opacity > 0.9, uncovered & (weight > 0))
-        masks = np.dstack([was_person, support, removed, support & parts.grown(weight > 0.5, 2 * GAP)])
+        removed = _removal(parts, weight * opacity > OPAQUE, uncovered & (weight > 0))
+        masks = np.dstack([was_person, support, removed, support & parts.grown(weight > 0.5, CHECKED_MARGIN)])
         sliding = np.zeros_like(weight)
         if not is_body and weight[height > EARS].any():  # the head must not take pixels of neck and collar along
             sliding = ramp(height, (EARS, CHIN)) * ramp(distance_to(support) / parts.scale, (0, GAP))
             sliding *= _shows_through(parts)
-        sprite = _cut_out(keyframe, opacity * (1 - sliding), weight, ramp(sliding, (0.2, 0.7)))
+        sprite = _cut_out(keyframe, opacity * (1 - sliding), weight, ramp(sliding, SLIDING_RAMP))
         step = max(
             1, parts.scale / GRID_EYES_PX, np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale))) / GRID_PX
         )
-        source = cv2.convertScaleAbs(blur(parts.frame, 0.27 * step))
+        source = cv2.convertScaleAbs(blur(parts.frame, GRID_BLUR * step))
         scene = Scene(source, (255 * masks).astype(np.uint8), plate() if removed.any() else None, step)
         sprites.append(replace(sprite, on_body=is_body, scene=scene))
     worn = np.zeros_like(opacity)
@@ -70,7 +148,7 @@ def bake_sprites(
         if not is_body or height[region].min() < 0:
             worn = np.maximum(worn, parts.feathered([region]) * (1 - is_body * ramp(height, (EARS, CHIN))))
     # Another take has other hair under the edit, which must neither show through it nor be replaced around it.
-    is_edited = blur(parts.grown(parts.grown(parts.changed, GAP), -GAP).astype(np.float32), 0.7)
+    is_edited = blur(parts.grown(parts.grown(parts.changed, GAP), -GAP).astype(np.float32), ANTIALIAS_PX)
     skin = blur(parts.face.astype(np.float32), WINDOW * parts.scale)
     portable = [_cut_out(keyframe, 1 - skin * (1 - opacity), worn * np.maximum(skin, is_edited))] if worn.any() else []
     return sprites, portable, lacking
@@ -78,8 +156,8 @@ def bake_sprites(
 
 def _is_on_body(parts: Separation, region: np.ndarray, heights: np.ndarray) -> bool:
     """Return whether a region, whose pixels have these heights (N,), rests on the body rather than on the head."""
-    hangs_down = (heights > CHIN).sum() > min(len(heights) / 2, parts.scale**2) or (heights > SHOULDERS).mean() > 0.1
-    return bool(hangs_down and parts.face[region].mean() < 0.3)
+    hangs_down = (heights > CHIN).sum() > min(len(heights) / 2, parts.scale**2)  # half of it, or a square eye distance
+    return bool(hangs_down and parts.face[region].mean() < MAX_ON_FACE)
 
 
 def _opacity(parts: Separation) -> np.ndarray:
@@ -87,21 +165,22 @@ def _opacity(parts: Separation) -> np.ndarray:
 
     What only shades or tints the person lets each frame's own detail through. The outline is always opaque.
     """
-    sigma = max(WINDOW * parts.scale, 2)
-    new, old = (blur(gray(image), 0.8) - blur(gray(image), sigma) for image in (parts.picture, parts.frame))
+    sigma = max(WINDOW * parts.scale, MIN_WINDOW_PX)
+    images = gray(parts.picture), gray(parts.frame)
+    new, old = (blur(image, COMPARISON_BLUR_PX) - blur(image, sigma) for image in images)
     covariance, new_variance, old_variance = (blur(product, sigma) for product in (new * old, new**2, old**2))
-    correlation = covariance / np.sqrt((new_variance + 0.5) * (old_variance + 0.5))
-    shows = ramp(blur(correlation, sigma), (0.6, 0.85)) * (covariance / (old_variance + 1e-3)).clip(0, 1)
+    correlation = covariance / np.sqrt((new_variance + NOISE_VARIANCE) * (old_variance + NOISE_VARIANCE))
+    shows = ramp(blur(correlation, sigma), TINT_RAMP) * (covariance / (old_variance + 1e-3)).clip(0, 1)
     # A wide edit hides all that is under it, also where it has the same colour by chance. A thin one has no margin.
-    cores = parts.grown(parts.grown(parts.grown(parts.changed, GAP / 4), -2 * GAP), 2 * GAP)
+    cores = parts.grown(parts.grown(parts.grown(parts.changed, GAP / 4), -WIDE_RADIUS), WIDE_RADIUS)
     wide = np.zeros_like(parts.face)
     for region in parts.regions:
-        wide |= region & parts.changed & parts.grown(cores, 5 * GAP * (cores[region].mean() > 0.5))
-    wide = parts.grown(parts.grown(wide, 2 * GAP), -1.7 * GAP)
-    thin = blur(ramp(parts.change, (WEAK, 2 * STRONG)), 0.7)
+        wide |= region & parts.changed & parts.grown(cores, WIDE_REACH * (cores[region].mean() > 0.5))
+    wide = parts.grown(parts.grown(wide, WIDE_RADIUS), -WIDE_SHRINK)
+    thin = blur(ramp(parts.change, (WEAK, CERTAIN)), ANTIALIAS_PX)
     changed = np.maximum(blur(wide.astype(np.float32), sigma / 2), thin)
-    shows *= 1 - ramp(blur(parts.change, sigma), (3 * STRONG, 5 * STRONG))
-    inside = ramp(distance_to((parts.old_person < 0.5) | (parts.matte[0] < 0.5)) / parts.scale, (GAP, 3 * GAP))
+    shows *= 1 - ramp(blur(parts.change, sigma), OPAQUE_CHANGE_RAMP)
+    inside = ramp(distance_to((parts.old_person < 0.5) | (parts.matte[0] < 0.5)) / parts.scale, OUTLINE_RAMP)
     return changed * (1 - shows * np.maximum(inside, blur(parts.face.astype(np.float32), sigma)))
 
 
@@ -112,8 +191,8 @@ def _shows_through(parts: Separation) -> np.ndarray:
     change, distance = parts.picture - parts.frame, distance_to(solid) / parts.scale
     prior = 1 - ramp(distance, (0, 2 * GAP))  # decides where the edit has the frame's colour
     mixed = ((gray(change * contrast) + STRONG**2 * prior) / (gray(contrast**2) + STRONG**2)).clip(0, 1)
-    is_mix = 1 - ramp(channel_max(np.abs(change - mixed[..., None] * contrast)), (STRONG, 3 * STRONG))
-    return (1 - mixed) * is_mix * ramp(distance, (0, GAP / 2)) * (1 - ramp(distance, (4 * GAP, 6 * GAP)))
+    is_mix = 1 - ramp(channel_max(np.abs(change - mixed[..., None] * contrast)), MIX_RAMP)
+    return (1 - mixed) * is_mix * ramp(distance, (0, GAP / 2)) * (1 - ramp(distance, MIX_REACH_RAMP))
 
 
 def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: np.ndarray | None = None) -> Sprite:
@@ -124,7 +203,7 @@ def _cut_out(keyframe: Keyframe, opacity: np.ndarray, weight: np.ndarray, soft: 
     frame = parts.frame[box.slices]
     opacity = opacity[box.slices][..., None]
     alpha = alpha[..., None]
-    person = alpha * picture + (1 - alpha) * (picture - behind) * ramp(alpha, (0, 0.15))
+    person = alpha * picture + (1 - alpha) * (picture - behind) * ramp(alpha, (0, FAINT_OPACITY))
     film = np.dstack([opacity * person + (1 - opacity) * alpha * (picture - frame), opacity * alpha])
     lips = parts.own_lips[box.slices]
     film = film * (1 - lips[..., :1]) + lips[..., 1:] * [0, 0, 0, 1]
@@ -153,7 +232,7 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
         padded += ramp(beyond, (distance / 4, distance))[..., None] * (blur(padded, distance * scale / 2) - padded)
     padded *= 1 - ramp(beyond, FADED_BEYOND)[..., None]
     inside[-margin:, margin:-margin] = True
-    reach = 0.3 * blur(distance_to(padded[..., 3] < 0.5), 2 * GAP * scale)
+    reach = CONTINUATION * blur(distance_to(padded[..., 3] < 0.5), 2 * GAP * scale)
     padded *= ramp(reach - distance_to(inside), (-2, 0))[..., None]
     inside[-margin:] = False  # the film keeps its extent, which includes what the edit takes away
     box = Viewport.around(np.argwhere(padded.any(2) | inside)[:, ::-1], padded.shape, 3)
@@ -162,21 +241,22 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
 
 def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> np.ndarray:
     """Return where (H, W) the person of any frame gives way to the background: along the outline that is redrawn."""
-    was_person, is_person = parts.old_person > 0.4, parts.matte[0] > 0.5
+    was_person, is_person = parts.old_person > LIKELY_PERSON, parts.matte[0] > 0.5
     kept = was_person & is_person & ~replaced
     kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
     outline = was_person & ~parts.grown(was_person, -EDGE)
-    buried = outline & parts.grown(is_person, -2 * GAP)  # under something larger, which hides it in other frames too
+    buried = outline & parts.grown(is_person, -BURIED_DEPTH)  # by something that hides it in other frames too
     to_replaced, to_kept = distance_to(replaced & outline & ~buried | uncovered), distance_to(kept | buried)
     zone = (to_replaced < to_kept) & (to_replaced < REMOVAL_REACH * parts.scale)
-    zone = parts.grown(parts.grown(zone, -4 * GAP), 7 * GAP) & zone | parts.grown(uncovered, 3 * GAP) & zone
-    return blur((zone & ~parts.grown(is_person, -GAP)).astype(np.float32), 0.02 * parts.scale)
+    zone &= parts.grown(parts.grown(zone, -ZONE_RADIUS), ZONE_REACH) | parts.grown(uncovered, UNCOVERED_REACH)
+    return blur((zone & ~parts.grown(is_person, -GAP)).astype(np.float32), ZONE_FEATHER * parts.scale)
 
 
 def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate:
     """Take the background from the frame, then from the picture, then from other frames; fill in the rest."""
-    in_frame = ~parts.grown(parts.old_person > 0.2, EDGE)
-    in_picture = ~parts.grown(parts.matte[0] > 0.1, EDGE / 2) & ~parts.grown(parts.background, 2 * REMOVAL_REACH)
+    in_frame = ~parts.grown(parts.old_person > UNLIKELY_PERSON, EDGE)
+    in_picture = ~parts.grown(parts.matte[0] > CLEAN_BACKGROUND, EDGE / 2)
+    in_picture &= ~parts.grown(parts.background, 2 * REMOVAL_REACH)
     plate = Plate.of(parts.frame.astype(np.uint8), in_frame)
     prefers_picture = in_picture * (1 - ramp(distance_to(~in_frame) / parts.scale, (0, 2 * GAP)))
     pixels, known = parts.frame + prefers_picture[..., None] * (parts.picture - parts.frame), in_frame | in_picture
@@ -184,7 +264,7 @@ def _clean_plate(parts: Separation, other_frames: Iterable[np.ndarray]) -> Plate
         other = cv2.resize(other, known.shape[::-1], interpolation=cv2.INTER_AREA)
         person = segment_person(other, parts.points[mesh.NOSE_BRIDGE, :2], parts.scale)
         other, matrix = cv2.cvtColor(other, cv2.COLOR_RGB2RGBA), plate.locate(RgbBuffer(other))
-        other[..., 3] *= ~parts.grown(person > 0.1, 2 * EDGE)
+        other[..., 3] *= ~parts.grown(person > CLEAN_BACKGROUND, 2 * EDGE)
         other = cv2.warpAffine(other, matrix, known.shape[::-1])
         shows = other[..., 3] == 255
         revealed = shows & ~known
