@@ -9,12 +9,12 @@ defaults:
   - inversion: joint
   - budget: auto
   - compare: null
-  # Before edit, which may select it.
+  # This comes before edit, because an edit may select the domain.
   - domain: auto
-  # Before edit, because the edit selects the weights of the Latent Transformer baseline.
+  # This comes before edit, because the edit selects the weights of the Latent Transformer baseline.
   - baselines: []
   - edit: eyeglasses
-  # After the groups that a family may override.
+  # This comes after the groups that a family may override.
   - family: mobile
   - flow: null
   - metrics: null
@@ -30,30 +30,35 @@ defaults:
   - override hydra/job_logging: tempcons
   - override hydra/help: tempcons
 
-# direct: the edit frame by frame; latent: phase 1; generator: phase 2 alone; both; full: both, then compositing into the source video
+# How far the run goes:
+#   direct     only the frame-by-frame edit
+#   latent     phase 1
+#   generator  phase 2 alone
+#   both       phase 1, then phase 2
+#   full       both phases, then the edit is composited into the source video
 phase: full
 seed: 0
-# a file with your own codes (T, ...): the run then has only the phases, and clip.path is an optional source
+# A file with your own codes (T, ...). The run then has only the phases, and clip.path is an optional source.
 codes: null
-# render the edit on every frame; false: on reference frames only (docs/layers.md). A recipe may set it.
+# Render the edit on every frame, not only on reference frames (docs/layers.md). A recipe may set this.
 every_frame: false
-# layers on the mesh are fitted on reference frames alone, at most this many for each scene (2 to 10); null: invert all frames
+# The most reference frames of a scene, from 2 to 10. Layers on the mesh invert only these; null inverts all frames.
 excerpt_frames: 10
-# a quick preview of the whole video without the phases; a full run reuses its codes
+# Write a quick preview of the whole video, without the phases. A later full run reuses its codes.
 draft: false
-# flow fields that warp the generator's frames by the motion that its codes miss, if every frame is rendered; 0: none
+# The codes miss some of the face's motion. If every frame is rendered, this many flow fields add it; 0 adds none.
 residual_motion: 192
-# frame id of the anchor; null: a typical frame of each scene, or for recipe=paper the middle one
+# The frame id of the anchor. With null, it is a typical frame of each scene, or for recipe=paper the middle frame.
 anchor: null
-# number of rendered frames that share an anchor; null: one anchor per scene, as in the paper
+# The most rendered frames that share an anchor. With null, each scene has one anchor, as in the paper.
 anchor_window: 200
 
-# further loss terms and Lightning callbacks by name: +losses.NAME._target_=MODULE.CLASS (docs/develop.md)
+# Your own loss terms and Lightning callbacks, by name: +losses.NAME._target_=MODULE.CLASS (docs/develop.md)
 losses: {}
 callbacks: {}
 
 logger:
-  wandb: disabled  # unless logger=wandb is chosen, as it is by default
+  wandb: disabled  # the default option logger=wandb replaces this value
 
 edit:
   strength: 1.0  # multiplier of the edit's default strength
@@ -64,42 +69,45 @@ edit:
 align:
   turn: auto  # rotation in degrees that makes a sideways picture upright: auto | 0 | 90 | 180 | 270
   on_missing: error  # frames without a face: error | interpolate | keep_original
-  smoothing_s: 0.067
-  steady_s: 1.0  # the crop follows the head's tracked motion, and returns to the landmarks over this time; 0: landmarks only
+  smoothing_s: 0.067  # standard deviation of the landmarks' smoothing, in seconds
+  # The crop follows the tracked head, and returns to the landmarks over this many seconds. With 0 it follows only them.
+  steady_s: 1.0
   lookahead: 48  # later frames that each mesh is smoothed with; filters and the page use 10
   scene_cuts: true
-  landmarks_path: null  # .npy with (T, 68, 2) or (T, 5, 2) points instead of a detector
-  face: auto  # auto | largest | 0, 1, ... in order of appearance, then of size | all: edit everybody
+  landmarks_path: null  # a .npy file of (T, 68, 2) or (T, 5, 2) landmarks that replaces the detector
+  face: auto  # whom to edit: auto | largest | all | 0, 1, ... (people are numbered as they appear, then by size)
   face_box: null  # [left, top, right, bottom] where the face is first seen
 
-# an edit for each person, as align.face numbers them: [smile,older]; [smile@320x180,older@500x170] for the faces at these pixels
+# One edit for each person, in the order of align.face: [smile,older]
+# To choose the faces by a pixel on each: [smile@320x180,older@500x170]
 people: null
 
 render:
   label: false  # a visible label in the lower left corner
   lossless: false
   crf: 16  # quality, 0 (best) to 51
-  layer: false  # also write only the change, as a transparent ProRes 4444 or PNG to overlay on the source in Resolve, After Effects, Blender
-  keep_depth: true  # a source with more than 8 bits gives a 10-bit video or a 16-bit photo; false: 8 bits, which play everywhere
+  layer: false  # also write the change alone, as a transparent ProRes 4444 or PNG for a video editor
+  keep_depth: true  # keep more than 8 bits if the source has them; false writes 8 bits, which play everywhere
   keep_location: false  # copy the source's GPS position
 
 metrics:
-  every_epochs: 1  # epochs between estimates of E_warp and LPIPS; a phase has five or more, or none with 0
-  controls: false  # also measure trivial ways to lower E_warp (smoothed codes, a mean along the flow), the recipe's target and the source
+  every_epochs: 1  # epochs between estimates of E_warp and LPIPS; each phase gets at least five, and 0 turns them off
+  controls: false  # also measure two trivial ways to lower E_warp, the recipe's target, and the source
   slice_row: 0.68  # row of the x-t slices, as a fraction of the height
-  identity: false  # TL-ID and TG-ID: whether the face stays the same person; fetches a network of 110 MB
-  gradients: false  # print and log each loss term's part of the gradient; one more backward pass per term
+  identity: false  # measure whether the face stays the same person (TL-ID, TG-ID); downloads a network of 110 MB
+  gradients: false  # print and log each loss term's part of the gradient, at one more backward pass per term
 
 output:
   root: outputs
-  # finished stages, shared by all runs and jobs
+  # All runs and jobs share the finished stages in this folder.
   cache: .cache/tempcons
 
 # python train.py --dry-run lists the cached stages, up to the first one that is missing
 dry_run: false
 
 sweep:
-  name: null  # folder under output.root/sweeps; null: derived from the command, so that repeating it resumes the sweep
+  # The folder in output.root/sweeps. With null, the name comes from the command, so repeating it resumes the sweep.
+  name: null
   objectives: [e_warp]  # metrics that an optimising sweeper (hydra/sweeper=pareto) minimises
 
 hydra:

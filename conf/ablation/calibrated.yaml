@@ -1,3 +1,3 @@
 # @package _global_
-# recipe=paper as it is: the row that the others are compared with.
+# recipe=paper without a change. The other ablations are compared with this one.
 {}

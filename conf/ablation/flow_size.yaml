@@ -1,5 +1,5 @@
 # @package _global_
-# Flow, L_photo and the metrics at the paper's 256 px.
+# Flow, L_photo and the metrics are computed at 256 px, as in the paper.
 family:
   flow:
     size: 256

@@ -1,4 +1,4 @@
 # @package _global_
-# Three times as many steps, as a clip three times as long has.
+# Three times as many steps, which is what a clip of three times the length would get.
 phase2:
   epochs: 15

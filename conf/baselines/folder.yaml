@@ -1,3 +1,4 @@
-# Results of another tool for the same clip: a video, or a folder of frames, aligned as the direct edit is.
-#   python train.py baselines=[folder] baselines.folder=PATH     and more: +baselines.NAME=PATH
+# Another tool's result for the same clip, as a video or a folder of frames. It must be aligned like the direct edit.
+#   python train.py baselines=[folder] baselines.folder=PATH
+# Add further results with +baselines.NAME=PATH.
 folder: ???

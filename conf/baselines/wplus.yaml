@@ -1,3 +1,3 @@
-# Every frame's W+ code optimised by itself under the losses of phase 1 (paper, Fig. 6).
+# Optimise each frame's W+ code separately, with the losses of phase 1 (paper, Fig. 6).
 wplus:
-  lr: 0.01  # not given; in the units of the codes
+  lr: 0.01  # in the units of the codes; the paper gives no value

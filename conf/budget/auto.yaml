@@ -1,3 +1,3 @@
-# standard on a CPU. A run on a GPU takes the values of thorough in place of these.
+# Use the budget standard on a CPU, and thorough on a GPU.
 defaults: [standard, _self_]
 name: auto

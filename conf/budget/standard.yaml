@@ -1,6 +1,6 @@
-# As quick on a short clip; a longer one gets more steps.
+# About the same as quick on a short clip. A longer clip gets more steps.
 defaults: [quick, _self_]
 name: standard
 growth: 0.4
 out:
-  phase1: {steps: 6}  # its solved start does most of the work
+  phase1: {steps: 6}  # few steps suffice, because phase 1 starts at residuals that were solved for the target

@@ -1,4 +1,4 @@
-# Entire crops, no low-resolution proxy, and more steps. It is meant for a GPU.
+# More steps, on entire crops and without the low-resolution proxy. This budget is meant for a GPU.
 defaults: [standard, _self_]
 name: thorough
 inversion: {codes_steps: 120, noise_steps: 96, rough_ratio: 0.0}

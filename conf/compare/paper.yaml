@@ -1,3 +1,3 @@
-# Measures the same phases under recipe=paper too.
+# Also run the phases with recipe=paper, and add that result to the metrics.
 defaults:
   - /recipe@_here_: paper

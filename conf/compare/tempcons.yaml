@@ -1,3 +1,3 @@
-# Measures the same phases under recipe=tempcons too.
+# Also run the phases with recipe=tempcons, and add that result to the metrics.
 defaults:
   - /recipe@_here_: tempcons

@@ -1,4 +1,4 @@
-# The domain of the edit's editor. The bundled styles select domain=out themselves. For a stack, or an edit of your own
-# whose editor is out-of-domain, a run takes the values of out in place of these.
+# Use the domain of the edit's editor. The bundled styles select domain=out themselves.
+# If a stack or your own editor is out-of-domain, the run replaces these values with those of out.yaml.
 defaults: [in, _self_]
 name: auto

@@ -3,10 +3,10 @@
 name: out
 paper:  # Section 4.2
   lambda_m: 0.0
-  frozen_share: 0.4444  # the last 8 of 18 layers stay (Section 3.3)
+  frozen_share: 0.4444  # the last 8 of 18 layers are frozen (Section 3.3)
   phase1: {lr: 0.005, epochs: 5}
   phase2: {lr: 8.0e-4, epochs: 5}
-released_code:  # it can't run this as released; these are the values that its script names
+released_code:  # The released code can't run out-of-domain edits, but its script names these values.
   lambda_m: 0.0
   lambda_r: 200.0
   phase1: {lr: 1.0e-5, epochs: 5}

@@ -1,5 +1,5 @@
-# family=ffhq: a StyleCLIP mapper on PTI codes (Sections 4.1 and 4.3, Table 2); the strength is StyleCLIP's.
-# No public file was found: train one with edit=mapper_text edit.target="a face with a beard".
+# With family=ffhq, this is a StyleCLIP mapper on PTI codes, at StyleCLIP's strength (Sections 4.1 and 4.3, Table 2).
+# We found no public mapper for beards. Train one with edit=mapper_text edit.target="a face with a beard".
 name: beard
 description: a full beard
 layer: surface

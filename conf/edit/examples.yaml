@@ -1,4 +1,4 @@
-# A style that is learned from portraits (docs/styles.md). The run leaves it as style.safetensors.
+# A style that is learned from portraits (docs/styles.md). The run saves it as style.safetensors.
 defaults:
   - override /domain@_global_.domain: out
 name: examples

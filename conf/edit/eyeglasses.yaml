@@ -1,4 +1,5 @@
-# family=ffhq: a StyleCLIP mapper on PTI codes (Sections 4.1 and 4.3, Table 2); the strength is the released code's.
+# With family=ffhq, this is a StyleCLIP mapper on PTI codes (Sections 4.1 and 4.3, Table 2).
+# Its strength is that of the paper's released code.
 name: eyeglasses
 description: a pair of glasses
 layer: accessory

@@ -1,4 +1,4 @@
-# family=mobile: stronger, long hair grows too, which would end at the face.
+# With family=mobile, a larger strength also grows long hair, which would be cut off at the face's outline.
 name: feminine
 description: a more feminine face
 layer: surface

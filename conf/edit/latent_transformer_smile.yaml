@@ -1,4 +1,4 @@
-# The baseline of Section 4.5 (Table 2): Yao 2021; the strength is a factor of the authors' coefficient.
+# The Latent Transformer (Yao 2021), a baseline of Section 4.5. The strength multiplies its authors' coefficient.
 name: latent_transformer_smile
 description: a smile, by the Latent Transformer
 layer: surface

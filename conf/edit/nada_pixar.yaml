@@ -1,4 +1,4 @@
-# family=ffhq: a StyleGAN-NADA generator on ReStyle codes (Sections 4.1 and 4.2, Table 1).
+# With family=ffhq, this is a StyleGAN-NADA generator on ReStyle codes (Sections 4.1 and 4.2, Table 1).
 defaults:
   - override /domain@_global_.domain: out
 name: nada_pixar

@@ -1,4 +1,4 @@
-# family=ffhq: InterFaceGAN (Shen 2020) along W, any inversion; not in the paper.
+# With family=ffhq, this is a direction of InterFaceGAN (Shen 2020), for any inversion. It is not in the paper.
 name: older
 description: an older face
 layer: surface

@@ -1,4 +1,4 @@
-# SeFa (Shen 2021): a direction computed from the generator's own weights, no file.
+# SeFa (Shen 2021) computes a direction from the generator's own weights, so it needs no file.
 name: sefa
 description: along a direction that changes the styles most, edit.component=0, 1, ...
 layer: replacement

@@ -1,5 +1,6 @@
-# One edit after the other, a strength after the colon: python train.py "edit.stack=[smile,beard:0.5]". At most one may
-# bring a generator of its own. Settings for all edits that have them: +edit.file=PATH, +edit.rows=[0,1,2,3].
+# Apply several edits in turn. A strength may follow a colon: python train.py "edit.stack=[smile,beard:0.5]"
+# At most one of the edits may replace the generator.
+# A setting such as +edit.file=PATH or +edit.rows=[0,1,2,3] applies to all edits that have it.
 name: stack
 description: several edits at once, edit.stack=[smile,beard:0.5]
 stack: ???

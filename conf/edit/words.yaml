@@ -1,8 +1,8 @@
-# What a text says, at once and without training: python train.py "edit=heavy make-up" (docs/words.md).
+# Edit by a text prompt, without training: python train.py "edit=heavy make-up" (docs/words.md).
 name: ${.target}
-description: what a text says, such as edit="heavy make-up"
+description: a text prompt, such as edit="heavy make-up"
 layer: auto
-check_result: true  # test on one frame whether it shows, and adapt the strength
+check_result: true  # test on one frame whether the edit is visible, and adapt the strength
 source: a person  # what edit.target is compared with
 target: a man with a mustache
 mobile: {_target_: tempcons.editing.editors.Prompt, part: head}

@@ -1,5 +1,6 @@
 # @package _global_
-# Why recipe=paper has other values on the default family: phase 2 alone, with one change in each job (conf/ablation).
+# Show why recipe=paper needs other values on the default family.
+# Each job runs phase 2 alone, with one change from conf/ablation.
 #   python train.py -m experiment=calibration
 #   tempcons sweep table outputs/sweeps/calibration
 defaults:

@@ -1,7 +1,7 @@
 # @package _global_
-# Twenty clips of RAVDESS (CC BY-NC-SA 4.0; conf/clip/ravdess.yaml says where to get them) and the paper's networks. The paper
-# drew twenty at random and names none; these are one of each of the actors 1 to 20, through all emotions, both intensities,
-# statements and repetitions. Combined with another experiment, which comes first:
+# The paper's networks, on twenty clips of RAVDESS (CC BY-NC-SA 4.0). conf/clip/ravdess.yaml says where to get them.
+# The paper doesn't name its twenty random clips. Ours show the actors 1 to 20, and cover all emotions, intensities,
+# statements and repetitions. Name this file after another experiment:
 #   python train.py -m 'experiment=[table2,ravdess]'
 #   tempcons sweep paper outputs/sweeps/ravdess --table 2
 defaults:

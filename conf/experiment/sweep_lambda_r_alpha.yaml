@@ -1,8 +1,8 @@
 # @package _global_
-# What regularisation (lambda_r) and the reach of phase 1 (alpha) gain in E_warp, and cost in LPIPS and drift:
+# Trade E_warp against LPIPS and drift, by the regularisation (lambda_r) and the step size of phase 1 (alpha):
 #   python train.py -m experiment=sweep_lambda_r_alpha
 #   tempcons sweep plot outputs/sweeps/lambda_r_alpha
-# It takes the paper's recipe: in the default one, the target outweighs L_r (docs/results.md).
+# The sweep uses the paper's recipe, because the default recipe's target outweighs L_r (docs/results.md).
 defaults:
   - override /recipe: paper
 phase: both

@@ -1,8 +1,8 @@
 # @package _global_
-# The paper's Table 1, out-of-domain edits: Deep Video Prior, this method, the paper's recipe and the controls:
+# The paper's Table 1 (out-of-domain edits). It compares our recipe, the paper's, Deep Video Prior and the controls.
 #   python train.py -m experiment=table1
 #   tempcons sweep paper outputs/sweeps/table1 --table 1
-# Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks:
+# Add seed=0,1,2 to average over seeds. To use the paper's clips and networks:
 #   python train.py -m 'experiment=[table1,ravdess]'
 defaults:
   - override /compare: paper

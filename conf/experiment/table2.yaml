@@ -1,8 +1,8 @@
 # @package _global_
-# The paper's Table 2, in-domain edits: Deep Video Prior, this method, the paper's recipe and the controls:
+# The paper's Table 2 (in-domain edits). It compares our recipe, the paper's, Deep Video Prior and the controls.
 #   python train.py -m experiment=table2
 #   tempcons sweep paper outputs/sweeps/table2 --table 2
-# Averaged over seeds: seed=0,1,2. On the paper's clips, with its networks and all of its edits:
+# Add seed=0,1,2 to average over seeds. To use the paper's clips and networks, and all of its edits:
 #   python train.py -m 'experiment=[table2,ravdess]' edit=angry,eyeglasses,depp,surprised
 defaults:
   - override /compare: paper

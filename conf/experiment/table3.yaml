@@ -1,8 +1,8 @@
 # @package _global_
-# The paper's Table 3, what each phase does, for an edit of the codes and an edit of the generator:
+# The paper's Table 3. It shows what each phase does, for one in-domain and one out-of-domain edit.
 #   python train.py -m experiment=table3
 #   tempcons sweep paper outputs/sweeps/table3 --table 3
-# With the paper's own recipe: recipe=paper sweep.name=table3_paper. On the paper's clips, with its networks:
+# Add recipe=paper sweep.name=table3_paper for the paper's recipe. To use the paper's clips and networks:
 #   python train.py -m 'experiment=[table3,ravdess]'
 family:
   second_flow: {_target_: tempcons.networks.flow.FarnebackFlow}

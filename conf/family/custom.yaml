@@ -5,13 +5,13 @@ defaults:
 name: custom
 generator:
   _target_: ???
-size: null  # the generator's own
+size: null  # the size that the generator renders
 flow: {_target_: tempcons.networks.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
 measuring_flow: {_target_: tempcons.networks.flow.DISFlow}
 second_flow: null
 recipes:
   tempcons:
     first_layer: 0
-    patch: 1.0  # a module renders entire images anyway
-    target_solver: steady  # least squares would blur an edit that flickers much
+    patch: 1.0  # a plain module can only render entire images, so a patch would save nothing
+    target_solver: steady  # least squares would blur an edit that flickers strongly
     target_data: 0.0

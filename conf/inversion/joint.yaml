@@ -1,11 +1,12 @@
-# The codes of all frames are optimised jointly, to reproduce the person and each frame's expression. Per-channel noise
-# maps, which vary slightly as the face moves, then fit the detail that codes can't. The finest map is fitted last, on
-# its own.
+# Optimise the codes of all frames together, so that they reproduce the person and each frame's expression.
+# Then fit noise maps for the detail that codes can't hold. These maps vary slightly as the face moves.
+# The finest map is fitted last, by itself.
 _target_: tempcons.editing.inversion.methods.Joint
 pivot: encoder
 codes:
   steps: ${oc.select:budget.inversion.codes_steps,26}  # up to twice as many for a face with varied motion
-  rough_ratio: ${oc.select:budget.inversion.rough_ratio,3.5}  # steps of the coarse pass on the low-resolution proxy, as a multiple of steps
+  # The steps of the coarse pass, which uses the low-resolution proxy, as a multiple of the steps above.
+  rough_ratio: ${oc.select:budget.inversion.rough_ratio,3.5}
   components: 60
   moving_rows: 8
   lr: 6.0e-2

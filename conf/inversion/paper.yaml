@@ -1,3 +1,4 @@
-# The paper's choice for the domain: pti for in, restyle_psp for out. For family=ffhq, whose default it is.
+# The paper's inversion: pti for in-domain edits, and restyle_psp for out-of-domain ones.
+# It is the default of family=ffhq.
 defaults:
   - /domain/inversion@_here_: ${domain}

@@ -1,8 +1,9 @@
-# PTI on e4e's codes (Section 4.1), with PTI's published settings and the passes of the paper's released code.
+# PTI, starting from e4e's codes (Section 4.1). The settings are PTI's published ones.
+# The number of passes is that of the paper's released code.
 _target_: tempcons.editing.inversion.methods.PTI
 pivot: e4e  # or restyle_psp, restyle_e4e, optimization
 pivotal:
-  steps: ${oc.select:budget.inversion.pivotal_steps,6400}  # 200 passes over 32 frames; longer clips take as many passes
+  steps: ${oc.select:budget.inversion.pivotal_steps,6400}  # for 32 frames; every clip gets 200 passes
   batch: 1
   lr: 3.0e-4
   lambda_l2: 1.0

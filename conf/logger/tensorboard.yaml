@@ -1,4 +1,4 @@
-# The curves and the final metrics in tensorboard/ of the run's folder: tensorboard --logdir outputs
+# Write the curves and the final metrics to tensorboard/ in the run's folder. To see them: tensorboard --logdir outputs
 tensorboard:
   _target_: pytorch_lightning.loggers.TensorBoardLogger
   save_dir: null  # the run's folder

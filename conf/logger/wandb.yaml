@@ -1,4 +1,5 @@
-# offline needs no account and no network; logger.wandb=online uploads the logs, logger.wandb=disabled turns W&B off
+# Log to W&B. The default mode, offline, needs no account and no network.
+# logger.wandb=online uploads the logs, and logger.wandb=disabled turns W&B off.
 _target_: tempcons.networks.training.wandb_logger.WandbRunLogger
 wandb: ${oc.env:WANDB_MODE,offline}
 project: ${oc.env:WANDB_PROJECT,tempcons}

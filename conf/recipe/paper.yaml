@@ -1,8 +1,9 @@
 # @package _global_
-# Xu, AlBahar, Huang, ECCV 2022: Eq. 3, 5 and 8 with the paper's weights. conf/domain has those that differ by
-# domain. ${oc.select:family.calibration.NAME,VALUE} is the paper's VALUE unless the family has its own.
+# The losses of Xu, AlBahar and Huang (ECCV 2022, Eq. 3, 5 and 8), with the paper's weights.
+# The values that depend on the domain are in conf/domain. "Not given" marks a value that the paper doesn't state.
+# ${oc.select:family.calibration.NAME,VALUE} is the family's calibrated value if it has one, and else the paper's VALUE.
 recipe: paper
-every_frame: true         # no reference frames
+every_frame: true         # render all frames, not only reference frames
 alpha: ${oc.select:edit.recipes.paper.alpha,0.04}  # Sections 4.2, 4.3
 lambda_photo: ${oc.select:family.calibration.lambda_photo,1.0}
 lambda_eps: ${oc.select:family.calibration.lambda_eps,10.0}  # Section 3.3
@@ -14,8 +15,8 @@ lambda_sharp: 0.0
 target_anchor: 0.0
 target_data: 0.0
 pairs: anchor             # Section 3.2
-fixed_anchor: true        # as the released code has it; else L_eps turns both pictures into noise
-pairs_per_step: 1         # not given; all that the released code can do
+fixed_anchor: true        # as in the released code; otherwise L_eps turns both images into noise
+pairs_per_step: 1         # not given; the released code supports only 1
 regularise_every: 1
 first_layer: 0
 last_layer: ${oc.select:family.calibration.last_layer,null}

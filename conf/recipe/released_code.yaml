@@ -1,8 +1,9 @@
 # @package _global_
-# Settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41). conf/domain has those that differ by domain.
+# The settings of the paper's released code (Twizwei/VideoEditGAN, 7b14f41).
+# The values that depend on the domain are in conf/domain.
 recipe: released_code
 every_frame: true
-residual_motion: 0  # it has none, and with these values hardly improves on frames that have
+residual_motion: 0  # the released code has none, and its settings hardly improve frames that have it
 alpha: ${oc.select:edit.recipes.released_code.alpha,0.04}
 lambda_photo: 1.0
 lambda_eps: 10.0

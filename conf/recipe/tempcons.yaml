@@ -1,43 +1,51 @@
 # @package _global_
-# The paper's objective, with what improves it: neighbour pairs, a target solved along the flow, a term for detail, an
-# MLP that reads motion, and Muon for the generator's kernels. conf/domain has the values that differ by domain.
-# ${oc.select:NAME,VALUE} is VALUE unless the edit's or the family's file has its own.
+# The default recipe (docs/method.md). It adds these to the paper's objective:
+# - a target video, which is solved along the flow;
+# - pairs of neighbouring frames;
+# - a loss that keeps the detail;
+# - an MLP that reads the motion of the codes;
+# - the optimiser Muon for the generator's kernels.
+# The values that depend on the domain are in conf/domain.
+# ${oc.select:NAME,VALUE} is the value NAME from the edit's or the family's file. If that file has none, it is VALUE.
 recipe: tempcons
 alpha: ${oc.select:edit.recipes.tempcons.alpha,0.04}
 lambda_photo: ${domain.tempcons.lambda_photo}
-lambda_eps: 1.0  # the paper's 10 also stills the head
+lambda_eps: 1.0  # the paper's value, 10, also damps the head's motion
 lambda_rf: 0.1
 lambda_r: 20.0
-# Times lambda_r, towards the original weights. Muon's steps are equally long whatever the loss, so a larger L_r alone
-# would give more drift, not less.
+# Each step pulls the weights back towards the original ones, by weight_decay times lambda_r. Muon's steps have the same
+# length whatever the loss is, so without this decay a larger lambda_r wouldn't reduce the drift.
 weight_decay: 1.2e-4
 lambda_m: 0.0
 lambda_target: 200.0
-lambda_sharp: 16.0  # a pattern that repeats doesn't count as detail, or the generator would hatch the skin
-min_sharpness: 0.9  # of the direct edit's; a phase that would end below it goes back towards its start
+lambda_sharp: 16.0  # repeating patterns don't count as detail; otherwise the generator would hatch the skin
+min_sharpness: 0.9  # relative to the direct edit; a phase that ends with less is partly undone
 target_solver: ${oc.select:family.recipes.tempcons.target_solver,least_squares}  # or steady
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
-pairs: both  # a third are neighbours
+pairs: both  # two thirds of the pairs have the anchor, and one third are neighbouring frames
 fixed_anchor: false
-typical_anchor: true  # a still frame with open eyes and a typical pose, not the middle one
-rare_frames: true  # in every third step; a blink may be two frames in a hundred
+typical_anchor: true  # the anchor is a still frame with open eyes and a typical pose, not the middle frame
+rare_frames: true  # every third step favours rare frames, because a blink may be two frames in a hundred
 pairs_per_step: 1
-regularise_every: 4  # on patches that cover the crop in turn
+regularise_every: 4  # L_r is computed in every fourth step, on patches that take turns to cover the crop
 first_layer: ${oc.select:family.recipes.tempcons.first_layer,5}
 last_layer: null
 frozen_share: 0.0
 visibility: 10.0
 outside_power: 1.0
 detach_masks: true
-# Reads how a frame's code differs from the other frames'; the paper's (levels) reads the code itself. It is trained by
-# preconditioned gradient descent, not Adam, so phase1.lr has another scale, and a step moves equally far for any alpha.
+# This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
+# Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
+# A step moves the codes equally far for any alpha.
 mapper: motion
-# solved: by ridge regression towards the target, with a ridge that grows with lambda_rf / alpha (solved_residuals.py).
+# With "solved", phase 1 starts at the residuals that ridge regression finds for the target (solved_residuals.py).
+# The ridge grows with lambda_rf / alpha.
 mapper_init: ${domain.tempcons.mapper_init}
 thumbnails: ${budget.thumbnails}  # in-domain, phase 1 trains on the generator's low-resolution proxy
-refit_motion: true  # a style's residual motion, after phase 2
-# A patch is one square of both frames: the four corners in turn, and in every third step the eyes and mouth.
+refit_motion: true  # fit a style's residual motion again after phase 2
+# With a patch below 1, a step renders only one square of both frames. The four corners take turns, and every third step
+# takes the eyes and the mouth.
 phase1:
   lr: ${oc.select:edit.recipes.tempcons.phase1_lr,6.0}
   epochs: 2

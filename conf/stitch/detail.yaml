@@ -3,6 +3,7 @@
 detail: true
 recolour: true
 mode: feather
-region: face  # face: up to its outline, or the part that the edit changes | eyes | head | crop: the whole square
+# What is replaced: face (up to its outline, or the part that the edit changes), eyes, head, or crop (the whole square).
+region: face
 feather: 0.1  # fraction of the crop's side
 tuning: null

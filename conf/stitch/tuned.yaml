@@ -1,5 +1,5 @@
-# Phase 3 (paper, Section 3.4): the generator is tuned, a few frames at a time, until the border of the face
-# matches the source; in-domain only. Then the face is pasted with a feathered border.
+# Phase 3 of the paper (Section 3.4), for in-domain edits only. The generator is tuned on a few frames at a time, until
+# the border of the face matches the source. Then the face is pasted with a feathered border.
 defaults: [feather]
 region: face
 feather: 0.05
@@ -10,7 +10,7 @@ tuning:
   lr: 3.0e-4             # Tzaban et al. 2022
   lambda_border: 1.0     # Tzaban et al. 2022
   lambda_content: 0.01   # Tzaban et al. 2022
-  reach: 0.05            # 50 of 1024 px, Tzaban et al. 2022
-  edge: 0.05
-  stop_levels: 1.0
-  warm_start: true
+  reach: 0.05            # how far the border extends beyond the face: 50 of 1024 px, as in Tzaban et al. 2022
+  edge: 0.05             # the border's width where the face touches the crop's edge, as a fraction of the crop's side
+  stop_levels: 1.0       # stop when the border's RMS error falls to this intensity (0 to 255)
+  warm_start: true       # start from the generator of the previous batch

@@ -1,8 +1,9 @@
-# Use a GPU if there is one. trainer=8gb, 12gb and 24gb suit GPUs with that much memory; trainer=cpu uses none.
-# Any other argument of Lightning's Trainer reaches both phases: +trainer.gradient_clip_val=1
+# Use a GPU if there is one. trainer=8gb, 12gb and 24gb suit GPUs with that much memory, and trainer=cpu uses no GPU.
+# Both phases also take any other argument of Lightning's Trainer, such as +trainer.gradient_clip_val=1.
 name: default
 accelerator: auto
-devices: 1  # the frame pairs of a clip are split across these; -1 takes all GPUs; in a sweep, each job uses one
+# The number of devices that share the frame pairs of a clip; -1 takes all GPUs. Each job of a sweep uses one device.
+devices: 1
 precision: auto  # bf16-mixed on a CPU that has instructions for it, else 32-true
 num_threads: null
 checkpointing: false

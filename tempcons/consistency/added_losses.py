@@ -11,18 +11,18 @@ from tempcons.consistency.settings import PHASE_NAMES, LossConfig, Recipe
 from tempcons.errors import ConfigError
 from tempcons.networks.training.losses import sharpness_loss
 
-PATTERN_PX = 4  # the period of what the last two upsamplings of a generator can add everywhere
-GRAIN_WEIGHT = 0.3  # of added detail, relative to lost detail
-# The weight of the L1 distance within the parts that open and close. They are too small to count in a mean over the
-# image, so a network that learns to change less would damp their motion.
+PATTERN_PX = 4  # the period of the repeating pattern that a generator's last two upsamplings can add to the whole image
+GRAIN_WEIGHT = 0.3  # the penalty for added detail, relative to the penalty for lost detail
+# The weight of the L1 distance within parts that open and close, such as eyes and lips. These parts are too small to
+# count in a mean over the image, so without this weight the phases would damp their motion.
 PART_WEIGHT = 16.0
 
 
 class AddedLoss(nn.Module, ABC):
-    """A term that is added to the paper's losses. It follows the phase to its device, and its weights stay frozen.
+    """A term that is added to the paper's losses. It is moved to the phase's device, and isn't trained.
 
     Attributes:
-        phases: "phase1", "phase2" or both. A phase that isn't named doesn't run again when the loss changes.
+        phases: "phase1", "phase2" or both. When the loss changes, only these phases run again.
     """
 
     phases: Collection[str] = PHASE_NAMES

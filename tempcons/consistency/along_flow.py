@@ -15,9 +15,10 @@ from tempcons.consistency.pairs import Pair, neighbour_pairs
 from tempcons.consistency.part_masks import PartMasks
 from tempcons.networks.flow import FlowNetwork
 
-# k of the visibility mask. Softer than the losses' k = 10, so a round-trip error of 1 px lowers a weight but keeps it.
+# k of the visibility mask. The losses use 10; with this softer value, a round-trip error of 1 px still leaves a weight.
 VISIBILITY_K = 1.0
-# The source doesn't flicker, so a larger difference (on [-1, 1]) between its frames is real, such as an opening mouth.
+# The source doesn't flicker. If its frames differ by more than this (on the scale [-1, 1]), the change is real, as when
+# a mouth opens.
 CHANGE_THRESHOLD = 0.08
 STEPS, LEARNING_RATE, BETAS = 27, 0.04, (0.7, 0.99)  # Adam's settings; low betas suit so few steps
 WARP_ERROR_WEIGHT = 10.0
@@ -83,10 +84,10 @@ class PairsAlongFlow:
 
 
 def flow_guide(direct: Tensor, source: Tensor, masks: PartMasks) -> Tensor:
-    """Return the frames (T, 3, S, S) whose flow a style's target follows: the source's subject within the direct edit.
+    """Return the frames (T, 3, S, S) whose flow a style's target follows.
 
-    A style's features wobble on the subject, which their own flow takes for motion. Around the subject, a style may
-    add things that the source lacks, so the direct edit's flow is used there.
+    They show the source on the subject, because the direct edit's flow would take the wobble of a style's features for
+    motion. Around the subject they show the direct edit, because a style may add things there that the source lacks.
     """
     return torch.lerp(direct, source, masks.subject(direct.shape[-1]).to(direct))
 
@@ -113,8 +114,9 @@ def consistent_video(
         anchor: index of the anchor frame.
         flow: flow network.
         weight_anchor, weight_data: ``target_anchor`` and ``target_data`` of the recipe.
-        masks: of the parts that open and close, whose motion is kept.
-        is_style: with ``masks``, follow :func:`flow_guide`; an in-domain edit may move otherwise than the source.
+        masks: mark the parts that open and close. The motion of these parts is kept.
+        is_style: if ``masks`` are given, follow :func:`flow_guide`. An in-domain edit follows its own flow instead,
+            because it may move differently from the source.
     """
     count = len(direct)
     if count == 1:

@@ -14,13 +14,13 @@ from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.networks.training.preconditioner import without_preconditioning
 
 CURVE_FILE = "curve.jsonl"
-INTERVALS = 4  # between the estimates of a phase; the first is made before any step, and the last after all
+INTERVALS = 4  # A phase is estimated before its first step, and at the end of each of this many intervals.
 
 
 class CurveRecord(pl.Callback):
     """Appends one point per step to ``curve.jsonl``, and emits it. Point n describes the weights after n steps.
 
-    With several devices, the losses are those of the first one's pairs.
+    With several devices, only the first device's losses are recorded.
 
     Args:
         run, phase: see :class:`~tempcons.base.runtime.events.CurvePoint`.
@@ -35,13 +35,13 @@ class CurveRecord(pl.Callback):
 
     def on_fit_start(self, trainer: pl.Trainer, pl_module: Any) -> None:
         if trainer.is_global_zero:
-            replay_curve(self.run, self.phase, self.folder)  # the steps before an interruption
+            replay_curve(self.run, self.phase, self.folder)  # log the steps that ran before an interruption
 
     def on_train_batch_start(self, trainer: pl.Trainer, pl_module: Any, *_: Any) -> None:
         epochs_suffice = (trainer.max_epochs or 0) >= INTERVALS * self.metrics.every
         steps = int(trainer.estimated_stepping_batches)
         due = {0} if epochs_suffice else {index * steps // INTERVALS for index in range(INTERVALS)}
-        is_free = trainer.global_step == self.metrics.measured_step  # an epoch has just ended
+        is_free = trainer.global_step == self.metrics.measured_step  # an epoch has just ended, so estimates exist
         self._begin_point(trainer, pl_module, is_free or trainer.global_step in due)
 
     def on_before_backward(self, trainer: pl.Trainer, pl_module: Any, loss: Tensor) -> None:

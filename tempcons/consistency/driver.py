@@ -1,7 +1,7 @@
 """The paper's method: (generator, codes) -> phase 1 -> phase 2 -> (generator, codes).
 
 It needs an edited video and a few frozen networks, and knows nothing of faces. :func:`tempcons.make_consistent` uses it
-as it is; a run adds a cache (:mod:`tempcons.run.cached_phases`).
+directly, and a run adds a cache (:mod:`tempcons.run.cached_phases`).
 """
 
 import copy
@@ -51,7 +51,7 @@ class Phases:
     seed: int = 0  # seeds initial weights, the order of pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
     metrics_every: int = 0  # epochs between estimates of E_warp and LPIPS; 0 disables them
-    log_id: str | None = None  # of the log that receives the curves
+    log_id: str | None = None  # identifies the log that receives the curves
     log_gradients: bool = False  # record each loss term's gradient norm
     records: Path | None = None  # a folder that keeps the curves and masks of each fit; None discards them
 
@@ -78,7 +78,7 @@ class Phases:
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
-        """Phase 2: tune a copy of the generator likewise, for the codes (T, ...) of phase 1 or of the direct edit."""
+        """Phase 2: tune a copy of the generator. The codes (T, ...) are those of phase 1, or of the direct edit."""
         module = self.generator_phase()
         folder = self._fit_anew(module, codes)
         frames, outcome = self.sharp_weights(module, codes)
@@ -86,7 +86,7 @@ class Phases:
         return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames, folder=folder)
 
     def _fit_anew(self, module: ConsistencyPhase, codes: Tensor) -> Path:
-        """Train a phase in a new folder, and return that folder. It remains only if ``records`` is set."""
+        """Train a phase in a new folder, and return that folder. The folder is kept only if ``records`` is set."""
         with TemporaryDirectory(prefix="tempcons-") as scratch:
             self.fit(module, codes, folder := Path(mkdtemp(dir=self.records or scratch)))
         return folder
@@ -139,18 +139,18 @@ class Phases:
         return target_frames(self.video, self.recipe, self.networks) if self.recipe.lambda_target else None
 
     def solved_residuals(self) -> Tensor | None:
-        """Return the changes (T, ...) of the codes that phase 1 starts at; None unless the recipe solves for them."""
+        """Return phase 1's initial changes (T, ...) of the codes, or None if the recipe doesn't solve for them."""
         recipe = self.recipe
         if recipe.mapper_init != "solved" or recipe.mapper == "levels" or self.target is None or not recipe.alpha:
             return None
-        # A change alpha f(W) costs lambda_rf / alpha of its size (Eq. 2, 4).
+        # L_rf penalises f(W), so a change alpha f(W) of the codes costs lambda_rf / alpha times its size (Eq. 2, 4).
         ridge = RIDGE_SCALE * recipe.lambda_rf / recipe.alpha
         return solve_residuals(self.video, self.target, self.networks.flow_size, ridge)
 
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
         video, recipe, networks = self.video, self.recipe, self.networks
-        torch.manual_seed(self.seed)  # earlier stages may have been cached, which leaves another random state
+        torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
         use_proxy = recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size
         proxy = networks.thumbnails(video.generator) if use_proxy else None
         mapper = build_mapper(video, recipe, self.solved_residuals()) if mapper is None else mapper
@@ -178,7 +178,7 @@ class Phases:
         """Train a phase on the codes (T, ...) that it renders, and leave it on the CPU.
 
         Args:
-            folder: for the checkpoint, from which a later call resumes, and for the curves and masks.
+            folder: receives the curves, the masks, and a checkpoint from which a later call resumes.
 
         Raises:
             KeyboardInterrupt: stopped by the user.

@@ -54,7 +54,7 @@ def anchor_windows(scenes: Sequence[range], length: int | None, anchor: int | No
     Args:
         scenes: positions of the frames of each scene.
         length: frames per window; windows overlap by half. None uses whole scenes, as the paper does.
-        anchor: the position of a user-chosen anchor. It replaces that of the window whose middle is nearest.
+        anchor: the position of a user-chosen anchor. It becomes the anchor of the window whose middle is nearest.
     """
     spans = [span for scene in scenes for span in _overlapping_windows(scene, length)]
     middles = [span[(len(span) - 1) // 2] for span in spans]
@@ -83,7 +83,7 @@ class EditedVideo(Rendering):
     aligned: Frames | None  # the source frames, aligned with the edited ones; an in-domain edit needs them
     windows: tuple[AnchorWindow, ...]  # one per scene, or several overlapping ones for a long scene
     scenes: tuple[range, ...]  # positions of each scene's frames
-    masks: PartMasks | None = None  # of the source's parts that open and close
+    masks: PartMasks | None = None  # mark the source's parts that open and close
     rarity: Tensor | None = None  # (T,) sampling weights above 0, high for a frame that few others resemble
     displacement: Tensor | None = None  # (T, K) the subject's motion, as weights of the generator's flow fields
 

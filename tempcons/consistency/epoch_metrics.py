@@ -28,7 +28,7 @@ class EpochMetrics(pl.Callback):
     """
 
     def __init__(self, edited: EditedVideo, codes: Tensor, networks: PhaseNetworks, every: int) -> None:
-        # Only what it reads, since several devices each get a copy of it.
+        # Keep only the fields that are needed, because each device gets a copy of this callback.
         self.frames, self.scenes, self.codes, self.every = edited.frames, edited.scenes, codes, every
         self.perceptual, self.flow, self.size = networks.perceptual, networks.measuring_flow, networks.flow_size
         self.measured_step: int | None = None

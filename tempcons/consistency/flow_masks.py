@@ -95,7 +95,7 @@ class FlowMaskCallback(pl.Callback):
         Args:
             pair: rendered images.
             inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
-            unoccluded: (2B, 1, H, W) a mask that is 0 at parts that open or close; nothing is visible there.
+            unoccluded: (2B, 1, H, W) a mask that is 0 at parts that open or close, which count as occluded.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
@@ -110,7 +110,7 @@ class FlowMaskCallback(pl.Callback):
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
         if unoccluded is not None:
             unoccluded = downscale(unoccluded, pair.size)
-            # LPIPS looks far beyond a pixel, so the mask alone would still pull a closed part towards the open one.
+            # LPIPS has a wide receptive field, so a mask alone would still pull a closed eye towards the open one.
             visible, warped = visible * unoccluded, unoccluded * warped + (1 - unoccluded) * pair.small
         mask = fuse_masks(visible, small_difference) * in_bounds
         return PairFlow(flow, error, visible * in_bounds, mask, warped, input_distance, difference)

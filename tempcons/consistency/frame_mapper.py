@@ -1,6 +1,6 @@
 """Phase 1's mapper for spatial codes, such as a decoder's latents: a table with a residual for each frame.
 
-Such codes flicker at each place separately, so what corrects one frame says nothing about another.
+Such codes flicker independently at each position, so the correction of one frame says nothing about another frame's.
 """
 
 from collections.abc import Callable
@@ -9,11 +9,11 @@ from typing import Any
 import torch
 from torch import Tensor, nn
 
-STEP_SIZE = 0.02  # how far a step moves a code at a learning rate of 1, relative to how much the clip's codes differ
+STEP_SIZE = 0.02  # how far a step moves a code at a learning rate of 1, relative to the spread of the clip's codes
 
 
 class FrameMapper(nn.Module):
-    """Maps (B, L, D) codes to (B, L, D) residuals. Each code gets that of the clip's nearest code.
+    """Maps (B, L, D) codes to (B, L, D) residuals. Each code gets the residual of the clip's nearest code.
 
     Args:
         codes: (T, L, D) codes of the clip.
@@ -34,12 +34,12 @@ class FrameMapper(nn.Module):
         return self.table[distances.argmin(1)]
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
-        """Return gradient descent with steps of a fixed length. Adam's momentum would move frames that a step lacks."""
+        """Return gradient descent with a fixed step length. Adam's momentum would also move frames outside a batch."""
         return NormalisedDescent(self.parameters(), {"lr": lr * STEP_SIZE * self.unit})
 
 
 class NormalisedDescent(torch.optim.Optimizer):
-    """Moves each residual of a table (T, L, D) that has a gradient against it, by ``lr`` as a root mean square."""
+    """Moves each residual of a table (T, L, D) against its gradient, if it has one. The step's RMS is ``lr``."""
 
     @torch.no_grad()
     def step(self, closure: Callable[[], Any] | None = None) -> Any:  # type: ignore[override]

@@ -49,7 +49,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         self.original = generator.requires_grad_(False).eval()
         self.generator = copy.deepcopy(generator)
         self.generator.unfreeze(recipe.first_layer, last_tuned_layer(generator, recipe, in_domain))
-        # Weights serve all frames and places alike. These maps let one part move while the rest is steadied.
+        # Weights act on all frames and positions alike. Noise maps let one part move while the rest is steadied.
         self.noises = self.generator.unfreeze_moving_noises() if recipe.phase2.noise_lr else []
         self.sample_codes, self.alpha_interp, self.seed = sample_codes, alpha_interp, seed
 
@@ -78,7 +78,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         interval = self.recipe.regularise_every
         if self.global_step % interval:
             return codes.new_zeros(())
-        # Its own sequence of patches: every n-th of the steps' might always miss the same corners.
+        # L_r has its own sequence of patches. Every n-th patch of the training steps might always miss some corners.
         patch = TrainingPatch.at_step(self.global_step // interval, self.settings.patch, self.flow_masks.size)
         return interval * self.local_regularisation(codes, patch)
 
@@ -97,7 +97,7 @@ class GeneratorTunePhase(ConsistencyPhase):
     def optimizer_step(self, epoch: int, batch_idx: int, optimizer: Any, optimizer_closure: Any = None) -> None:
         """Take a step, then decay the weights towards the original ones, in proportion to ``lambda_r``.
 
-        Muon's steps are equally long whatever the loss, so a larger L_r alone makes the generator drift no less.
+        Muon's steps have the same length whatever the loss is, so a larger L_r alone wouldn't reduce the drift.
         Source: decoupled decay as in Loshchilov and Hutter 2019, towards the start as in Li et al. 2018 (L2-SP).
         """
         super().optimizer_step(epoch, batch_idx, optimizer, optimizer_closure)

@@ -42,10 +42,10 @@ from tempcons.networks.weights.settings import FamilyConfig
 log = logging.getLogger(__name__)
 
 DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=both")
-# Spatial codes have too many values to share their residuals among frames. So each frame has its own, and needs its own
-# steps; the pairs of neighbours give all frames equally many.
+# Spatial codes have too many values for frames to share residuals. Each frame gets its own residual, and so needs its
+# own training steps. Pairs of neighbours give all frames the same number of steps.
 SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 5}
-# The settings of a run that the method reads, next to the recipe's.
+# The settings of a run that the method reads, besides those of the recipe.
 READ = (
     *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),
     *("output.root", "family.flow", "family.measuring_flow", "metrics.every_epochs", "metrics.gradients"),
@@ -60,7 +60,7 @@ class Outcome:
     direct: EditedVideo
     phases: dict[str, Rendering]  # by name, in order
     measured: dict[str, VideoMetrics]  # of the direct edit and of each phase
-    metrics: dict[str, float]  # the last stage's, and each stage's as ``STAGE/METRIC``
+    metrics: dict[str, float]  # the metrics of the last stage, and those of each stage as ``STAGE/METRIC``
     masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
     curve: list[dict[str, float]]  # the losses of each step
     epochs: dict[str, list[dict[str, float]]]  # by phase
@@ -84,12 +84,12 @@ class Method:
 
     phases: Phases
     family: Family  # the networks of the phases
-    phase: str  # which of them to run
+    phase: str  # which phases to run
     loggers: list[Component]
     settings: dict[str, Any]  # as plain values
 
     def open_log(self, folder: Path) -> RunLog:
-        """Start the loggers. Their folder, which callbacks use too, is created only if any of them needs it."""
+        """Start the loggers. The folder is created only if a logger or a callback needs it."""
         if self.loggers:
             folder.mkdir(parents=True, exist_ok=True)
         return RunLog(self.loggers, folder, self.settings)
@@ -159,7 +159,7 @@ def build_method(
     sample_codes: Sampler | None,
     frame_ids: np.ndarray | None = None,
 ) -> Method:
-    """Do the same for settings that are composed already; see :func:`resolve_settings`.
+    """Like :func:`set_up`, for settings that are already composed; see :func:`resolve_settings`.
 
     Args:
         source: returns the source frames (T, 3, H, W), given the generator whose size they must have.

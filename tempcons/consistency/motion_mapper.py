@@ -2,7 +2,8 @@
 
 The codes of a clip are nearly identical, so an MLP on the raw codes gives nearly the same residual for all frames. This
 MLP takes their principal components instead. It is trained with preconditioned gradients, as in the inversion.
-Those steps meet few frames of a long clip, so further hidden units can start it at given residuals for all of them.
+Training visits only a few frames of a long clip. So the MLP can have further hidden units, which are fitted once to
+give every frame a chosen initial residual.
 """
 
 import math
@@ -21,9 +22,10 @@ GRADIENT_HISTORY = 128  # gradients that the preconditioner stores
 WARM_UP = 8  # steps until the preconditioner has seen enough gradients
 STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
 TUNED_ROWS = 8
-STEP_VALUES = TUNED_ROWS * 512  # if the residuals have this many values; fewer move further
-TUNED_ALPHA = 0.04  # the alpha at which that holds; with any other, a step moves the codes just as far
-# Of the units that give the start: principal components in and out, units for each frame, and in all.
+STEP_VALUES = TUNED_ROWS * 512  # STEP_SIZE holds for residuals with this many values; fewer values move further
+TUNED_ALPHA = 0.04  # STEP_SIZE holds at this alpha; any other is compensated, so the codes move equally far
+# The units that give the initial residuals: the principal components of their input and output, the number of units
+# for each frame, and the largest number in total.
 START_COMPONENTS, UNITS_PER_FRAME, MAX_START_UNITS = 256, 3, 3072
 MAX_PCA_FRAMES = 512
 
@@ -73,7 +75,7 @@ class MotionMapper(nn.Module):
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
         """Return plain SGD, because Adam would undo the preconditioning."""
-        # The preconditioned gradient has length 1 / sqrt(n) for n values, and a step is equally long for any n.
+        # The preconditioned gradient of n values has length 1 / sqrt(n). This factor makes a step independent of n.
         return torch.optim.SGD(self.parameters(), lr * STEP_SIZE * math.sqrt(STEP_VALUES * self.output[0].numel()) / 2)
 
 

@@ -67,7 +67,7 @@ class PairDataset(Dataset):
 
 
 class RaritySampler(DistributedSampler):
-    """Shuffles the N pairs. The steps whose patch lies at the centre draw theirs by ``weights`` (N,) instead."""
+    """Shuffles the N pairs. A step whose patch lies at the centre samples its pair by ``weights`` (N,) instead."""
 
     def __init__(self, dataset: Dataset, world_size: int, rank: int, seed: int, weights: Tensor, batch: int) -> None:
         super().__init__(dataset, world_size, rank, seed=seed)
@@ -78,7 +78,7 @@ class RaritySampler(DistributedSampler):
         fraction = torch.rand((), generator=random).item()
         for position, index in enumerate(super().__iter__()):
             if is_centre_step(position // self.batch):
-                fraction = (fraction + GOLDEN_RATIO) % 1  # unlike independent draws, these miss no kind of frame
+                fraction = (fraction + GOLDEN_RATIO) % 1  # random samples could miss a rare kind of frame
                 yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
             else:
                 yield index
@@ -93,7 +93,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
     Args:
         edited: the direct edit.
-        codes: (T, ...) codes to train on: the edit's in phase 1, those of phase 1 in phase 2.
+        codes: (T, ...) codes to train on: those of the direct edit in phase 1, and those of phase 1 in phase 2.
         pairs: "anchor", "neighbour" or "both"; with "both", anchor pairs occur twice per epoch.
         target: frames for the target loss.
         pairs_per_step: batch size B per device.

@@ -40,4 +40,4 @@ class PartMasks(ABC):
 
     @abstractmethod
     def subject(self, size: int) -> Tensor:
-        """Return (T, 1, S, S), which is 1 where an edit must move as the source does: at the parts and between them."""
+        """Return (T, 1, S, S), which is 1 where an edit must follow the source's motion: at and between the parts."""

@@ -10,9 +10,9 @@ from torch import Tensor
 
 CELLS = 16  # patches lie on a grid with this many cells on a side, so that they have whole pixels at each resolution
 MIN_FLOW_PX = 64  # a smaller patch leaves too little context for the flow and for LPIPS
-# Where patches lie: rows and columns as fractions of the room that a patch has. The corners tile the frame, because a
-# part that goes unseen for many steps drifts. The tiles' borders cut through the subject, whose motion is the hardest
-# to keep, so every third step takes a patch a little below the centre.
+# The row and column of a patch, from 0 (top or left) to 1 (bottom or right). The four corners cover the whole frame,
+# because a part that no step sees would drift. But their borders cut through the subject, whose motion is the hardest
+# to keep. So every third step takes a patch a little below the centre.
 CORNERS, CENTRE = ((0, 0), (1, 1), (0, 1), (1, 0)), (0.75, 0.5)
 CENTRE_EVERY = 3
 

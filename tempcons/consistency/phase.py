@@ -39,7 +39,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         self.lpips, self.recipe = lpips, recipe
         losses = losses_of_phase(recipe, self.phase_name)
         self.added_weights = {name: config.weight for name, config in losses.items()}
-        # The suffix keeps a name such as "train" from hiding a method of the container.
+        # Without the suffix, a loss called "train" would hide a method of the container.
         self.added = nn.ModuleDict({f"{name}_loss": config.loss.build(AddedLoss) for name, config in losses.items()})
         self.added.requires_grad_(False).eval()
 
@@ -57,7 +57,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         return [self.flow_masks]
 
     def render(self, codes: Tensor) -> Tensor:
-        """Render codes of the phase's input as its result so far, without gradients, onto the device of the codes."""
+        """Render the phase's current result for its input codes, without gradients, on the device of the codes."""
         raise NotImplementedError
 
     def render_each(self, codes: Tensor) -> Tensor:
@@ -107,7 +107,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         settings, noise_ids = self.settings, set(map(id, noises))
         trained = [weight for weight in network.parameters() if weight.requires_grad and id(weight) not in noise_ids]
         scale = [network.lr_scale] if isinstance(network, ImageGenerator) else []
-        fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning refuses to clip for a fused one
+        fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser
         groups = parameter_groups(trained, settings.lr, settings.kernel_lr, *scale)
         groups += [{"params": list(noises), "lr": settings.noise_lr}] if noises else []
         optimiser = Muon(groups, settings.lr, fused=fused)

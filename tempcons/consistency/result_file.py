@@ -35,7 +35,7 @@ SIZE_TOLERANCE = 1e-3
 class StoredResult:
     """The result of the phases for one layer of an edit."""
 
-    name: str  # of the edit
+    name: str  # the edit's name
     codes: Tensor  # (T, ...)
     generator: nn.Module
     frame_ids: Sequence[int]
@@ -88,7 +88,7 @@ def read_result(folder: Path, generator: nn.Module | str | Path | None = None, l
         layer: the position of the result, or its name.
 
     Raises:
-        TempconsError: there is no such result, its file is damaged or of a newer format, or the generator is another.
+        TempconsError: there is no such result, its file is damaged or of a newer format, or it needs another generator.
     """
     path = _find(folder, layer)
     header, tensors = _read(path, with_tensors=True)
@@ -96,7 +96,7 @@ def read_result(folder: Path, generator: nn.Module | str | Path | None = None, l
     codes[:, tensors["codes.varies"]] = tensors["codes.varying"]
     changed = {name.removeprefix(WEIGHTS): value for name, value in tensors.items() if name.startswith(WEIGHTS)}
     tuned = _original(path, header, generator)
-    if isinstance(tuned, FaceGenerator):  # what was fitted to the clip has other shapes
+    if isinstance(tuned, FaceGenerator):  # the tensors that were fitted to the clip have other shapes
         for name in dict(tuned.noises.named_buffers()):
             setattr(tuned.noises, name, changed.get(f"noises.{name}", getattr(tuned.noises, name)).float().clone())
         tuned.motion = changed["motion"].float().clone() if "motion" in changed else tuned.motion

@@ -12,16 +12,16 @@ from tempcons.consistency.metrics.quality import sharpness
 
 log = logging.getLogger(__name__)
 
-SHARES = (1.0, 0.75, 0.5, 0.25, 0.0)  # of a phase's change, in the order in which they are tried
+SHARES = (1.0, 0.75, 0.5, 0.25, 0.0)  # the fractions of a phase's change that are tried, in this order
 WARNING_BELOW = 0.9  # the sharpness at which a recipe without a minimum warns
 
 
 class GuardOutcome(TypedDict):
     """What the guard did. Sharpness is relative to the direct edit's."""
 
-    share: float  # the part of the phase's change that is kept
-    trained: float  # the sharpness with all of it
-    kept: float  # the sharpness with that part
+    share: float  # the fraction of the phase's change that is kept
+    trained: float  # the sharpness with the whole change
+    kept: float  # the sharpness with the kept fraction
 
 
 def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum: float) -> tuple[Frames, GuardOutcome]:
@@ -30,9 +30,9 @@ def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum:
     If not even the start is sharp enough, the sharpest state on the way is kept.
 
     Args:
-        render: takes the phase to a share of its change, from 0 to 1, and renders it. The last call's state is kept.
+        render: applies a fraction of the phase's change, from 0 to 1, and renders it. The last call's state is kept.
         direct: the same frames of the direct edit.
-        minimum: the least sharpness, relative to theirs.
+        minimum: the least sharpness, relative to the direct edit's.
     """
     reference, measured = _total_sharpness(direct), dict[float, float]()
     for share in SHARES:
@@ -40,7 +40,7 @@ def last_sharp_state(render: Callable[[float], Frames], direct: Frames, minimum:
         measured[share] = _total_sharpness(frames) / reference if reference else 1.0
         if measured[share] >= minimum:
             break
-        del frames  # the file that they map is written again
+        del frames  # they are memory-mapped, and the next call overwrites their file
     else:
         frames = render(share := max(measured, key=measured.__getitem__))
     return frames, GuardOutcome(share=share, trained=measured[1.0], kept=measured[share])

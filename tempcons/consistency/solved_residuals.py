@@ -1,7 +1,8 @@
-"""Residuals of all codes that bring the frames near the target, without a step through the generator. Not in the paper.
+"""Solves for residuals that bring all frames close to the target, without running the generator. Not in the paper.
 
-The direct edit's frames are samples of how the image depends on the code. Ridge regression writes each frame's
-correction, the target minus the direct edit, as a mix of those frames. The same mix of their codes is its residual.
+The direct edit's frames are samples of how the image depends on the code. A frame's correction is the
+target minus the direct edit. Ridge regression expresses that correction as a weighted sum, or mix, of the direct edit's
+frames. The same mix of their codes is the frame's residual.
 """
 
 import torch
@@ -12,11 +13,14 @@ from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.part_masks import PartMasks
 from tempcons.consistency.target import downscale_video, window_weights
 
-PART_WEIGHT = 8.0  # of the squared errors at parts that open and close, whose motion would otherwise be averaged
-RIDGE_SCALE = 0.04  # from lambda_rf / alpha to the ridge
-# The part of a mix's displacement that the warp undoes. All of it overshoots, as the warp has some already.
+# The weight of the squared errors at parts that open and close. With less, a mix would average their motion away.
+PART_WEIGHT = 8.0
+RIDGE_SCALE = 0.04  # the ridge is this times lambda_rf / alpha
+MIN_RIDGE = 0.02  # with less, a mix moves a code so far that the image no longer depends linearly on it
+# A mix of frames also averages the subject's position, which would damp its motion. The generator has a warp that can
+# move the subject back, and this number multiplies the displacement that is given to that warp. It is below 1 because
+# the warp's own weights already hold a part of the motion, so the whole displacement would overshoot.
 RESTORED = 0.35
-MIN_RIDGE = 0.02  # below it, the mixes reach codes at which the image is no longer linear
 
 
 def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float) -> Tensor:
@@ -24,7 +28,7 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
 
     Args:
         size: px at which the frames are compared.
-        ridge: the cost of a mix's squared length, in squared differences between neighbouring frames.
+        ridge: the penalty on a mix's squared weights. Its unit is the mean squared difference of neighbouring frames.
     """
     residuals = torch.zeros_like(edited.codes)
     for window, fade in zip(edited.windows, window_weights(edited), strict=True):
@@ -40,9 +44,7 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
         damped = gram + (MIN_RIDGE + ridge) * step * torch.eye(len(gram))
         mix = torch.linalg.solve(damped, (samples @ corrections.T).double()).T.float()
         codes = edited.codes[span].clone()
-        if (
-            edited.displacement is not None
-        ):  # a mix also averages where the subject is; the generator's warp undoes that
+        if edited.displacement is not None:  # the last values of a code are the weights of the generator's warp
             codes[:, -1, -edited.displacement.shape[1] :] += RESTORED * edited.displacement[span]
         residuals[span] += torch.tensordot(fade[:, None] * mix, codes - codes.mean(0), dims=1)
     return residuals

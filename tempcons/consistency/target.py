@@ -26,16 +26,18 @@ from tempcons.consistency.solver.videos import LazyFrames, Videos
 from tempcons.networks.phase_networks import PhaseNetworks
 
 BATCH = 8
-# The least-squares solver keeps a change that the source shows too. Without a source, the direct edit stands in for it
-# at a lower contrast, so that a change must be this many times as large.
+# The least-squares solver keeps a change that the source shows too. Without a source, the direct edit takes its
+# place, with its contrast divided by this number. A change must then be this many times as large to be kept.
 FLICKER_TOLERANCE = 2
-GUIDE_DATA_WEIGHT = 0.7  # target_data of a stand-in for the source; with less, it loses motion that the flow misses
-REACH_PER_ANCHOR_WEIGHT = 2  # reference frames on either side that the steady solver averages, per target_anchor
+# Without a source, the steady solver gets a least-squares solution instead. This is the target_data of that solution.
+# With less, it loses the motion that the flow misses.
+GUIDE_DATA_WEIGHT = 0.7
+REACH_PER_ANCHOR_WEIGHT = 2  # the steady solver averages this times target_anchor reference frames on either side
 DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.0, 6.0  # what counts as fine detail, and over what area its contrast is measured
-# The share of the lost contrast that is restored. Least squares leaves the finest detail as it is, flicker included.
-# With all of the contrast, that flicker is amplified, and the sharpness loss takes the result too far.
+# The fraction of the lost contrast that is restored, for each solver. Least squares gets less than 1, because it leaves
+# the flicker in the finest detail. Restoring all contrast would amplify that flicker, and over-sharpen the result.
 RESTORED = {"steady": 1.0, "least_squares": 0.6}
-MAX_GAIN = 2.0  # of the detail; what has lost more than that is mostly noise
+MAX_GAIN = 2.0  # the largest factor on the detail; detail that has lost more contrast is mostly noise
 FLAT = 0.05  # the mean square of the detail that rounding to 8 bits gives a flat area
 
 
@@ -48,7 +50,7 @@ def target_frames(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks, 
 
 
 def with_contrast(frame: np.ndarray, direct: np.ndarray, share: float) -> np.ndarray:
-    """Give the fine detail of a solved frame (H, W, 3) back a share of the local contrast that it lost. Returns uint8.
+    """Restore a fraction of the local contrast that a solved frame (H, W, 3) has lost in its detail. Returns uint8.
 
     Both solvers resample and average frames, which blurs them. The phases would learn that blur, since it also lowers
     the warping error. Only the contrast is taken from the direct edit, because its detail flickers.
@@ -98,7 +100,7 @@ def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetwork
         masks = None if edited.masks is None else edited.masks.select(window.frames)
         video = consistent_video(direct, source.to(direct), anchor, flow, *loss_weights, masks, is_style)
         correction = (video - direct).cpu()
-        if masks is not None:  # the frames in which a part is closed are alike enough to be averaged with each other
+        if masks is not None:  # frames with closed eyes or lips are similar enough to be averaged with each other
             correction *= masks.unoccluded(range(len(direct)), [anchor] * len(direct), size)
         change[span] += (fade.view(-1, 1, 1, 1) * correction).half()
     return change

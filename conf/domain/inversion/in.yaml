@@ -1,3 +1,3 @@
-# PTI (Section 4.1).
+# The paper inverts with PTI for in-domain edits (Section 4.1).
 defaults:
   - /inversion/pti@_here_

@@ -1,3 +1,4 @@
-# ReStyle (Section 4.2): an adapted generator takes the place of the one that PTI would tune.
+# The paper inverts with ReStyle for out-of-domain edits (Section 4.2).
+# PTI would be of no use, because the style's generator replaces the one that PTI tunes.
 defaults:
   - /inversion/restyle_psp@_here_

@@ -5,13 +5,13 @@ header: |
   ${program:} clip.path=talk.mp4 edit=beard     edit a video or photo; the result is in outputs/latest
 
   == other commands, each with its own --help ==
-  ${program:} train edit=beard                  the same as without a command
+  ${program:} train edit=beard                  run an edit; the word train is optional
   ${program:} repeat outputs/latest seed=1      repeat a run or a sweep from its folder, with changes
-  ${program:} apply beard talk.mp4              apply a ready-made filter, or a run's, to videos and photos
+  ${program:} apply beard talk.mp4              apply a ready-made or saved filter to videos and photos
   ${program:} frame talk.mp4                    write a frame to paint on
   ${program:} paint talk.mp4 painted.png        apply a painted frame to the whole video
   ${program:} steady original.mp4 edited.mp4    remove the flicker from another tool's edit
-  ${program:} compare source.mp4 a.mp4 b.mp4    score any tools' edits of a video on the face
+  ${program:} compare source.mp4 a.mp4 b.mp4    score several edits of one video, measured on the face
   ${program:} metrics result.mp4                measure E_warp, LPIPS and sharpness of any video
   ${program:} app                               edit in your browser
   ${program:} sweep table FOLDER                show a sweep's status, tables or report

@@ -4,10 +4,10 @@
 _target_: hydra_plugins.hydra_ray_launcher.ray_launcher.RayLauncher
 ray:
   init:
-    # null: the cluster in RAY_ADDRESS, or one that runs on this machine, else one is started for the sweep;
-    # local: always start a new one
+    # With null, Ray joins the cluster in RAY_ADDRESS or one that runs on this machine. If there is none, it starts one.
+    # With local, it always starts a new one.
     address: null
-    # Otherwise the launcher sets a size, which Ray rejects when it joins an existing cluster.
+    # Without this line the launcher sets a size, which Ray rejects when it joins an existing cluster.
     object_store_memory: null
   remote:
     num_cpus: 1

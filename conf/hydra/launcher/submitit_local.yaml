@@ -1,7 +1,7 @@
 # Run all jobs at once as local processes: like submitit_slurm, without Slurm.
 # Each job gets its own GPU, if there are any, regardless of gpus_per_node; further jobs wait for a free one.
 _target_: hydra_plugins.hydra_submitit_launcher.submitit_launcher.LocalLauncher
-# No per-job folder (%j): submitit creates it only after starting the job, which fails if it needs the folder sooner.
+# There is no folder for each job (%j). submitit would create it after the job has started, which can be too late.
 submitit_folder: ${hydra.sweep.dir}/.submitit
 # a job is stopped after this long
 timeout_min: 240

@@ -13,7 +13,7 @@ storage: null
 study_name: null
 n_trials: 24
 n_jobs: 1
-# a failed trial is left out of the search; the sweep's exit code is 1
+# A failed trial is left out of the search, and the sweep then exits with code 1.
 max_failure_rate: 1.0
 search_space: null
 custom_search_space: null

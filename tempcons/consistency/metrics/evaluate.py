@@ -42,7 +42,8 @@ class VideoMetrics:
     # Metric -> value, or None if it can't be measured. ``motion`` and ``sharpness`` are relative to the direct edit (1
     # means unchanged). ``second_flow`` holds ``e_warp`` for each additional flow network, by name.
     summary: dict[str, Any]
-    # One row per frame. A neighbour pair's errors are in its first frame's row, an anchor pair's in the other frame's.
+    # One row per frame. The errors of two neighbours are in the row of the first. The errors between the anchor and
+    # another frame are in the row of that other frame.
     per_frame: list[dict[str, Any]]
     problem: str = ""  # why nothing could be measured; empty on success
 
@@ -67,7 +68,7 @@ class Evaluator:
         anchor: index of the anchor frame.
         cuts: indices of frames that start a new scene; pairs across a cut are skipped.
         flow_size: maximum longer side in px for flow and warping errors; larger frames are area-downscaled.
-        gaps: in a sample of a clip, the indices of frames that are no neighbours of the one before.
+        gaps: in a sample of a clip, the indices of frames that don't directly follow the previous frame.
 
     Raises:
         InputError: the anchor is out of range.

@@ -1,8 +1,8 @@
 """Warping errors and motion of frame pairs, and their means.
 
 Images (B, 3, H, W) are passed in [-1, 1] and measured on the scale [0, 1]. Flow is F_{a->b} on a's grid, in pixels.
-Masks are (B, 1, H, W) on a's grid, 1 where visible. The error of a pair without visible pixels is NaN, and means skip
-it.
+Masks are (B, 1, H, W) on a's grid, 1 where visible. The error of a pair without visible pixels is NaN. The means skip
+such pairs.
 """
 
 from collections.abc import Callable

@@ -13,8 +13,8 @@ Size = tuple[int, int]  # height, width
 
 MIN_FLOW_PX = 32  # DIS needs several patches along each side; smaller images are enlarged
 INVERSION_STEPS = 2
-FILL_WEIGHT = 0.05  # where less weight than this is known nearby, :func:`fill` looks further
-CONTRAST_WINDOW_PX, MIN_CONTRAST = 15, 8.0  # of :func:`normalise_contrast`: its window, and the floor of the contrast
+FILL_WEIGHT = 0.05  # where the nearby weights sum to less than this, :func:`fill` averages over a wider area
+CONTRAST_WINDOW_PX, MIN_CONTRAST = 15, 8.0  # the window and the least contrast of :func:`normalise_contrast`
 
 
 def resized(image: np.ndarray, size: Size) -> np.ndarray:
@@ -23,7 +23,7 @@ def resized(image: np.ndarray, size: Size) -> np.ndarray:
         return image
     height, width = size_of(image)
     if height > 2 * size[0] and width > 2 * size[1] and height % 2 == width % 2 == 0:
-        return resized(resized(image, halved((height, width))), size)  # OpenCV halves several times as fast
+        return resized(resized(image, halved((height, width))), size)  # OpenCV is much faster at halving
     smaller = size[0] < height
     return cv2.resize(image, size[::-1], interpolation=cv2.INTER_AREA if smaller else cv2.INTER_LINEAR)
 
@@ -150,7 +150,7 @@ def estimate_flow(a: np.ndarray, b: np.ndarray, scale: float = 1.0, guess: np.nd
     reduced = round(factor * size[0]), round(factor * size[1])
     network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
     network.setFinestScale(0)
-    network.setPatchStride(5)  # these three are half as costly as the preset's, and the results look the same
+    network.setPatchStride(5)  # these three settings halve the preset's time, and the results look the same
     network.setGradientDescentIterations(8)
     network.setVariationalRefinementIterations(2)
     greys = (cv2.convertScaleAbs(resized(luma(image), reduced)) for image in (a, b))

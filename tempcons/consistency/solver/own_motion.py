@@ -1,4 +1,4 @@
-"""Find where an edit moves otherwise than its source on purpose: synchronised lips, captions and logos.
+"""Find where an edit moves differently from its source on purpose: synchronised lips, captions and logos.
 
 Flicker is new in every frame, so two frames differ as much whether they are neighbours or not. Motion is coherent: the
 difference grows with the distance.
@@ -26,13 +26,16 @@ from tempcons.consistency.solver.scene import Registered, SceneFrames
 
 MIN_MOTION = 30.0  # intensity by which frames that are two apart must differ after their wobble is removed
 MOTION_PER_FLICKER = 10.0  # they must also differ by this many times the usual flicker
-MIN_COHERENCE = 1.4  # how much more they must differ than neighbours, in squares; it is 1 for flicker, and 2 for a step
+# Their squared difference must be this many times that of neighbours. The ratio is 1 for flicker, and 2 for a step.
+MIN_COHERENCE = 1.4
 REGION_PX = 6.0  # the extent over which coherence is measured
-MIN_SPEED_PX = 0.3  # per frame, of edges over the source; it is multiplied by the usual flicker if that is above 1
-MIN_ONWARD = 0.25  # the part of a step that the next one continues, on average
+# The edit's edges must slide over the source by this much per frame, times the usual flicker if that is above 1.
+MIN_SPEED_PX = 0.3
+MIN_ONWARD = 0.25  # on average, the next step must continue this fraction of a step in the same direction
 MIN_EDGE = 3.0  # the flow of weaker edges is mostly noise
-MIN_SLIP = 12.0  # intensity by which a standing overlay differs along the source's flow
-STILL_RATIO = 0.1  # in place, it differs by less than this part of that, in squares
+# An overlay stands still if it differs by this intensity along the source's flow, while its squared difference in place
+# is less than this fraction of the one along the flow.
+MIN_SLIP, STILL_RATIO = 12.0, 0.1
 LOCAL_PX = 60  # the window of the usual flicker; a caption or a mouth fills less than half of it
 MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (7, 7))
 
@@ -52,7 +55,7 @@ def find_own_motion(
     flicker = _usual_flicker(near.mean(0), far.mean(0), structure(scene.guide(position)))
     limit = np.maximum(MIN_MOTION, MOTION_PER_FLICKER * flicker) ** 2
     marked = far.max(0) > limit
-    if marked.any():  # registering takes a part of the motion for wobble, so its extent is measured without that
+    if marked.any():  # registering removes some of the motion as wobble, so measure its extent unregistered
         near, far = _squared_steps([frame.unregistered for frame in frames.values()], visible)
         is_coherent = blur(far.sum(0), REGION_PX) > MIN_COHERENCE * blur(near.sum(0), REGION_PX)
         _, regions = cv2.connectedComponents((is_coherent & (marked | (far.max(0) > limit))).astype(np.uint8))
@@ -96,7 +99,7 @@ def _sliding(
 ) -> np.ndarray:
     """Mark, as (h, w) bool, where the edit's edges keep moving over the source's, as lips and scrolling captions do.
 
-    After a wobble, a shape returns to its place. So successive steps of it tend to have opposite directions.
+    A shape that wobbles returns to its place, so its successive steps tend to have opposite directions.
     """
     slips, edges = [], []
     for first, second in pairwise(frames):

@@ -26,10 +26,10 @@ from tempcons.consistency.solver.arrays import (
 from tempcons.consistency.solver.own_motion import find_own_motion
 from tempcons.consistency.solver.scene import Registered, SceneFrames, detail_difference
 
-NEAR_SIGMA_PX, FAR_SIGMA_PX = 1.0, 2.0  # of the two rounds; anything finer remains the reference frame's own
+NEAR_SIGMA_PX, FAR_SIGMA_PX = 1.0, 2.0  # the blur of each round; the reference frame keeps its own finer detail
 SHAPE_SIGMA_PX = 4.0  # a less smooth mean shape makes lips wavy
 # A frame shows something else, such as a caption or another lock of hair, if its detail or its brightness differs by
-# this intensity. Its colours would leave a ghost under the reference frame's detail.
+# these intensities. Averaging its colours would leave a ghost under the reference frame's detail.
 OTHER_DETAIL, OTHER_BRIGHTNESS = 10.0, 35.0
 USUAL_FLICKER = 3.5  # both limits grow in proportion if the edit flickers by more than this intensity
 
@@ -134,7 +134,7 @@ def average(
         shape_weight += visible
     gain, part = gain / (1 + total), total / (1 + total)
     offset, real = fill(colours, colour_weight, sigma), fill(real, colour_weight, sigma)
-    # The part of the offset that the source would get too is real, such as shading as a head turns. It is left out.
+    # An offset that the source would also get is a real change, such as the shading of a turning head. Leave it out.
     real -= mean_colour(real).astype(np.float32)  # the gain has covered the mean
     offset[..., :3] -= real.clip(np.minimum(offset[..., :3], 0), np.maximum(offset[..., :3], 0))
     offset = scaled(offset, part * gain)

@@ -28,12 +28,15 @@ from tempcons.consistency.solver.scene import SceneFrames, detail_difference, ga
 
 ENOUGH_WEIGHT = 1 / 3  # with this much weight, the reference frames replace a frame's own edit altogether
 OWN_SHAPE_SIGMA_PX, OWN_COLOUR_SIGMA_PX = 4.0, 2.0  # how smoothly the own edit is fitted to the reference frames
-# The reference frames may differ from a frame's own edit by this many times its flicker there, plus this many times the
-# usual flicker, and at least by this intensity. A larger difference is real: a subtle expression, or a wrong flow.
+# The reference frames may differ from a frame's own edit by LOCAL_FACTOR times its local flicker, plus USUAL_FACTOR
+# times the usual flicker, and always by the intensity MIN_DIFFERENCE. A larger difference is no flicker: it comes from
+# a subtle expression, or from a wrong flow.
 LOCAL_FACTOR, USUAL_FACTOR, MIN_DIFFERENCE = 2.0, 6.0, 4.0
-NEARBY_SIGMA_PX, NEARBY_SHARE = 4.0, 0.1  # where this share of the source nearby is new, only that intensity is allowed
-DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0  # what counts as detail in a cross-fade; where its contrast is measured
-FINE_SIGMA_PX = 0.7  # of the finest band, in pixels of the large frames
+# Where this fraction of the nearby source shows something new, only MIN_DIFFERENCE is allowed.
+NEARBY_SIGMA_PX, NEARBY_SHARE = 4.0, 0.1
+# The blur that separates the detail in a cross-fade, and the area over which the detail's contrast is measured.
+DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0
+FINE_SIGMA_PX = 0.7  # the blur that separates the finest detail, in pixels of the large frames
 TINY = 1e-4
 
 
@@ -53,12 +56,12 @@ class LargeReference:
 
 @dataclass(frozen=True)
 class Morph:
-    """What the reference frames say about a small frame. The weights are (h, w), from 0 to 1."""
+    """The reference frames, warped onto a small frame and mixed. The weights are (h, w), from 0 to 1."""
 
-    image: np.ndarray  # (h, w, C) their mix
+    image: np.ndarray  # (h, w, C) the mix
     flows: Sequence[np.ndarray]  # to each corrected reference frame
-    detail_weights: Sequence[np.ndarray]  # of each reference frame
-    colour_weight: np.ndarray  # of all of them
+    detail_weights: Sequence[np.ndarray]  # the weight of each reference frame's detail
+    colour_weight: np.ndarray  # the weight of the mix's colours
     usable: np.ndarray  # 0 where the edit has its own motion
     flicker: np.ndarray  # the usual intensity of the flicker
 
@@ -78,7 +81,7 @@ def render_frame(
     own = scaled(warp(own, resized_flow(strength * fit.shape, size), sharp=True), fit.gain**strength)
     own += resized(strength * fit.offset, size)
     flows = [chained(flow, layer.reference.correction.shape) for layer, flow in zip(layers, morph.flows, strict=True)]
-    if strength < 1:  # the reference frames meet the own edit's shape on the way, or the two would show side by side
+    if strength < 1:  # move the reference frames towards the own edit's shape, or both shapes would show
         flows = [chained((strength - 1) * fit.shape, flow) for flow in flows]
     large = [warp(layer.pixels, resized_flow(f, size), sharp=True) for layer, f in zip(layers, flows, strict=True)]
     mix = large[0] if len(large) == 1 else _cross_fade(large[0], large[1], _second_share(morph.detail_weights))
@@ -94,7 +97,7 @@ def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -
     """Warp the reference frames onto a frame, and weight them by their distance in time."""
     links = [scene.link(position, reference.position) for reference in references]
     flows, shares = [link.flow for link in links], [1.0]
-    if len(references) == 2:  # both meet on the way, so that a shape is morphed and doesn't appear twice
+    if len(references) == 2:  # warp both to an intermediate shape, or each shape would appear twice
         now, first, last = (scene.shown(t) for t in (position, references[0].position, references[1].position))
         progress = (now - first) / max(last - first, 1)
         apart = scene.wobble(position, *(warp(luma(r.image), f) for r, f in zip(references, flows, strict=True)))
@@ -128,7 +131,7 @@ def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Corr
     excess = difference / _allowed_difference(scene, position, morph)
     plausible = 1 / (1 + excess * excess)
     known = known * plausible
-    # Beside a caption, the wobble is an attempt to match it to something else.
+    # Next to a caption the wobble is wrong, because it tries to match the caption to something else.
     shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), blur(morph.usable, 4) ** 2)
     offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
     return Correction(gain, offset, shape), plausible

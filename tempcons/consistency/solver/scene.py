@@ -36,19 +36,20 @@ Box = tuple[slice, slice]
 # Where the source changes by more than this intensity along its flow, it shows something new. The first limit is for
 # detail. The second is for colours, which still apply if the texture is a pixel off.
 NEW_DETAIL, NEW_COLOUR = 7.0, 14.0
-TEXTURE_ERROR = 0.25  # the part of a texture's energy that small errors of the flow may change, on top of NEW_DETAIL
+TEXTURE_ERROR = 0.25  # small flow errors may change this fraction of a texture's energy, on top of NEW_DETAIL
 NEW_OBJECT = 35.0  # without a source, a smaller change of colour counts as flicker
-WOBBLE_SIGMA_PX = 3.0  # a wobble is this smooth, so that it moves shapes and doesn't match one texture to another
-MAX_WOBBLE_PX = 6.0  # a longer one is a mismatch, as after a fast turn, and would distort the frame
-SAME_EDGES = 0.35  # an edit has its source's edges if these leave less than this part of its own unexplained
-LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this is one of light, not of detail
+WOBBLE_SIGMA_PX = 3.0  # a wobble is blurred by this much, so that it moves shapes and doesn't match textures
+MAX_WOBBLE_PX = 6.0  # a larger wobble is a mismatch, as after a fast turn, and would distort the frame
+SAME_EDGES = 0.35  # an edit keeps its source's edges if they explain all but this fraction of the edit's edges
+LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this comes from the light, not from detail
 # The scales at which flow is estimated. The fine one carries a reference frame's detail; at 1 it would make lips wavy.
 # The coarse one serves wobbles and colours, which are smooth.
 FINE_FLOW, COARSE_FLOW = 0.7, 0.5
-ADDED_GAIN = 2.0  # of what the tool has added, in the image whose flow is the edit's own
-BLOCKS, UNUSUAL_RATIO = (16, 16), 0.25  # of :func:`gain_between`; the ratio is a logarithm
+ADDED_GAIN = 2.0  # amplifies what the tool has added, in the image on which the edit's own flow is estimated
+# :func:`gain_between` ignores a block of this grid if its log brightness changes this much more than the others'.
+BLOCKS, UNUSUAL_RATIO = (16, 16), 0.25
 DARK = 8.0  # intensity that is added to both mean colours before they are divided
-FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # enough that nothing is dropped while it is still needed
+FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # cache sizes that keep everything for as long as it is needed
 
 
 @dataclass(frozen=True)
@@ -107,7 +108,7 @@ class SceneFrames:
 
     def link(self, position: int, other: int) -> Link:
         """Follow the source from one frame to another."""
-        # A pair's flow is estimated once: towards the reference frame, as the rendering needs it, and else forwards.
+        # Each pair's flow is estimated in one direction: towards a reference frame if it has one, otherwise forwards.
         references, first, second = self._references, self.shown(position), self.shown(other)
         if first == second:
             flow = np.zeros((*self.guide(position).shape[:2], 2), np.float32)
@@ -119,7 +120,7 @@ class SceneFrames:
         squares = energy(change)
         if self.has_source:
             same_colour = below(blur(energy(blur(change, 1.5)), 1), NEW_COLOUR)
-        else:  # the guide has only edges, so a new object shows by those around it, or by a very different colour
+        else:  # the guide has only edges, so a new object is found by its outline or by a very different colour
             own, warped = self.edit(position), warp(self.edit(other), flow)
             colours = own - scaled(warped, gain_between(warped, own, visible))
             visible *= below(blur(energy(colours), 1.5), NEW_OBJECT)

@@ -17,7 +17,7 @@ from tempcons.consistency.solver.survey import SceneSurvey
 from tempcons.consistency.solver.videos import Videos
 
 REACH = 5  # reference frames on either side that are averaged to remove drift
-MARGIN_PX = 16  # around what the tool has changed
+MARGIN_PX = 16  # the margin around the area that the tool has changed
 
 
 def steady_frames(
@@ -50,7 +50,7 @@ def steady_frames(
                     frame = solver.frame(position)
                 yield frame
             del solver
-            gc.collect()  # its caches refer back to it, and would pile up over the scenes
+            gc.collect()  # the solver's caches refer back to the solver, and would pile up over the scenes
 
 
 class SceneSolver:
@@ -116,7 +116,7 @@ class SceneSolver:
             across = estimate_flow(scene.guide(first), scene.guide(last))
             flows = [-progress * across, (1 - progress) * across][: len(neighbours)]
         images = [warp(image, resized_flow(flow, size), sharp=True) for image, flow in zip(images, flows, strict=True)]
-        if position in self.survey.missed:  # its source shows what its neighbours lack, such as a blink
+        if position in self.survey.missed:  # the frame's source may show what its neighbours lack, such as a blink
             for image, other, flow in zip(images, neighbours, flows, strict=True):
                 image[..., :3] += resized(scene.guide(position) - warp(scene.guide(other), flow, sharp=True), size)
         return cv2.addWeighted(images[0], 1 - progress, images[-1], progress, 0)

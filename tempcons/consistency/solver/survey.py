@@ -11,17 +11,19 @@ from tempcons.consistency.solver.arrays import blur, energy, resized, size_of, s
 from tempcons.consistency.solver.videos import Videos
 
 # Intensities are from 0 to 255.
-INTERVAL, LEEWAY = 8, 2  # frames: the usual distance of reference frames, and how far one may lie from its place
+INTERVAL, LEEWAY = 8, 2  # the usual number of frames between reference frames, and how far one may be shifted
 THUMBNAIL = (12, 12)
 BLOCK_PX = 9  # the window in which two frames are compared
 NOISE = 5.0  # an encoder alone changes a block by less than this
 MAX_MISSED, MAX_MISSED_AT_END = 12, 3  # frames in a row; a longer pause of the edit is taken as intended
-MISSED_RATIO = 0.5  # a missed frame differs from its source by less than this part of what its neighbours do
-FULL_RATIO = 0.75  # the frames next to missed ones have this part of the usual change; else the edit has faded out
-HELD_RATIO = 0.2  # a held frame's structure changes by less than this part of what the source's does
+MISSED_RATIO = 0.5  # a frame is missed if the tool changed it by less than this fraction of its neighbours' change
+FULL_RATIO = 0.75  # if the neighbours have less than this fraction of the usual change, the edit has faded out
+HELD_RATIO = 0.2  # a frame is held if its structure changes by less than this fraction of the source's change
 NEIGHBOURS = 4  # frames on either side, whose median a frame is compared with
-BROKEN_DISTANCE, BROKEN_RATIO = 40.0, 5.0  # a broken frame is this far from that median, and this many times the usual
-# That holds in the first part of its area. What lasts this many frames may be a caption's box, and needs the second.
+# A pixel is broken if it is this far from that median, and this many times as far as usual.
+BROKEN_DISTANCE, BROKEN_RATIO = 40.0, 5.0
+# A frame is broken if the first of these fractions of its pixels is. A fault that lasts OVERLAY_FRAMES may be the box
+# of a caption, and needs the second fraction.
 BROKEN_AREAS, OVERLAY_FRAMES = (0.1, 0.4), 3
 
 
