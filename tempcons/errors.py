@@ -99,9 +99,9 @@ def check_number(name: str, value: float | None, low: float = -math.inf, above: 
     if value is None:
         return
     if not math.isfinite(value):
-        raise ConfigError("config", f"{name} = {value}", "a finite number expected")
+        raise ConfigError("config", f"{name} = {value}", "use a finite number")
     if value < low or (above and value == low):
-        raise ConfigError("config", f"{name} = {value}", "it must be positive" if above else f"{low:g} or more")
+        raise ConfigError("config", f"{name} = {value}", "it must be positive" if above else f"use {low:g} or more")
 
 
 def check_shape(tensor: Tensor, shape: Sequence[int | None], name: str) -> None:

@@ -99,7 +99,7 @@ def test_a_driver_that_is_too_old_is_named(monkeypatch):
     [
         ("24gb", "mobile", "trainer=24gb needs a GPU: PyTorch .* finds none .*; use trainer=cpu instead"),
         ("default", "mobile", "trainer.accelerator=gpu needs a GPU: .*; use trainer=cpu instead"),
-        ("24gb", "ffhq", "family=ffhq needs a GPU: .*; trainer=cpu takes days"),
+        ("24gb", "ffhq", "family=ffhq needs a GPU: .*; trainer=cpu forces the CPU"),
     ],
 )
 def test_the_error_names_the_setting_that_needs_a_gpu(monkeypatch, trainer, family, message):

@@ -82,8 +82,8 @@ def test_all_people_in_a_photo_are_edited(folder, who) -> None:
     ("settings", "message"),
     [
         (["people=[smile,oldr]"], "no edit 'oldr'; did you mean older"),
-        (["people=[smile@left]"], "people: 'smile@left'; an edit"),
-        (["people=smile"], "a list expected"),
+        (["people=[smile@left]"], "people: 'smile@left'; write smile"),
+        (["people=smile"], "give a list"),
         (["people=[smile]", "phase=direct"], "phase=full"),
         (["align.face=all", "phase=both"], "phase=full"),
     ],

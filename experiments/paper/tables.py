@@ -22,7 +22,7 @@ METHODS = {
     "recipe_paper": "`recipe=paper`",
     "phase2": "**tempcons**",
 }
-# Every job of the comparison also measures our recipe and the controls. These are the rows that the table takes from it.
+# Every job of the comparison also measures our recipe and the controls. The table takes only these rows from it.
 SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"], "encoder": ["direct", "phase2"]}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}

@@ -47,7 +47,7 @@ def parse_person(text: str) -> tuple[str, list[Choice]]:
     matches = filter(None, map(CHOICE.fullmatch, edits.split("+")))
     choices = [Choice(match["name"], float(match["strength"] or 1)) for match in matches]
     if any(abs(choice.strength) > MAX_STRENGTH for choice in choices):
-        raise ConfigError("page", f"{edits} is too strong", f"{MAX_STRENGTH:g} at most")
+        raise ConfigError("page", f"{edits} is too strong", f"use a strength of {MAX_STRENGTH:g} at most")
     return place, [choice for choice in choices if choice.strength]
 
 

@@ -61,8 +61,8 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser(
         prog="tempcons app", description="Edit a face in a video, a photo or the camera, in the browser."
     )
-    parser.add_argument("settings", nargs="*", help="for all runs, as for train.py: trainer=24gb clip.num_frames=60")
-    parser.add_argument("--port", type=int, default=7860)
+    parser.add_argument("settings", nargs="*", help="settings for all of the page's runs, such as trainer=24gb")
+    parser.add_argument("--port", type=int, default=7860, help="default 7860; 0 takes a free port")
     parsed = parser.parse_args(arguments)
     keep_freed_memory()
     try:

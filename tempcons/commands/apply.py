@@ -18,7 +18,7 @@ from tempcons.tools.filters.catalogue import ALIASES, filter_names, find_filter,
 from tempcons.tools.filters.settings import SETTINGS, parse_settings
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 
-DESCRIPTION = """Apply filters to videos, photos and folders of them, in about three times the time of a transcode.
+DESCRIPTION = """Apply filters to videos, photos and folders of them. It takes about as long as three transcodes.
 
 tempcons apply beard talk.mp4
 tempcons apply outputs/latest/filter.safetensors take2.mp4 photos/
@@ -49,7 +49,7 @@ def main(arguments: Sequence[str]) -> None:
     filters = [text for index, text in enumerate(positional) if index == 0 or is_filter_name(text)]
     clips = [clip_path(text) for text in positional[1:] if not is_filter_name(text)]
     if not clips:
-        raise ConfigError("apply", "a filter and a clip are needed", "such as: tempcons apply beard talk.mp4")
+        raise ConfigError("apply", "a filter and a clip are needed", "for example: tempcons apply beard talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     keep_freed_memory()
     print_outcomes(apply_to_all(stack(list(map(find_filter, filters))), clips, parsed))

@@ -1,4 +1,4 @@
-"""Score any tools' edits of one video on the face, and write a page that plays them side by side.
+"""Score several edits of one video, measured on the face, and write a page that plays them side by side.
 
   tempcons compare source.mp4 ours.mp4 theirs.mp4
   tempcons compare source.mp4 a/full.mp4 b/full.mp4 clip.start=2s align.face=1 --names before after

@@ -35,7 +35,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
     clips, settings = split_settings(parser.parse_args(arguments).arguments)
     if len(clips) != 1:
-        raise ConfigError("frame", f"{len(clips)} clips are given", "one is needed: tempcons frame talk.mp4")
+        raise ConfigError("frame", f"{len(clips)} clips are given", "give one: tempcons frame talk.mp4")
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     paths = write_frames(clip_path(clips[0]), parse_paint_settings(settings, FRAME_SETTINGS))
     for path in paths:

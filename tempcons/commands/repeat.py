@@ -12,16 +12,16 @@ from tempcons.run.sweep.repeat import repeat_arguments
 DESCRIPTION = """Repeat a run, a job of a sweep or a whole sweep with its saved settings, and any changes.
 
 tempcons repeat outputs/latest edit=beard      the same run with another edit
-tempcons repeat outputs/latest -m seed=0,1,2   a sweep around it
+tempcons repeat outputs/latest -m seed=0,1,2   a sweep with that run's settings
 tempcons repeat outputs/sweeps/first seed=1    a whole sweep with another seed"""
 
 
 def main(arguments: Sequence[str]) -> None:
     formatter = argparse.RawDescriptionHelpFormatter
     parser = argparse.ArgumentParser("tempcons repeat", description=DESCRIPTION, formatter_class=formatter)
-    parser.add_argument("folder", type=Path, metavar="FOLDER", help="of a run or a sweep")
-    parser.add_argument("changes", nargs=argparse.REMAINDER, metavar="SETTING", help="settings and flags of a run")
-    parser.add_argument("--allow-code", action="store_true", help="run the classes of others that the settings name")
+    parser.add_argument("folder", type=Path, metavar="FOLDER", help="the folder of a run or a sweep")
+    parser.add_argument("changes", nargs=argparse.REMAINDER, metavar="SETTING", help="settings or flags to change")
+    parser.add_argument("--allow-code", action="store_true", help="run saved _target_ classes that aren't bundled")
     options = parser.parse_args(arguments)
     changes = [*options.changes, *([ALLOW_FLAG] if options.allow_code else [])]
     with report_errors():

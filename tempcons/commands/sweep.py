@@ -14,7 +14,7 @@ DESCRIPTION = """Read the folder of a sweep.
 
 status  which jobs are done, failed or missing
 table   settings and metrics of the finished jobs
-paper   every method by edit, or one of the paper's tables next to its published numbers
+paper   each method's results for each edit; with --table, next to the paper's published numbers
 plot    write DIR/NAME.png: the metrics over the swept settings
 report  write DIR/report.html: plot, table and videos of all jobs"""
 

@@ -1,4 +1,4 @@
-"""``tempcons weights list|fetch|verify|inspect``: manage the pretrained weights on this machine."""
+"""Manage the pretrained weights on this machine."""
 
 import argparse
 import logging

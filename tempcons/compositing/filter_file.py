@@ -61,7 +61,7 @@ def load_filter(path: Path) -> Filter:
         InputError: the file is missing, too large, damaged, not a filter, or of a newer format.
     """
     if not path.is_file():
-        raise InputError("filter", f"no such file: {path}", f"looked from {Path.cwd()}")
+        raise InputError("filter", f"no such file: {path}", f"the working directory is {Path.cwd()}")
     if is_photo(path) or path.suffix.lower() in IMAGE_SUFFIXES:
         remedy = "for a painted frame, run tempcons paint; tempcons apply --help lists the ready-made filters"
         raise InputError("filter", f"{path} is a picture, not a filter", remedy)

@@ -23,7 +23,7 @@ from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
-# How the keys begin that a callback can monitor, besides the estimates. Lightning itself adds the last three.
+# A callback can monitor the estimates, and the keys with these prefixes. Lightning itself logs the last three.
 MONITORABLE = ("train/loss", "loss", "lr-", "step", "epoch")
 
 
@@ -47,7 +47,7 @@ def check_components(
 
 
 def _check_monitored(trainer: TrainerConfig) -> None:
-    """Raise ConfigError if a callback monitors a key that the phases don't log, and no user's callback can log."""
+    """Raise ConfigError if a callback monitors a key that neither the phases nor a user's callback can log."""
     only_lightning = all(callback.target.startswith("pytorch_lightning.") for callback in trainer.callbacks.values())
     for name, key in trainer.monitored.items():
         finding = f"callbacks.{name}.monitor = {key}"
@@ -74,7 +74,7 @@ def copy_of(generator: nn.Module) -> nn.Module:
     """Return a float32 copy of the user's generator on the CPU; InputError if it is no module."""
     if not isinstance(generator, nn.Module):
         raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
-    # Results of the last forward pass, as weight normalisation keeps them, can't be copied with their graph.
+    # Some modules, such as weight normalisation, keep results of the last forward pass. deepcopy refuses their graph.
     results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
     module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
     return module.float().cpu()
@@ -87,7 +87,7 @@ def adapt_generator(
     module = copy_of(generator)
     if isinstance(module, ImageGenerator):
         return module.freeze()
-    if getattr(sample_codes, "__self__", None) is generator:  # the copy's method follows it to each device
+    if getattr(sample_codes, "__self__", None) is generator:  # use the copy's method, since the copy changes device
         sample_codes = MethodType(sample_codes.__func__, module)  # type: ignore[union-attr]
     spread = codes.var(0).mean().sqrt().clamp_min(1e-6)
     sampler = sample_codes or getattr(module, "sample_codes", None) or partial(_sample_near, codes.mean(0), spread)
@@ -95,7 +95,7 @@ def adapt_generator(
 
 
 def _sample_near(mean: Tensor, spread: Tensor, count: int, random: torch.Generator) -> Tensor:
-    """Sample codes around the clip's mean code, as far from it as the clip's own are."""
+    """Sample codes around the clip's mean code, with the same spread as the clip's own codes."""
     return mean + spread * torch.randn(count, *mean.shape, generator=random)
 
 
@@ -104,6 +104,6 @@ def checked_source(source: Tensor, count: int, generator: ImageGenerator) -> Fra
     is_adapted = isinstance(generator, ModuleGenerator)
     shape = (count, 3, *(generator.image_size if is_adapted else (generator.size,) * 2))  # type: ignore[misc]
     if not isinstance(source, Tensor) or source.shape != shape or not source.abs().max() <= MAX_OVERSHOOT:
-        raise InputError("source", "the source frames don't match the generator's", f"{shape} in [-1, 1] expected")
+        raise InputError("source", "the source frames don't match the generator's", f"give {shape} in [-1, 1]")
     source = source.detach().float().cpu()
     return Frames(to_frames(generator.to_square(source) if is_adapted else source))  # type: ignore[operator]

@@ -19,7 +19,7 @@ class LossConfig:
 
     loss: Component
     weight: float = 1.0
-    phases: list[str] | None = None  # None: those that its class names
+    phases: list[str] | None = None  # None takes the phases that the loss's class names
 
     @classmethod
     def of(cls, loss: type, weight: float) -> "LossConfig":
@@ -46,9 +46,9 @@ class PhaseSettings:
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
     steps: int | None = None  # maximum number of optimiser steps per epoch; 0: no training; None: no limit
-    patch: float = 1.0  # side of the square that a step renders of both frames, as a fraction of theirs
+    patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
     noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
-    growth: float = 0.0  # ``steps`` holds for 32 frames, and grows with this power of their number
+    growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -76,7 +76,7 @@ class Recipe:
     refit_motion: bool = False  # after phase 2, a run fits a style's residual motion again
     pairs_per_step: int  # batch size in frame pairs, per device
     regularise_every: int  # steps between two evaluations of L_r; the term is scaled by this number
-    # rate at which each step of phase 2 takes the weights back to the original ones, for each unit of lambda_r
+    # each step of phase 2 pulls the weights back towards the original ones, by this times lambda_r
     weight_decay: float = 0.0
     first_layer: int  # the first synthesis convolution that phase 2 tunes; 0 for all
     last_layer: int | None = None  # the last one that it tunes, in both domains; None for all
@@ -84,10 +84,10 @@ class Recipe:
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
-    # initialisation of the MLP: "zero" (phase 1 starts at the direct edit), "random", or "solved" (at the
-    # residuals of :mod:`.solved_residuals`, given a target and another mapper than "levels"; otherwise as "zero")
+    # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at :mod:`.solved_residuals` ("solved").
+    # "solved" acts like "zero" if the recipe has no target, or if the mapper is "levels".
     mapper_init: Literal["zero", "random", "solved"]
-    # what gives the residuals: an MLP of the codes (the paper), one of their principal components, or a table
+    # What gives the residuals: the paper's MLP on the codes, an MLP on their principal components, or a table.
     mapper: Literal["levels", "motion", "frames"] = "levels"
     thumbnails: bool = False  # train phase 1 on the generator's low-resolution proxy, if it has one
     phase1: PhaseSettings
@@ -113,12 +113,12 @@ class Recipe:
             check_number(f"{name}.noise_lr", phase.noise_lr, 0)
             check_number(f"{name}.growth", phase.growth, 0)
             if not 0 < phase.patch <= 1:
-                raise ConfigError("config", f"{name}.patch = {phase.patch}", "a fraction above 0, and at most 1")
+                raise ConfigError("config", f"{name}.patch = {phase.patch}", "use a fraction above 0, and at most 1")
 
 
 RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings
 
 
 def build_recipe(values: dict[str, Any]) -> Recipe:
-    """Build the recipe from the settings that it has among these."""
+    """Build a recipe from a run's settings, ignoring those that don't belong to it."""
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")

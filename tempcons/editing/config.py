@@ -57,7 +57,7 @@ class EditConfig:
 
     def __post_init__(self) -> None:
         if not abs(self.strength) <= MAX_STRENGTH:
-            raise ConfigError("config", f"edit.strength = {self.strength:g}", f"up to {MAX_STRENGTH}, 1 is usual")
+            raise ConfigError("config", f"edit.strength = {self.strength:g}", f"use {MAX_STRENGTH} at most; 1 is usual")
         if [part.domain for part in self.stack].count("out") > 1:
             finding = f"{self.name}: more than one of these edits brings its own generator"
             raise ConfigError("config", finding, "keep only one of them")

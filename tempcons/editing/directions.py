@@ -45,7 +45,7 @@ def validate_rows(generator: ImageGenerator, rows: Sequence[int] | None) -> list
     """
     chosen = list(range(generator.n_latent) if rows is None else rows)
     if not chosen or min(chosen) < 0 or max(chosen) >= generator.n_latent:
-        raise WeightsError("edit", f"edit.rows = {rows}", f"from 0 to {generator.n_latent - 1}")
+        raise WeightsError("edit", f"edit.rows = {rows}", f"use rows from 0 to {generator.n_latent - 1}")
     return chosen
 
 
@@ -73,7 +73,7 @@ def ganspace_direction(path: Path, component: int) -> Tensor:
     if not {"comp", "std"} <= state.keys() or state["std"].numel() != len(state["comp"]):
         raise WeightsError("edit", f"{path} has no matching 'comp' and 'std'", f"it has {sorted(state)[:6]}")
     if component >= len(state["comp"]):
-        raise WeightsError("edit", f"edit.component = {component}", f"0 to {len(state['comp']) - 1}")
+        raise WeightsError("edit", f"edit.component = {component}", f"use a number from 0 to {len(state['comp']) - 1}")
     return state["comp"][component].reshape(1, -1).float() * state["std"].flatten()[component].float()
 
 
@@ -95,7 +95,7 @@ def sefa_direction(generator: ImageGenerator, component: int, rows: Sequence[int
     Source: Shen and Zhou, "Closed-Form Factorization of Latent Semantics in GANs", CVPR 2021.
     """
     if component >= generator.style_dim:
-        raise WeightsError("edit", f"edit.component = {component}", f"0 to {generator.style_dim - 1}")
+        raise WeightsError("edit", f"edit.component = {component}", f"use a number from 0 to {generator.style_dim - 1}")
     styles = require_stylegan(generator, "SeFa").row_styles()
     layers = [styles[row] for row in validate_rows(generator, rows) if row < len(styles)]
     weights = torch.cat([torch.nn.functional.normalize(layer.weight.double().cpu()) for layer in layers])

@@ -58,7 +58,7 @@ class TextEditor(Editor):
         texts = self.source.strip(), self.target.strip()
         if not all(texts) or texts[0] == texts[1]:
             finding = f"edit.source = {self.source!r}, edit.target = {self.target!r}"
-            raise ConfigError("edit", finding, "two different texts, such as photo and sketch")
+            raise ConfigError("edit", finding, "give two different texts, such as photo and sketch")
 
 
 @dataclass(frozen=True)

@@ -37,7 +37,7 @@ def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDL
     stack = [values["stack"]] if isinstance(values["stack"], str) else values["stack"]
     parts = [part for item in stack for part in _stack_item(str(item), values, catalogue)]
     if not parts:
-        raise ConfigError("config", "edit.stack names no edits", "such as edit.stack=[smile,beard:0.5]")
+        raise ConfigError("config", "edit.stack names no edits", "write, for example, edit.stack=[smile,beard:0.5]")
     known = {*OF_EDIT, *EDITOR_SETTINGS, *catalogue.names("family"), *(name for part in parts for name in part)}
     for name in values.keys() - known:
         raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
@@ -100,7 +100,7 @@ def _stack_item(item: str, shared: dict[str, Any], catalogue: Catalogue) -> list
         values |= {key: shared[key] for key in values if key in shared and key not in ("name", "description")}
         values |= {"name": edit, "target": edit} if is_prompt else {}
         if "???" in values.values():
-            raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "such as +edit.file=PATH")
+            raise ConfigError("config", f"edit.stack: {edit} lacks a setting", "add it, as in +edit.file=PATH")
         parts.append(values | {"strength": request.strength * factor_of_file})
     return parts
 

@@ -106,13 +106,13 @@ def _edited_positions(
             config.face == "auto" and not config.face_box
         )
         log.warning(
-            "align: frames %s show others, or the chosen face behind somebody, and stay as they are%s", ids, hint
+            "align: frames %s show other people, or the chosen face behind somebody, and stay as they are%s", ids, hint
         )
     _check_missing(frame_ids[~others], detected[~others], config.on_missing)
     positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~others)
     if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
         finding = f"only {len(positions)} of {len(detected)} frames shows the face"
-        raise NoFaceError("align", finding, f"consistency over time needs {MIN_FRAMES} or more")
+        raise NoFaceError("align", finding, f"the face must be in {MIN_FRAMES} frames or more")
     return positions
 
 

@@ -31,7 +31,9 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
     remedy = gpu_remedy()
     finding = f"{problem}; {remedy}" if remedy else problem
     if family.needs_gpu:
-        raise ConfigError("runtime", f"family={family.name} needs a GPU: {finding}", "trainer=cpu takes days")
+        raise ConfigError(
+            "runtime", f"family={family.name} needs a GPU: {finding}", "trainer=cpu forces the CPU, which takes days"
+        )
     if trainer.accelerator == "gpu":
         setting = f"trainer={trainer.name}" if trainer.name in (*PRESETS, "gpu", "ddp") else "trainer.accelerator=gpu"
         raise ConfigError("runtime", f"{setting} needs a GPU: {finding}", "use trainer=cpu instead")

@@ -239,7 +239,7 @@ class FaceGenerator(ImageGenerator):
 def require_stylegan(generator: ImageGenerator, purpose: str) -> FaceGenerator:
     """Return a generator as a StyleGAN, or raise a ConfigError that names what needs its layers."""
     if not isinstance(generator, FaceGenerator):
-        hint = "with a generator of your own, take inversion=optimization and an editor of the codes"
+        hint = "with a generator of your own, use inversion=optimization and an editor of the codes"
         raise ConfigError("family", f"{purpose} needs the layers of a StyleGAN", hint)
     return generator
 

@@ -108,10 +108,10 @@ class ModuleGenerator(ImageGenerator):
                 break
             except Exception as error:
                 if place == device:
-                    hint = "it takes a count and a torch.Generator"
+                    hint = "it must accept a count and a torch.Generator"
                     raise ConfigError("generator", f"sample_codes fails: {_one_line(error)}", hint) from error
         if not isinstance(codes, Tensor) or codes.shape != shape:
-            raise ConfigError("generator", f"sample_codes gave {_describe(codes)}", f"{shape} expected")
+            raise ConfigError("generator", f"sample_codes gave {_describe(codes)}", f"return a tensor of shape {shape}")
         return codes.float().cpu()
 
     @property
@@ -165,7 +165,7 @@ def _blocks(module: nn.Module) -> list[nn.Module]:
 
 def _probe(module: nn.Module, code: Tensor) -> tuple[int, int]:
     """Render one code, and return the height and width of its image."""
-    name, hint = type(module).__name__, "a generator maps codes (B, ...) to images (B, 3, H, W) in [-1, 1]"
+    name, hint = type(module).__name__, "a generator must map codes (B, ...) to images (B, 3, H, W) in [-1, 1]"
     try:
         # Nothing is saved for a backward pass, which would take gigabytes for a large image.
         with torch.enable_grad(), torch.autograd.graph.saved_tensors_hooks(lambda tensor: None, lambda none: none):

@@ -73,7 +73,7 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
             check_characters(argument.partition("=")[2].strip("\"'"))
     if DRY_RUN in expanded:
         if sweep:
-            raise ConfigError("config", "--dry-run of a sweep", "try one of its jobs: leave -m out")
+            raise ConfigError("config", "a sweep has no --dry-run", "leave -m out, and try one of its jobs")
         expanded += DRY_RUN_OVERRIDES
     for text in [] if has_source else [text for argument in arguments for text in texts_in(argument, bool(sweep))]:
         if list(map(str, (reading := parse_text(text, edits)).requests)) != [text]:

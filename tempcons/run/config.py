@@ -55,7 +55,7 @@ class MetricsConfig:
     def __post_init__(self) -> None:
         check_number("metrics.every_epochs", self.every_epochs, 0)
         if not 0 <= self.slice_row <= 1:
-            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "a fraction from 0 to 1")
+            raise ConfigError("config", f"metrics.slice_row = {self.slice_row}", "use a fraction from 0 to 1")
 
 
 @dataclass(frozen=True)
@@ -118,14 +118,14 @@ class Config:
         if self.align.face == "all" and self.phase != "full":
             raise ConfigError("config", f"align.face=all with phase={self.phase}", "compositing needs phase=full")
         if not 0 <= self.seed < 2**32:
-            raise ConfigError("config", f"seed = {self.seed}", f"from 0 to {2**32 - 1}")
+            raise ConfigError("config", f"seed = {self.seed}", f"use a number from 0 to {2**32 - 1}")
         check_number("excerpt_frames", self.excerpt_frames, 2)
         check_number("residual_motion", self.residual_motion, 0)
         check_number("anchor_window", self.anchor_window, 2)
         if isinstance(self.inversion, PTI) and any(isinstance(p.editor, AdaptedGenerator) for p in self.edit.parts):
             finding = f"edit={self.edit.name} brings its own generator, inversion=pti tunes another"
             raise ConfigError(
-                "config", finding, "take domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
+                "config", finding, "set domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
             )
 
     def for_this_machine(self) -> "Config":

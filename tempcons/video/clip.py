@@ -284,7 +284,9 @@ def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool
     free = shutil.disk_usage(folder).free / 1e6
     if needed > free:
         finding = f"{total} frames of {size[1]}x{size[0]} need {needed:.1f} MB in the cache, {free:.1f} MB are free"
-        raise DiskFullError("clip", finding, "free some space, set output.cache to another disk, or clip.num_frames")
+        raise DiskFullError(
+            "clip", finding, "free some space, set output.cache to another disk, or limit clip.num_frames"
+        )
     if needed > LOG_ABOVE_MB:
         log.info("clip: the frames need about %.1f GB on disk; %.0f GB are free", needed / 1e3, free / 1e3)
 

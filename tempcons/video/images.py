@@ -108,7 +108,7 @@ def check_sequence(images: Sequence[Path]) -> None:
     if len(list(islice(cuts, majority))) == majority:
         folder = images[0].parent
         finding = f"{folder} holds separate photos ({_first_names(images)}), not the frames of one clip"
-        raise InputError("clip", finding, f"if they are frames, set clip.fps; else {_shell_loop_hint(folder)}")
+        raise InputError("clip", finding, f"if they are frames, set clip.fps; otherwise {_shell_loop_hint(folder)}")
 
 
 def missing_numbers(images: Sequence[Path]) -> list[range]:
@@ -162,7 +162,7 @@ def _normalised_thumbnail(path: Path) -> np.ndarray:
 
 def _size_mismatch_error(first: Path, other: Path) -> InputError:
     sizes = ", ".join("{0} is {2}x{1}".format(path.name, *image_size(path)) for path in (first, other))
-    remedy = f"if they are frames, bring them to one size; else {_shell_loop_hint(first.parent)}"
+    remedy = f"if they are frames, bring them to one size; otherwise {_shell_loop_hint(first.parent)}"
     return InputError("clip", f"images of different sizes in {first.parent}: {sizes}", remedy)
 
 

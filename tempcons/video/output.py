@@ -44,7 +44,7 @@ class RenderConfig:
 
     def __post_init__(self) -> None:
         if not 0 <= self.crf <= 51:
-            raise ConfigError("config", f"render.crf = {self.crf}", "from 0 to 51")
+            raise ConfigError("config", f"render.crf = {self.crf}", "use a number from 0 to 51")
 
 
 class Targets(NamedTuple):

@@ -36,7 +36,7 @@ _last_probed: dict[tuple[Path, int, int, int], VideoInfo] = {}
 def check_source(path: Path) -> None:
     """Raise InputError unless ``path`` is a readable folder or a readable, non-empty file."""
     if not os.path.exists(path):  # Path.exists raises if the name is too long
-        raise InputError("clip", f"no such file or folder: {path}", f"looked from {Path.cwd()}")
+        raise InputError("clip", f"no such file or folder: {path}", f"the working directory is {Path.cwd()}")
     if not path.is_file() and not path.is_dir():
         raise InputError("clip", f"{path} is a pipe or a device", "give a video or a folder of images")
     if not os.access(path, os.R_OK):

@@ -60,4 +60,4 @@ def parse_seconds(name: str, value: Any) -> float | None:
     try:
         return sum(60**power * int(part or 0) for power, part in enumerate(reversed(larger), 1)) + float(seconds)
     except ValueError as error:
-        raise ConfigError("config", f"{name} = {value}", "a time such as 2s, 0.5s, 1:05 or 1:02:03") from error
+        raise ConfigError("config", f"{name} = {value}", "give a time such as 2s, 0.5s, 1:05 or 1:02:03") from error

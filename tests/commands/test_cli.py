@@ -43,7 +43,7 @@ def test_flags():
     assert expand_arguments(["edit=stack", "edit.stack=[smile]"]).count("edit=stack") == 1
     with pytest.raises(ConfigError, match="edit=smile conflicts with"):
         expand_arguments(["edit=smile", "edit.stack=[beard]"])
-    with pytest.raises(ConfigError, match="--dry-run of a sweep"):
+    with pytest.raises(ConfigError, match="a sweep has no --dry-run"):
         expand_arguments(["-m", "--dry-run"])
 
 
@@ -192,7 +192,7 @@ def test_a_dry_run_names_the_first_step_to_make(run, tmp_path):
 
 
 def test_a_phase_takes_zero_steps_or_more(run, monkeypatch):
-    assert run("phase=latent", "phase1.steps=-1").errors == ["error: config: phase1.steps = -1; 0 or more"]
+    assert run("phase=latent", "phase1.steps=-1").errors == ["error: config: phase1.steps = -1; use 0 or more"]
     trained = []
     monkeypatch.setattr(LightningModule, "on_train_batch_start", lambda self, *_: trained.append(self.phase_name))
     assert run("phase=both", "phase1.steps=0", "phase2.steps=1").code == 0

@@ -173,7 +173,7 @@ def test_checkpointing_saves_memory():
 def test_more_devices_than_gpus_are_refused(tmp_path, monkeypatch):
     monkeypatch.setattr(torch.cuda, "device_count", lambda: 2)
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
-    with pytest.raises(ConfigError, match=r"trainer\.devices = 3, but 2 GPUs"):
+    with pytest.raises(ConfigError, match=r"trainer\.devices = 3, but there are 2 GPUs"):
         run_phase("phase1", tmp_path, replace(CPU, accelerator="auto", devices=3))
 
 

@@ -126,7 +126,7 @@ class Detached(Ball):
         ({"generator": Rescaled()}, "gives values of up to"),
         ({"generator": Detached()}, "has no gradient"),
         ({"generator": print}, "wrap it in an nn.Module"),
-        ({"source": torch.zeros(FRAMES, 3, 9, 9)}, r"\(8, 3, 24, 40\) in \[-1, 1\] expected"),
+        ({"source": torch.zeros(FRAMES, 3, 9, 9)}, r"give \(8, 3, 24, 40\) in \[-1, 1\]"),
         ({"sample_codes": lambda count, random: torch.zeros(count, 6)}, "sample_codes gave"),
         ({"sample_codes": lambda count: None}, "sample_codes fails: TypeError"),
         ({"settings": ["edit=smile"]}, "make_consistent has no setting edit"),

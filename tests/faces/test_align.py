@@ -196,7 +196,7 @@ def test_people_who_cross_keep_their_edits_and_a_hidden_one_has_none(tmp_path, c
     front, back = sorted((tracked(tmp_path, "two_pass", face=face) for face in (0, 1)), key=lambda a: a.quads[0, 0, 0])
     assert len(front.frames) == 72 and np.diff(front.landmarks[:, 2, 0]).min() > 0
     assert 45 < len(back.frames) < 66 and np.diff(back.landmarks[::3, 2, 0]).max() < 0 and 36 not in back.frame_ids
-    assert "show others, or the chosen face behind somebody" in caplog.text
+    assert "show other people, or the chosen face behind somebody" in caplog.text
 
 
 @pytest.mark.parametrize(

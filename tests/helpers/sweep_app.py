@@ -49,7 +49,7 @@ def stand_in(config: DictConfig, folder: Path) -> dict[str, float]:
     with (folder / "ran.txt").open("a", encoding="utf-8") as file:
         file.write(f"{os.getpid()}\n")
     if config.alpha < 0:
-        raise ConfigError("config", f"alpha = {config.alpha}", "0 or more")
+        raise ConfigError("config", f"alpha = {config.alpha}", "use 0 or more")
     if config.alpha > 1:
         raise ValueError("a fault of the program")
     if is_first and str(config.alpha) == os.environ.get("SWEEP_APP_STOP_AT"):

@@ -160,7 +160,7 @@ def test_times_beyond_the_clip_and_invalid_times(video, read) -> None:
     assert len(read(video, end="1:05").frames) == 20
     with pytest.raises(InputError, match=r"clip\.start=0\.4s, clip\.end=0\.2s .* leave 0"):
         read(video, start="0.4s", end="0.2s")
-    with pytest.raises(ConfigError, match=r"clip\.end = soon; a time such as"):
+    with pytest.raises(ConfigError, match=r"clip\.end = soon; give a time such as"):
         read(video, end="soon")
 
 

@@ -52,7 +52,7 @@ class Component:
         try:
             located = _import(self.target)
         except (ModuleNotFoundError, AttributeError) as error:
-            hint = "MODULE.CLASS expected, of a module that is installed, in the working directory or by --config-dir"
+            hint = "write MODULE.CLASS, with a module that is installed, in the working directory, or in --config-dir"
             if isinstance(error, AttributeError) and inspect.ismodule(error.obj):
                 classes = [name for name, value in vars(error.obj).items() if inspect.isclass(value)]
                 hint = near_names(str(error.name), classes) if classes else hint
@@ -60,7 +60,7 @@ class Component:
         except Exception as error:
             raise ConfigError("config", f"{setting} can't be imported: {_describe(error)}", "correct it") from error
         if not callable(located):
-            raise ConfigError("config", f"{setting} is no class", "MODULE.CLASS expected")
+            raise ConfigError("config", f"{setting} is not a class", "write MODULE.CLASS")
         return located
 
     def parameters(self) -> list[str]:

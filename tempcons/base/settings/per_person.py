@@ -22,7 +22,7 @@ def settings_per_person(composed: dict[str, Any]) -> list[dict[str, Any]]:
         remedy = "it needs phase=full and align.landmarks_path=null"
         raise ConfigError("config", f"people = {people}", remedy)
     if not isinstance(people, list) or not people:
-        raise ConfigError("config", f"people = {people!r}", "a list expected, such as people=[smile,older]")
+        raise ConfigError("config", f"people = {people!r}", "give a list, such as people=[smile,older]")
     return [_person_settings(composed, number, str(text)) for number, text in enumerate(people)]
 
 
@@ -31,7 +31,7 @@ def _person_settings(composed: dict[str, Any], number: int, text: str) -> dict[s
     match = PERSON.fullmatch(text)
     if match is None:
         raise ConfigError(
-            "config", f"people: {text!r}", "an edit, smile+beard:0.5, or smile@320x180 for the face at that pixel"
+            "config", f"people: {text!r}", "write smile, smile+beard:0.5, or smile@320x180 for the face at that pixel"
         )
     align = {**composed["align"], "face": number}
     if match["x"]:

@@ -21,7 +21,7 @@ def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
         ConfigError: a setting is unknown, missing or of the wrong type.
     """
     if not isinstance(values, dict):
-        raise ConfigError("config", f"{where} = {values!r}", "a mapping of settings expected")
+        raise ConfigError("config", f"{where} = {values!r}", "give a mapping of settings")
     prefix, hints, settings = where and f"{where}.", get_type_hints(kind), settings_of(kind)
     for name in values:
         if name not in settings:
@@ -49,7 +49,7 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
         return [convert_value(arguments[0], part, f"{where}[{index}]") for index, part in enumerate(value)]
     if origin is tuple and ... not in arguments:
         if not isinstance(value, list) or len(value) != len(arguments):
-            raise ConfigError("config", f"{where} = {value!r}", f"a list of {len(arguments)} values expected")
+            raise ConfigError("config", f"{where} = {value!r}", f"give a list of {len(arguments)} values")
         return tuple(convert_value(kind, part, where) for kind, part in zip(arguments, value, strict=True))
     if origin is tuple and isinstance(value, list):
         return tuple(convert_value(arguments[0], part, where) for part in value)
@@ -64,5 +64,5 @@ def convert_value(hint: Any, value: Any, where: str) -> Any:
         check_number(where, value)
     kind = origin or hint
     if isinstance(kind, type) and (not isinstance(value, kind) or (isinstance(value, bool) and kind is not bool)):
-        raise ConfigError("config", f"{where} = {value!r}", f"a value of type {kind.__name__} expected")
+        raise ConfigError("config", f"{where} = {value!r}", f"give a value of type {kind.__name__}")
     return value

@@ -208,7 +208,9 @@ class EffectTable:
                 raise ConfigError("config", f"the shade {name} is {colour!r}", 'write it like "#a01030"')
         for name in (*self.effects, *self.combinations, *dict(shades)):
             if not re.fullmatch("[a-z][a-z0-9_]*", str(name)):
-                raise ConfigError("config", f"{name!r} is no name", "use small letters, digits and underscores")
+                raise ConfigError(
+                    "config", f"{name!r} is not a valid name", "use lower-case letters, digits and underscores"
+                )
 
     @property
     def phrases(self) -> dict[str, list[str]]:

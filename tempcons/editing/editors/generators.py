@@ -65,7 +65,7 @@ class GlobalDirection(FileEditor, TextEditor):
         text, std = clip.text(self.target) - clip.text(self.source), style_std(family.generator)
         if relevance.shape != (len(std), len(text)):
             finding = f"{path} has shape {tuple(relevance.shape)}"
-            raise WeightsError("edit", finding, f"{(len(std), len(text))} expected")
+            raise WeightsError("edit", finding, f"give an array of shape {(len(std), len(text))}")
         direction, files = global_direction(relevance, text, self.threshold, std), [*files, registry.record(STYLE_CLIP)]
         return Edit(lambda codes, generator: (codes, shift_styles(generator, direction, strength)), files)
 

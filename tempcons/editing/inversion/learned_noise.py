@@ -123,7 +123,7 @@ def _check_sizes(generator: FaceGenerator, config: NoiseConfig) -> None:
     chosen = [*config.sizes, config.finest_size] if config.finest_steps else config.sizes
     if not set(chosen) <= set(available) or len(chosen) > len(set(chosen)):
         finding = f"inversion.noise has sizes = {config.sizes} and finest_size = {config.finest_size}"
-        raise ConfigError("invert", finding, f"each at most once of {available}")
+        raise ConfigError("invert", finding, f"choose from {available}, each at most once")
 
 
 class LearnedNoise(PartialCheckpointModule):

@@ -79,7 +79,7 @@ def parse_text(text: str, names: Collection[str] = ()) -> Reading:
     words, strength = split_strength(text)
     name, _, value = words.partition(":")
     if name in names and value.isalpha() and not known.is_colour(value):
-        raise ConfigError("config", f"{value!r} in {text!r} is no strength", "NAME or NAME:STRENGTH expected")
+        raise ConfigError("config", f"{value!r} in {text!r} is not a strength", "write NAME or NAME:STRENGTH")
     reading = _read(words, names)
     for request in (request for request in reading.requests if request.is_prompt and not request.filter):
         _check_possible(request)

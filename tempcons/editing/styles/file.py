@@ -57,7 +57,9 @@ def read_style(path: Path, family: str) -> StyleFile:
         WeightsError: it is no style, is damaged or too new, or was learned for another family.
     """
     if not holds_style(path):
-        raise WeightsError("edit", f"{path} is no style file, or is damaged", "take the one that edit=examples wrote")
+        raise WeightsError(
+            "edit", f"{path} is not a style file, or is damaged", "use the file that edit=examples wrote"
+        )
     asset = read_asset(path, KIND)
     return decode_style(replace(asset, record=asset.record | {"card": str(path)}), family)
 

@@ -29,7 +29,7 @@ class PersonChoice:
 
     def __post_init__(self) -> None:
         if self.face not in ("auto", "largest", "all") and not self.face.isdecimal():
-            raise ConfigError("config", f"align.face={self.face}", "auto, largest, all, or a number from 0")
+            raise ConfigError("config", f"align.face={self.face}", "use auto, largest, all, or a number from 0")
 
     def __str__(self) -> str:
         return f"align.face_box={self.box}" if self.box else f"align.face={self.face}"

@@ -134,7 +134,7 @@ def _strategy(config: TrainerConfig) -> Strategy | str:
         return "auto"
     gpus = 0 if config.accelerator == "cpu" else torch.cuda.device_count()
     if gpus and config.devices > gpus:
-        raise ConfigError("config", f"trainer.devices = {config.devices}, but {gpus} GPUs", "set it lower")
+        raise ConfigError("config", f"trainer.devices = {config.devices}, but there are {gpus} GPUs", "set it lower")
     return SpawnedDDP(IGNORED_WARNINGS)
 
 

@@ -139,7 +139,7 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
         )
     except wandb.errors.UsageError as error:
         what = f"W&B online needs an account ({error})"
-        raise ConfigError("logger", what, "log in, or logger.wandb=offline") from error
+        raise ConfigError("logger", what, "log in, or set logger.wandb=offline") from error
     except wandb.errors.CommError as error:
         if job_id and "previously created and deleted" in str(error):  # W&B never reuses its id
             renew_run_id(folder)
@@ -147,9 +147,9 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
         reason = str(error).splitlines()[0]
         if isinstance(error, wandb.errors.AuthenticationError) or re.search(WRONG_KEY_PATTERN, reason, re.IGNORECASE):
             what = f"W&B doesn't accept the key ({reason})"
-            raise ConfigError("logger", what, "wandb login --relogin, or logger.wandb=offline") from error
+            raise ConfigError("logger", what, "run wandb login --relogin, or set logger.wandb=offline") from error
         raise ConfigError(
-            "logger", f"can't start a W&B run ({reason})", "logger.wandb=offline, then wandb sync"
+            "logger", f"can't start a W&B run ({reason})", "set logger.wandb=offline, and upload later with wandb sync"
         ) from error
     for section in ("train", "estimate", "gradient"):
         run.define_metric(f"{section}/*", step_metric="step")

@@ -114,7 +114,7 @@ def _fetch_from_any(item: Entry, locate: Locate) -> None:
         try:
             return _fetch_from(item, mirror_url(source), locate)
         except WeightsError as error:
-            log.warning("%s: can't come from %s", item.name, error.what)
+            log.warning("%s: can't be downloaded from %s", item.name, error.what)
             problems.append(error.what)
     place = f"{'get it in a browser from' if item.sources else 'see'} {browser_url(item)}"
     by_hand = f"{place}, then: {fetch_command(f'{item.name}=FILE')}"
@@ -132,7 +132,7 @@ def mirror_url(source: str) -> str:
     if not endpoint or not source.startswith(f"{HUB}/"):
         return source
     if not re.fullmatch(r"https?://(\[[0-9a-fA-F:]+\]|[\w.-]+)(:\d+)?(/[!-~]*)?", endpoint):
-        raise WeightsError("weights", f"{HUB_VARIABLE} is no address of the form https://HOST; correct or unset it")
+        raise WeightsError("weights", f"{HUB_VARIABLE} is not an address of the form https://HOST; correct or unset it")
     return endpoint + source.removeprefix(HUB)
 
 
@@ -225,7 +225,7 @@ def download(url: str, target: Path, first_bytes: int | None = None, skip_bytes:
         raise
     with response:
         if response.headers.get_content_type() == "text/html":
-            raise OSError("a web page came instead of the file, perhaps as its quota is used up")
+            raise OSError("a web page came instead of the file, perhaps because its quota is used up")
         resumed = response.status == PARTIAL_CONTENT
         length = int(response.headers.get("Content-Length", 0))
         if skip_bytes and not resumed:  # the server sends the whole file

@@ -70,7 +70,7 @@ def read_file(path: Path) -> Any:
     with path.open("rb") as file:
         start = file.read(64)
     if not start or start.lstrip().startswith(b"<"):
-        raise WeightsError("weights", "a web page, no weights" if start else "an empty file", "get it again")
+        raise WeightsError("weights", "a web page instead of weights" if start else "an empty file", "get it again")
     if path.suffix == ".npy":  # memory-mapped, so that a corrupt header can't allocate memory
         return torch.from_numpy(np.array(np.load(path, mmap_mode="r", allow_pickle=False)))
     if path.suffix == ".npz":

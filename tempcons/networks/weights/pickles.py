@@ -79,7 +79,7 @@ class WeightsUnpickler(pickle.Unpickler):
         for count, (operation, argument, _) in enumerate(pickletools.genops(self.file)):
             memo_index: Any = argument if operation.name in ("PUT", "LONG_BINPUT") else 0
             if count > MAX_OPCODES or memo_index > MAX_OPCODES:
-                raise WeightsError("weights", "a pickle larger than any of weights", RESAVE_HINT)
+                raise WeightsError("weights", "a pickle that is too large for a file of weights", RESAVE_HINT)
         self.file.seek(start)
         return super().load()
 
@@ -89,7 +89,7 @@ class WeightsUnpickler(pickle.Unpickler):
             return type("Placeholder", (Placeholder,), {"name": qualified_name})
         if qualified_name not in ALLOWED:
             remedy = f"nothing in it was run; {RESAVE_HINT}"
-            raise WeightsError("weights", f"the file names {qualified_name}, which weights have no use for", remedy)
+            raise WeightsError("weights", f"the file names {qualified_name}, which weights don't need", remedy)
         allowed = ALLOWED[qualified_name]
         # A pickle can set attributes of functions, but not of their bound call.
         return allowed if isinstance(allowed, type) else allowed.__call__

@@ -101,7 +101,9 @@ class ExternalBaseline(Baseline):
 
     def __post_init__(self) -> None:
         if not Path(self.path).exists():
-            raise ConfigError("config", f"baselines: no such file or folder: {self.path}", f"looked from {Path.cwd()}")
+            raise ConfigError(
+                "config", f"baselines: no such file or folder: {self.path}", f"the working directory is {Path.cwd()}"
+            )
 
     def frames(self, edited: EditedCrops, latents: Latents, recipe: Recipe, context: Context) -> Frames:
         from tempcons.consistency.metrics.evaluate import check_same_clip

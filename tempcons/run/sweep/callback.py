@@ -80,7 +80,7 @@ def check_grid(arguments: list[str]) -> None:
     parser = OverridesParser.create(hydra.config_loader() if hydra.is_initialized() else None)
     for override in parser.parse_overrides(arguments):
         if override.is_interval_sweep():
-            raise ConfigError("sweep", f"{override.input_line} is no grid", "use range(), or hydra/sweeper=pareto")
+            raise ConfigError("sweep", f"{override.input_line} is not a grid", "use range(), or hydra/sweeper=pareto")
         if override.is_sweep_override() and next(override.sweep_string_iterator(), None) is None:
             raise ConfigError("sweep", f"{override.input_line} has no values", "--help lists the options of each group")
 

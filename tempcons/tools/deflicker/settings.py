@@ -50,6 +50,6 @@ def parse_steady_settings(arguments: Iterable[str]) -> SteadySettings:
     except ValueError:
         strength = 0.0
     if not 0 < strength <= 1:
-        raise ConfigError("config", f"strength = {text}", "a number above 0, up to 1, expected")
+        raise ConfigError("config", f"strength = {text}", "use a number above 0, up to 1")
     shared = parse_settings(f"{name}={text}" for name, text in values.items())
     return SteadySettings(strength, shared.clip, shared.render, shared.root, cache)

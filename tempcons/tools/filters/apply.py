@@ -105,5 +105,5 @@ def apply_filter(
             "apply: the face is covered in frames %s of %s; only its visible part is edited", covered, source.name
         )
     if has_glasses.sum() > has_face.sum() / 2:
-        log.warning("apply: %s seems to show glasses already, which only a full run takes off first", source.name)
+        log.warning("apply: %s seems to show glasses already, and only a full run can remove them first", source.name)
     return files

@@ -69,7 +69,7 @@ class ApplySettings:
     def __post_init__(self) -> None:
         check_number("strength", self.strength, 0, above=True)
         if self.strength > MAX_STRENGTH:
-            raise ConfigError("config", f"strength = {self.strength:g}", f"{MAX_STRENGTH:g} at most")
+            raise ConfigError("config", f"strength = {self.strength:g}", f"use {MAX_STRENGTH:g} at most")
 
 
 def parse_settings(arguments: Iterable[str]) -> ApplySettings:
@@ -90,7 +90,7 @@ def parse_settings(arguments: Iterable[str]) -> ApplySettings:
             if text != "null":
                 groups[group][key] = parse(text)
         except ValueError as error:
-            raise ConfigError("config", f"{raw_name} = {text}", f"{expected} expected") from error
+            raise ConfigError("config", f"{raw_name} = {text}", f"give {expected}") from error
     defaults, edit, align = ApplySettings(), groups["edit"], groups["align"]
     return ApplySettings(
         edit.get("strength", defaults.strength),

@@ -115,7 +115,7 @@ class MatchedPicture:
 
     def _other_face(self) -> InputError:
         finding = f"the face in {self.picture.path} is not that of frame {self.frame_id}, or is painted over entirely"
-        return InputError("paint", finding, "tempcons swaps no faces: keep the person's own eyes, nose and mouth")
+        return InputError("paint", finding, "tempcons doesn't swap faces: keep the person's own eyes, nose and mouth")
 
 
 def with_heads(footage: Footage, matches: Sequence[tuple[Picture, Match]]) -> tuple[list[MatchedPicture], Tracker]:

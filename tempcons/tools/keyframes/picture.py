@@ -39,7 +39,7 @@ class Picture:
         only the clip tells them apart.
         """
         if not path.exists():
-            raise InputError("paint", f"no such file: {path}", f"looked from {Path.cwd()}")
+            raise InputError("paint", f"no such file: {path}", f"the working directory is {Path.cwd()}")
         try:
             pixels = convert_profile(read_image(path), image_profile(path), profile)
         except InputError as error:

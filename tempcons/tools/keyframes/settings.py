@@ -9,8 +9,8 @@ from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings
 FOLDER = "painted"  # in ``output.root``
 PAINT_SETTINGS = {
     "frame": "frame ids or times, such as 12,4.5s",
-    "poses": "true: also the head turned to either side",
-    "restyled": "true takes the whole picture, false only its edits of the person; auto decides",
+    "poses": "true also writes frames with the head turned to either side",
+    "restyled": "true uses the whole picture, false only the edits of the person; auto chooses",
 }
 RESTYLED = {"auto": None, "true": True, "false": False}
 EXPECTED = PAINT_SETTINGS | {name: expected for name, (_, expected) in SETTINGS.items()}
@@ -45,11 +45,11 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
             apply_arguments.append(argument)
     items = [item.strip() for item in values["frame"].strip("[]").split(",")] if "frame" in values else []
     if not all(items):
-        raise ConfigError("config", f"frame = {values['frame']}", f"{PAINT_SETTINGS['frame']} expected")
+        raise ConfigError("config", f"frame = {values['frame']}", f"give {PAINT_SETTINGS['frame']}")
     if (poses := values.get("poses", "false").lower()) not in ("true", "false"):
-        raise ConfigError("config", f"poses = {values['poses']}", "true or false expected")
+        raise ConfigError("config", f"poses = {values['poses']}", "use true or false")
     if (restyled := values.get("restyled", "auto").lower()) not in RESTYLED:
-        raise ConfigError("config", f"restyled = {values['restyled']}", "auto, true or false expected")
+        raise ConfigError("config", f"restyled = {values['restyled']}", "use auto, true or false")
     if items and poses == "true":
         raise ConfigError("config", "frame and poses both choose frames", "give one of them")
     frames = tuple(int(item) if item.isdecimal() else item for item in items)

@@ -167,7 +167,7 @@ def test_only_noise_is_fitted_and_the_finest_last(tmp_path, monkeypatch, family,
     changed = [name for name in before if not torch.equal(before[name], after[name])]
     assert "noises.noise_4" in changed and all("noise" in name for name in changed) and len(changed) == 2
     assert error(unbroken, aligned) < 0.95 * error(short, aligned)
-    with pytest.raises(ConfigError, match=r"finest_size = 8; each at most once of \[8, 16\]"):
+    with pytest.raises(ConfigError, match=r"finest_size = 8; choose from \[8, 16\], each at most once"):
         inverted(tmp_path, family, aligned, "joint", noise=replace(longer, finest_size=8))
 
 

@@ -42,7 +42,7 @@ def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
 @pytest.mark.parametrize(
     ("kind", "header", "message"),
     [
-        ("directions", {}, "is no style file"),
+        ("directions", {}, "is not a style file"),
         (KIND, {"format": 3}, "update tempcons"),
         (KIND, {"size": "large"}, "is damaged"),
         (KIND, {"family": "ffhq"}, "set family=ffhq"),

@@ -113,7 +113,7 @@ def test_hf_endpoint_replaces_the_hub_and_no_other_host(site, entries, monkeypat
     assert [request.split()[0] for request in site.asked] == ["/mirror/org/good.pt", "/good.pt"]
     monkeypatch.setenv("HF_ENDPOINT", "no-scheme")
     add(entries, "other", f"{site.address}/hub/org/good.pt")
-    with pytest.raises(WeightsError, match="HF_ENDPOINT is no address"):
+    with pytest.raises(WeightsError, match="HF_ENDPOINT is not an address"):
         fetch(["other"])
 
 

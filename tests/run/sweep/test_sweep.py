@@ -206,7 +206,7 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
 def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     code, output = sweep(tmp_path, "alpha=-1,0.04,2,0.08")
     assert code == 1 and "2 done, 2 failed" in output, output
-    assert "failed: alpha=-1: config: alpha = -1; 0 or more" in output
+    assert "failed: alpha=-1: config: alpha = -1; use 0 or more" in output
     assert "failed: alpha=2: ValueError: a fault of the program" in output
 
 

@@ -226,7 +226,7 @@ def test_another_person_is_refused(tmp_path, take):
     swapped = brushes.with_face_of(frame, head, other.frames[0], other.heads[0])
     layer = np.dstack([swapped, 255 * (swapped != frame).any(2).astype(np.uint8)])
     for picture in (swapped, brushes.through_image_model(swapped, 1.5), layer):
-        with pytest.raises(InputError, match="swaps no faces"):
+        with pytest.raises(InputError, match="doesn't swap faces"):
             paint(tmp_path, take, {"talk_frame_3.png": picture})
     assert not (tmp_path / "out").exists()
 

@@ -156,7 +156,7 @@ def test_another_face_is_refused_under_a_tint(tmp_path, frames, heads, tint):
     other = brushes.shared_clip("clips/woman_512p.mp4")
     face = next(read_pyav(probe(other), [0])), heads_of(other, "clip.num_frames=2")[0]
     for settings in [], ["restyled=true"]:
-        with pytest.raises(InputError, match="swaps no faces"):
+        with pytest.raises(InputError, match="doesn't swap faces"):
             paint(tmp_path, frames, [tint(brushes.with_face_of(frames[0], heads[0], *face))], *settings)
     with pytest.raises(InputError, match="is not a frame of"):
         paint(tmp_path, frames, [tint(face[0])], "restyled=true")
