@@ -1,4 +1,4 @@
-"""A user's own folder, with the examples of docs/develop.md as its files."""
+"""A user's own folder, with the examples of docs/develop.md and docs/tutorial.md as its files."""
 
 import re
 import sys
@@ -12,8 +12,8 @@ from tiny import ROOT
 
 def examples() -> dict[str, str]:
     """Return the code blocks that name a file in lab/, by that path."""
-    page = (ROOT / "docs" / "develop.md").read_text(encoding="utf-8")
-    return dict(re.findall(r"^```\w+\n# (lab/\S+)\n(.*?)^```", page, re.MULTILINE | re.DOTALL))
+    pages = "".join((ROOT / "docs" / page).read_text(encoding="utf-8") for page in ("develop.md", "tutorial.md"))
+    return dict(re.findall(r"^```\w+\n# (lab/\S+)\n(.*?)^```", pages, re.MULTILINE | re.DOTALL))
 
 
 def write(folder: Path, files: dict[str, str]) -> None:

@@ -1,0 +1,43 @@
+"""The commands of docs/tutorial.md run in order, on small random networks, and print what the page shows."""
+
+import contextlib
+import re
+import shlex
+
+import command_line
+import pytest
+from lab import own_folder
+from tiny import ROOT
+from tiny_assets import random_weights
+
+from tempcons.commands import sweep
+
+PAGE = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8").replace("\\\n", "")
+TINY = "clip.num_frames=2 inversion=encoder residual_motion=0 phase1.steps=1 phase2.steps=2 metrics.every_epochs=0"
+
+
+def commands(program: str) -> list[list[str]]:
+    return [shlex.split(line) for line in re.findall(rf"^{program} (.*)", PAGE, re.MULTILINE)]
+
+
+@pytest.mark.slow
+def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys):
+    runs, tables, [[logs]] = commands("python train.py"), commands("tempcons sweep"), commands("wandb sync")
+    assert len(runs) == 3 and len(tables) == 2
+    printed = []
+    with own_folder(tmp_path), random_weights(tmp_path / "weights"), contextlib.chdir(tmp_path):
+        for arguments in runs:
+            ended = command_line.train([*arguments, *TINY.split()], capsys, tmp_path)
+            assert ended.code == 0, ended.err
+            printed.append(ended.out + ended.err)
+        for arguments in tables:
+            sweep.main(arguments)
+    printed.append(capsys.readouterr().out)
+
+    shown = "".join(re.findall(r"^```text\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
+    words = set(re.findall(r"[a-z][a-z_]+", shown))
+    assert "e_warp" in words and words - set(re.findall(r"[a-z][a-z_]+", "".join(printed))) == set()
+    assert [text.count("phase 2: done") for text in printed[:3]] == [1, 1, 1]  # each sweep's first job is cached
+    assert len(list(tmp_path.glob(logs))) == 2
+    for path in re.findall(r"`(outputs/[\w/]+\.html)`", PAGE):
+        assert (tmp_path / path).is_file()
