@@ -55,7 +55,7 @@ venv-rebuild:
 		echo "error: setup: $(PYTHON) can't create virtual environments;" \
 			"install its venv module (Debian, Ubuntu: apt install python3-venv)" >&2; exit 1; }
 	@test -f $(VENV)/pyvenv.cfg || test -z "$$(ls -A $(VENV) 2>/dev/null)" || { \
-		echo "error: setup: $(VENV) is no virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
+		echo "error: setup: $(VENV) is not a virtual environment; remove it, or: make VENV=FOLDER" >&2; exit 1; }
 	@test ! -f $(VENV)/pyvenv.cfg || echo "setup: $(VENV) is broken or not of Python $(OLDEST) to $(NEWEST); replacing it"
 	$(PYTHON) -m venv --clear $(VENV)
 

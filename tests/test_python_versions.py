@@ -84,7 +84,7 @@ def test_make_replaces_an_environment_that_is_too_old_or_broken(tmp_path, prelud
 @needs_make
 def test_make_does_not_clear_a_folder_that_is_not_a_venv(tmp_path):
     process = make_setup(fake_python(tmp_path / "python"), tmp_path)
-    assert process.returncode and "is no virtual environment" in process.stderr and "--clear" not in process.stdout
+    assert process.returncode and "is not a virtual environment" in process.stderr and "--clear" not in process.stdout
 
 
 @needs_make

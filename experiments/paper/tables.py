@@ -149,7 +149,7 @@ def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
             "LPIPS": f"{ours.lpips:.3f}",
             "the paper's E_warp and LPIPS": f"{change}, {distance}",
         }
-    return markdown("from the direct edit", cells)
+    return markdown("kind of edit", cells)
 
 
 def command(*settings: str) -> str:
