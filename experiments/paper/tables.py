@@ -123,7 +123,7 @@ def styles_table(rows: pd.DataFrame) -> str:
         stages = runs.groupby("method").median(numeric_only=True)
         crops[name] = {
             "E_warp, phase 1": f"{100 * stages.e_warp_change['phase1']:+.0f} %",
-            "both": f"{100 * stages.e_warp_change['phase2']:+.0f} %",
+            "E_warp, both phases": f"{100 * stages.e_warp_change['phase2']:+.0f} %",
             "LPIPS": f"{stages.lpips['phase2']:.3f}",
             "sharpness": stages.sharpness["phase2"],
             **{key: " → ".join(map(cell, stages[key].dropna())) or "-" for key in ("followed", "blinks")},
@@ -145,7 +145,7 @@ def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
         cells[title] = {
             "E_warp, our flow": f"{100 * ours.e_warp_change:+.0f} %",
             "E_warp, independent flow": f"{100 * ours.e_warp_2_change:+.0f} %",
-            "best trivial control, independent flow": f"{100 * control:+.0f} %",
+            "E_warp of a simple baseline, independent flow": f"{100 * control:+.0f} %",
             "LPIPS": f"{ours.lpips:.3f}",
             "the paper's E_warp and LPIPS": f"{change}, {distance}",
         }
