@@ -8,7 +8,7 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, cell, markdown
-from tempcons.run.baselines.control_names import SOURCE, TRIVIAL
+from tempcons.run.baselines.control_names import SOURCE
 from tempcons.run.sweep.tables import PAPER
 
 PUBLISHED = PAPER.set_index(["table", "row", "method"]).sort_index()
@@ -140,7 +140,7 @@ def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
         if rows.empty:
             continue
         means = with_changes(rows).groupby("method")[["e_warp_change", "e_warp_2_change", "lpips"]].mean()
-        ours, control = means.loc["phase2"], means.loc[list(TRIVIAL)].e_warp_2_change.min()
+        ours, control = means.loc["phase2"], means.e_warp_2_change["smoothed_codes"]
         change, distance = published_change(number, "average", "ours")
         cells[title] = {
             "E_warp, our flow": f"{100 * ours.e_warp_change:+.0f} %",
