@@ -16,7 +16,9 @@ from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
 from tempcons.video.companions import Part
 
 TICKS_PER_SECOND = 90_000  # time base for variable frame rates
-H264 = {"preset": "faster"}  # two thirds of the default's time, the same size, 0.4 dB less
+# Without this option, x264's AVX-512 code can encode the same frames differently from one run to the next.
+REPRODUCIBLE = {"x264-params": "cpu-independent=1"}
+H264 = {"preset": "faster"} | REPRODUCIBLE  # two thirds of the default's time, the same size, 0.4 dB less
 DRAFT = {"preset": "ultrafast"}
 HEVC = {"preset": "faster", "x265-params": "log-level=error"}
 MAX_HEVC_THREADS = 16  # FFmpeg passes its thread count on as frame threads, of which x265 refuses more
@@ -84,7 +86,7 @@ def _choose_codec(container: str, first: Pixels, settings: VideoSettings) -> tup
     if settings.lossless and is_deep:
         return "png", "rgba64be" if has_alpha else "rgb48be", {}
     if settings.lossless:
-        return ("png", "rgba", {}) if has_alpha else ("libx264rgb", "rgb24", {"crf": "0"})
+        return ("png", "rgba", {}) if has_alpha else ("libx264rgb", "rgb24", {"crf": "0"} | REPRODUCIBLE)
     if has_alpha:
         return ("libvpx-vp9", "yuva420p", quality | VP9) if container == "webm" else ("prores_ks", "yuva444p10le", {})
     speed = DRAFT if settings.is_draft else {}

@@ -43,6 +43,13 @@ def test_round_trip(tmp_path) -> None:
     assert abs((read_all(path).astype(int) - FRAMES).mean()) < 0.3  # neither darker nor brighter
 
 
+@pytest.mark.parametrize("options", [{}, {"is_draft": True}, {"lossless": True}], ids=str)
+def test_the_same_frames_give_the_same_file(tmp_path, options) -> None:
+    """With x264's default options, the files differ only now and then, and only on CPUs with AVX-512."""
+    settings = VideoSettings(fps=25, **options)
+    assert len({write_video(tmp_path / "a.mp4", Frames(FRAMES), settings).read_bytes() for _ in range(30)}) == 1
+
+
 def test_lossless_is_exact(tmp_path) -> None:
     path = write_video(tmp_path / "a.mp4", iter(FRAMES), VideoSettings(fps=25, lossless=True))
     np.testing.assert_array_equal(read_all(path), FRAMES)
