@@ -1,4 +1,4 @@
-"""Parity with the reference implementations, on every case found in the oracle folder."""
+"""Parity with the reference implementations, on the cases that tests/oracles/README.md describes."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Oracle cases: where they are, their states made by rule, and their tolerances."""
+"""Loads the recorded outputs of the reference implementations, which tests/oracles/README.md describes."""
 
 import hashlib
 import json
@@ -17,32 +17,23 @@ from safetensors.torch import load_file
 from torch import Tensor, nn
 
 Network = TypeVar("Network", bound=nn.Module)
-DEFAULT_FOLDER = Path(__file__).parents[2] / ".." / "shared" / "oracles"
-LARGE_FACE_FOLDER = DEFAULT_FOLDER.parent / "data" / "inputs" / "large_face_oracle"
-
-
-def oracle_folder() -> Path:
-    return Path(os.environ.get("TEMPCONS_ORACLES", DEFAULT_FOLDER)).resolve()
+BUNDLED = Path(__file__).parents[1] / "oracles"
+FURTHER = Path(os.environ.get("TEMPCONS_ORACLES", BUNDLED / "../../../shared/oracles")).resolve()
+SAMPLE_STRIDE = 11  # It divides no side of an output, so the samples fall on all rows and columns.
 
 
 def cases(name: str) -> list[Any]:
-    """Parameters for every case NAME_*.json; one that skips, with its reason, if there is none."""
-    listed = (
-        path for folder in {oracle_folder(), LARGE_FACE_FOLDER.resolve()} for path in folder.glob(f"{name}_*.json")
-    )
-    found = sorted(p for p in listed if p.with_suffix(".safetensors").exists())
-    if found:
-        return [pytest.param(path, id=path.stem) for path in found]
-    reason = f"no oracle {name}_*.json in {oracle_folder()} (set TEMPCONS_ORACLES)"
+    """Return a parameter for each case NAME_*.json. If there is none, return one that skips the test."""
+    paths = {path.stem: path for folder in (FURTHER, BUNDLED) for path in folder.glob(f"{name}_*.safetensors")}
+    if paths:
+        return [pytest.param(path.with_suffix(".json"), id=stem) for stem, path in sorted(paths.items())]
+    reason = f"no oracle {name}_*.json in {FURTHER} (set TEMPCONS_ORACLES)"
     return [pytest.param(None, id=name, marks=pytest.mark.skip(reason=reason))]
 
 
 def manifest(name: str) -> dict[str, Any]:
-    """A manifest (key -> shape), or skip."""
-    path = oracle_folder() / f"{name}.json"
-    if not path.exists():
-        pytest.skip(f"no {path} (set TEMPCONS_ORACLES)")
-    return json.loads(path.read_text(encoding="utf-8"))
+    """Read a table of a network's keys."""
+    return json.loads((BUNDLED / f"{name}.json").read_text(encoding="utf-8"))
 
 
 def manifest_state(name: str, device: str = "cpu") -> dict[str, Tensor]:
@@ -108,6 +99,9 @@ class Case:
     def close(self, name: str, got: Tensor) -> None:
         """Compare with a recorded output at the case's own tolerance."""
         want = self.outputs[name]
+        if shape := self.info.get("sampled", {}).get(name):
+            assert list(got.shape) == shape
+            got = got.flatten()[::SAMPLE_STRIDE]
         rtol, atol = self.tolerance(want)
         torch.testing.assert_close(got, want, rtol=rtol, atol=atol)
 
@@ -125,7 +119,11 @@ def load_case(path: Path) -> Case:
     def part(prefix: str) -> dict[str, Tensor]:
         return {k.removeprefix(prefix): v for k, v in tensors.items() if k.startswith(prefix)}
 
-    return Case(json.loads(path.read_text(encoding="utf-8")), part("in/"), part("out/"), part("state/"), path)
+    info, state = json.loads(path.read_text(encoding="utf-8")), part("state/")
+    if shapes := info.get("state_shapes"):
+        state |= fill_by_rule({key: torch.empty(shape) for key, shape in shapes.items()}, info["state_rule"])
+        assert state_sha256(state) == info["state_rule"]["sha256"]
+    return Case(info, part("in/"), part("out/"), state, path)
 
 
 def images(uint8: Tensor) -> Tensor:

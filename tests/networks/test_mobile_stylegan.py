@@ -1,20 +1,15 @@
 """MobileStyleGAN: its layers, its smaller images, and the published weights against their own runtime."""
 
-import os
-from pathlib import Path
-
 import pytest
 import torch
 import torch.nn.functional as F
-from safetensors.torch import load_file
-from tiny import CHANNELS, ROOT, SIZE, STYLE_DIM, gradient, tiny_codes, tiny_mobile
+from oracle_state import BUNDLED, load_case
+from tiny import CHANNELS, SIZE, STYLE_DIM, gradient, tiny_codes, tiny_mobile
 
 from tempcons.networks.mobile_stylegan import HEAD_SIZE, MobileStyleGAN
 from tempcons.networks.weights.load import load_mobile_generator
 from tempcons.networks.weights.openvino import generator_from_package
 from tempcons.networks.weights.registry import entry
-
-ORACLE = Path(os.environ.get("TEMPCONS_ORACLES", ROOT / "../shared/oracles")) / "random_face_a.safetensors"
 
 
 @pytest.fixture(scope="module")
@@ -27,13 +22,10 @@ def published() -> MobileStyleGAN:
 
 @torch.no_grad()
 def test_the_published_weights_render_what_their_own_runtime_does(published):
-    if not ORACLE.is_file():
-        pytest.skip(f"no {ORACLE}")
-    oracle = load_file(ORACLE)
-    codes = published.mapping(oracle["in/z"])
-    torch.testing.assert_close(codes[:, 0], oracle["out/w"], atol=1e-5, rtol=0)
-    images = published.synthesis(oracle["out/w"][:, None].expand_as(codes))[:, :, 4::8, 4::8]
-    torch.testing.assert_close(images, oracle["out/image"], atol=1e-4, rtol=0)
+    case = load_case(BUNDLED / "random_face_a.json")
+    codes = published.mapping(case.inputs["z"])
+    torch.testing.assert_close(codes[:, 0], case.outputs["w"], atol=1e-5, rtol=0)
+    case.close("image", published.synthesis(case.outputs["w"][:, None].expand_as(codes))[:, :, 4::8, 4::8])
 
 
 @torch.no_grad()

@@ -1,29 +1,20 @@
 """Warping error, occlusion and warp against the reference implementations' recorded numbers."""
 
-import json
-import os
-from pathlib import Path
-
 import pytest
 import torch
+from oracle_state import cases
 from safetensors.torch import load_file
 
 from tempcons.base.frames import to_images
 from tempcons.base.warp import in_bounds_mask, round_trip_error, visible_lai, visible_xu, warp
 from tempcons.consistency.metrics.ewarp import NanMean, e_warp_lai2018
 
-ROOT = Path(__file__).resolve().parents[3]
-FOLDER = Path(os.environ.get("TEMPCONS_ORACLES", ROOT / "../shared/oracles"))
-CASES = sorted(FOLDER.glob("warp_error_*.json"))
 MAX_MASK_MISMATCH = 1e-3
 
-pytestmark = pytest.mark.skipif(not CASES, reason=f"no warp_error oracle under {FOLDER}")
 
-
-@pytest.fixture(params=CASES, ids=lambda path: path.stem)
+@pytest.fixture(params=cases("warp_error"))
 def case(request) -> dict[str, torch.Tensor]:
-    about = json.loads(request.param.read_text(encoding="utf-8"))
-    return load_file(FOLDER / about.get("file", request.param.with_suffix(".safetensors").name))
+    return load_file(request.param.with_suffix(".safetensors"))
 
 
 def frame_pairs(case: dict) -> tuple[torch.Tensor, torch.Tensor]:
