@@ -18,6 +18,7 @@ from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.folders import CONF, folders_in
 from tempcons.base.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
 from tempcons.errors import ConfigError
+from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.sweep.job import Objectives, name_after_settings, run, run_job
 from tempcons.run.sweep.repeat import resolve_config_folders
@@ -35,6 +36,7 @@ def train(config: DictConfig) -> Objectives | None:
         return run_job(config, folder)
     with report_errors():
         if os.environ.get("WANDB_SWEEP_ID"):  # a trial of a W&B agent
+            warn_unless_online(config.logger.get("wandb"))
             name_after_settings(config, folder)
         run(config, folder)
     return None

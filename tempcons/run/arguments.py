@@ -17,12 +17,11 @@ from tempcons.base.settings.quoting import LISTS, STACKS, TEXTS, is_parsable, qu
 from tempcons.editing.sentences.limits import MAX_LENGTH, MAX_LIST_LENGTH, check_characters, check_length
 from tempcons.editing.sentences.parser import parse_text, split_strength
 from tempcons.errors import ConfigError
+from tempcons.run.agent import agent_overrides
 
 DRY_RUN = "dry_run=true"
 # A dry run leaves no folder, no log and no record of its settings.
 DRY_RUN_OVERRIDES = ("hydra.run.dir=.", "hydra.output_subdir=null", "hydra/job_logging=stdout")
-# A setting as a W&B agent passes it. Hydra's other flags with values have a hyphen in their names.
-AGENT_ARGUMENT = re.compile(r"--(?!(?:cfg|package|info)=)(?P<name>\+*[\w./@]+)=(?P<value>.*)", re.DOTALL)
 
 
 def compose(settings: Sequence[str]) -> DictConfig:
@@ -41,14 +40,14 @@ def expand_arguments(arguments: Sequence[str]) -> list[str]:
     - A text prompt selects ``edit=words``. ``edit.stack``, or a list of edits, selects ``edit=stack``.
       How a text was understood is printed on stderr.
     - ``--dry-run`` becomes ``dry_run=true``, plus overrides that keep Hydra from writing files.
-    - ``--NAME=VALUE``, as a W&B agent passes it, becomes ``NAME=VALUE``.
+    - ``--NAME=VALUE``, as a W&B agent passes it, becomes ``NAME=VALUE``. Nested parameters get dotted names.
     - ``--cfg`` prints resolved values, and ``-m`` may appear anywhere.
 
     Raises:
         ConfigError: a dry run of a sweep, an empty value (as from an unset shell variable), both ``edit`` and
             ``edit.stack``, or a text that is too long, not in Latin script, or impossible.
     """
-    arguments = [_from_agent(argument) for argument in arguments]
+    arguments = [override for argument in arguments for override in agent_overrides(argument)]
     _check_lengths(arguments)
     arguments = renew(arguments)
     check_values(arguments)
@@ -93,11 +92,6 @@ def _overrides_together(arguments: Sequence[str]) -> list[str]:
     ]
     first = is_flag.index(False) if False in is_flag else 0
     return [a for index, a in sorted(enumerate(arguments), key=lambda item: item[0] > first and is_flag[item[0]])]
-
-
-def _from_agent(argument: str) -> str:
-    match = AGENT_ARGUMENT.fullmatch(argument)
-    return f"{match['name']}={'null' if match['value'] == 'None' else match['value']}" if match else argument
 
 
 def _check_lengths(arguments: Sequence[str]) -> None:
