@@ -1,58 +1,81 @@
-"""Read a sweep: ``tempcons sweep status|table|paper|plot|report DIR``."""
+"""Read a sweep: ``tempcons sweep status|table|paper|plot|report DIR``, or create its dashboard on W&B."""
 
 import argparse
+import os
 import sys
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.run.sweep.results import command_line, count_states, read_jobs, read_metrics
+from tempcons.run.sweep.summary import summary_text
 from tempcons.run.sweep.tables import FORMATS, jobs_table, paper_table, to_text
 
-DESCRIPTION = """Read the folder of a sweep.
+DESCRIPTION = """Read the folder of a sweep, or create its dashboard.
 
-status  which jobs are done, failed or missing
-table   settings and metrics of the finished jobs
-paper   each method's results for each edit; with --table, next to the paper's published numbers
-plot    write DIR/NAME.png: the metrics over the swept settings
-report  write DIR/report.html: plot, table and videos of all jobs"""
+status DIR        which jobs are done, failed or missing
+table DIR         settings and metrics, averaged over the seeds; --format csv has a row for each finished job
+paper DIR         each method's results for each edit; with --table, next to the paper's published numbers
+plot DIR          write DIR/NAME.png: the metrics over the swept settings
+report DIR        write DIR/report.html: table, plots and videos of all jobs
+dashboard ENTITY  create a workspace on W&B, and print its URL; needs an account and the extra 'dashboard'"""
 
 
 def main(arguments: Sequence[str]) -> None:
+    """Run one of the actions that ``DESCRIPTION`` lists."""
     parser = argparse.ArgumentParser(
         "tempcons sweep", description=DESCRIPTION, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    parser.add_argument("command", choices=("status", "table", "paper", "plot", "report"))
-    parser.add_argument("folder", type=Path, metavar="DIR", help="the sweep's folder")
+    parser.add_argument("command", choices=("status", "table", "paper", "plot", "report", "dashboard"))
+    parser.add_argument("target", metavar="DIR|ENTITY", help="the sweep's folder; for dashboard, a W&B user or team")
     parser.add_argument("--format", default="md", choices=FORMATS, help="output format of table and paper")
     parser.add_argument("--out", type=Path, metavar="FOLDER", help="write the plot, or a table in all formats, here")
     parser.add_argument("--table", choices=("1", "2", "3"), help="number of the paper's table")
-    options = parser.parse_args([old_names.SWEEP.get(argument, argument) for argument in arguments])
+    parser.add_argument("--project", help="the dashboard's W&B project; default: WANDB_PROJECT, or tempcons")
+    parser.add_argument("--group", metavar="NAME", help="the sweep that the dashboard shows; default: all runs")
+    if "dashboard" not in arguments[:1]:  # a group may have the name of an old action, such as "pareto"
+        arguments = [old_names.SWEEP.get(argument, argument) for argument in arguments]
+    options = parser.parse_args(arguments)
     with report_errors():
-        jobs = read_jobs(options.folder)
-        if options.command == "status":
-            print(jobs.reset_index().to_string(index=False, na_rep="-"))
-        elif options.command == "report":
-            # Imported here because it loads torch, which the other commands don't need.
-            from tempcons.run.sweep.page import write_sweep_page
+        if options.command == "dashboard":
+            from tempcons.run.sweep.dashboard import save  # loads matplotlib
 
-            print(f"report: {write_sweep_page(options.folder)}")
-        elif options.command == "plot":
-            from tempcons.run.sweep.plot import write_plot  # loads matplotlib
-
-            path = (options.out or options.folder) / f"{options.folder.resolve().name}.png"
-            print(f"plot: {write_plot(jobs_table(jobs, read_metrics(options.folder)), path)}")
+            print(save(options.target, options.project or os.environ.get("WANDB_PROJECT") or "tempcons", options.group))
+        elif options.project or options.group:
+            parser.error(f"--project and --group belong to dashboard; leave them out of {options.command}")
         else:
-            metrics = read_metrics(options.folder)
-            table = jobs_table(jobs, metrics) if options.command == "table" else paper_table(metrics, options.table)
-            command = command_line(options.folder)
-            if options.out is None:
-                print(to_text(table, options.format, command), end="")
-            else:
-                options.out.mkdir(parents=True, exist_ok=True)
-                for kind in FORMATS:
-                    path = options.out / f"{options.folder.resolve().name}.{kind}"
-                    path.write_text(to_text(table, kind, command), encoding="utf-8")
-                    print(path)
-        print(count_states(jobs), file=sys.stderr)
+            read_folder(Path(options.target), options)
+
+
+def read_folder(folder: Path, options: argparse.Namespace) -> None:
+    """Run an action on a sweep's folder, and print how many of its jobs are done."""
+    jobs = read_jobs(folder)
+    if options.command == "status":
+        print(jobs.reset_index().to_string(index=False, na_rep="-"))
+    elif options.command == "report":
+        # Imported here because it loads torch, which the other commands don't need.
+        from tempcons.run.sweep.page import write_sweep_page
+
+        print(f"report: {write_sweep_page(folder)}")
+    elif options.command == "plot":
+        from tempcons.run.sweep.plot import write_plot  # loads matplotlib
+
+        path = (options.out or folder) / f"{folder.resolve().name}.png"
+        print(f"plot: {write_plot(jobs_table(jobs, read_metrics(folder)), path)}")
+    else:
+        metrics, command = read_metrics(folder), command_line(folder)
+        if options.command == "table":
+            format_as = partial(summary_text, jobs_table(jobs, metrics))
+        else:
+            format_as = partial(to_text, paper_table(metrics, options.table))
+        if options.out is None:
+            print(format_as(options.format, command), end="")
+        else:
+            options.out.mkdir(parents=True, exist_ok=True)
+            for kind in FORMATS:
+                path = options.out / f"{folder.resolve().name}.{kind}"
+                path.write_text(format_as(kind, command), encoding="utf-8")
+                print(path)
+    print(count_states(jobs), file=sys.stderr)

@@ -26,6 +26,7 @@ CONF = Path(__file__).parents[2] / "conf"
 def metrics(e_warp: float, distance: float) -> dict[str, Any]:
     """One entry of metrics.json."""
     own = {"e_warp": e_warp, "e_long": 2 * e_warp, "distance": distance, "sharpness": 0.95, "motion": 1.0}
+    own |= {"e_warp_lai2018": 4 * e_warp, "coarse_detail": 0.85}
     return {**own, "second_flow": {"other": {"e_warp": 3 * e_warp}}}
 
 

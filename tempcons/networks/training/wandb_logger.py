@@ -151,10 +151,10 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
         raise ConfigError(
             "logger", f"can't start a W&B run ({reason})", "set logger.wandb=offline, and upload later with wandb sync"
         ) from error
-    for section in ("train", "estimate", "gradient"):
+    for section in ("train", "val", "estimate", "gradient"):
         run.define_metric(f"{section}/*", step_metric="step")
     for phase in PHASES:
         run.define_metric(f"{phase}-*", step_metric=f"{phase}-step")  # a callback may log several times in an epoch
-        for name in ("epoch", "e_warp", "lpips", "sharpness"):  # no automatic panels: the last don't say "estimate"
+        for name in ("epoch", "e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # val/* has the panels of these
             run.define_metric(f"{phase}-{name}", step_metric=f"{phase}-step", hidden=True)
     return run

@@ -1,6 +1,7 @@
 """Hydra callback that runs before and after a sweep."""
 
 import os
+import shutil
 import sys
 from importlib import import_module
 from pathlib import Path
@@ -17,9 +18,11 @@ from tempcons.errors import ConfigError, InputError
 from tempcons.run.sweep.gpu import JOB_GPUS_ENV, visible_gpus
 from tempcons.run.sweep.names import sweep_arguments
 
+LOG_WIDTH = 120  # characters of a line of the table, if the output is not a terminal
+
 
 class SweepCallback(Callback):
-    """Checks a sweep before it starts. Afterwards, prints a summary and writes the sweep's report.
+    """Checks a sweep before it starts. Afterwards, prints its table and writes the sweep's report.
 
     Hydra turns exceptions in callbacks into warnings, so fatal errors are raised as ``SystemExit``.
     """
@@ -40,7 +43,7 @@ class SweepCallback(Callback):
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
-        """Print which jobs failed and write the sweep's page; exit code 1 unless all jobs are done."""
+        """Print the sweep's table and its failed jobs, and write its page. Exit with 1 unless all jobs are done."""
         # Imported here because they load pandas and matplotlib, which --help doesn't need.
         from tempcons.run.sweep.page import write_sweep_page
         from tempcons.run.sweep.results import count_states, describe_job, read_jobs
@@ -48,10 +51,12 @@ class SweepCallback(Callback):
         folder = Path(config.hydra.sweep.dir)
         with report_errors():
             jobs = read_jobs(folder, latest=True)
-        for _, job in jobs[jobs.state == "failed"].iterrows():
-            print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
-        print(f"sweep {folder}: {count_states(jobs)}", file=sys.stderr)
         try:
+            if any(jobs.state == "done"):
+                print_results(folder, set(jobs.index))
+            for _, job in jobs[jobs.state == "failed"].iterrows():
+                print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
+            print(f"sweep {folder}: {count_states(jobs)}", file=sys.stderr)
             print(f"report: {write_sweep_page(folder)}", flush=True)
         except (InputError, OSError) as error:
             print(f"no report: {error}", file=sys.stderr)
@@ -59,6 +64,18 @@ class SweepCallback(Callback):
             if any(jobs.state != "done"):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
                 sys.exit(1)
+
+
+def print_results(folder: Path, latest: set[str]) -> None:
+    """Print the table of all finished jobs in a sweep's folder. ``latest`` names the jobs of this command."""
+    from tempcons.run.sweep.results import read_jobs, read_metrics
+    from tempcons.run.sweep.summary import terminal_text
+    from tempcons.run.sweep.tables import jobs_table
+
+    table = jobs_table(read_jobs(folder), read_metrics(folder))
+    earlier = ", including jobs of earlier commands" if set(table.job) - latest else ""
+    text = terminal_text(table, shutil.get_terminal_size(fallback=(LOG_WIDTH, 0)).columns)
+    print(f"\nResults of the sweep {folder.name}{earlier}\n\n{text}\n", flush=True)
 
 
 def renew_grid(config: DictConfig) -> None:

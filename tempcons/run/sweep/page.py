@@ -8,12 +8,15 @@ from pathlib import Path
 
 import pandas as pd
 from matplotlib import style
+from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
 from tempcons.run.report.page import Video, data_url, templates, title_of
-from tempcons.run.sweep.plot import plot_settings, plot_training, swept_columns
+from tempcons.run.sweep.plot import ERROR_BARS, ERRORS, escape_math, plot_differences, plot_settings, plot_training
 from tempcons.run.sweep.results import command_line, count_states, describe_job, read_curves, read_jobs, read_metrics
-from tempcons.run.sweep.tables import format_cells, jobs_table
+from tempcons.run.sweep.seeds import Variant, group_seeds, has_spread, swept_columns
+from tempcons.run.sweep.summary import summarise
+from tempcons.run.sweep.tables import jobs_table
 
 # Below this fraction of the direct edit's sharpness, a low e_warp is attributed to blur.
 MIN_SHARPNESS = 0.9
@@ -30,9 +33,11 @@ def write_sweep_page(folder: Path) -> Path:
     """
     jobs, metrics = read_jobs(folder), read_metrics(folder)
     table = jobs_table(jobs, metrics)
-    videos = read_videos(folder, jobs, metrics[metrics.is_result])
-    settings = {str(name): describe_job(job) for name, job in jobs.iterrows()}
-    training = partial(plot_training, read_curves(folder, jobs), jobs=settings)
+    variants, (results, *comparisons) = group_seeds(table), summarise(table)
+    videos = read_videos(folder, jobs, metrics[metrics.is_result], variants)
+    labels = {job: variant.label for variant in variants for job in variant.jobs}
+    metrics = metrics.assign(settings=metrics.job.map(labels))  # so that the points have the numbers of the rows
+    training = partial(plot_training, read_curves(folder, jobs), jobs=labels)
     html = templates.get_template("sweep.html").render(
         title=f"Sweep {folder.resolve().name}",
         subtitle=count_states(jobs),
@@ -41,7 +46,11 @@ def write_sweep_page(folder: Path) -> Path:
         by_setting=[plot_url(table, name, plot_settings) for name in STYLES if swept_columns(table)],
         training=[plot_url(metrics, name, training) for name in STYLES],
         sharp=MIN_SHARPNESS,
-        jobs=dict(enumerate(format_cells(table).to_dict("records"), 1)),
+        results=results,
+        comparisons=comparisons,
+        differences=[plot_url(table, name, plot_differences) for name in STYLES if comparisons],
+        error_bars=ERROR_BARS if has_spread(variants) else "",
+        has_lai=table.e_warp_lai2018.notna().any(),
         unfinished=[
             f"{job.state}: {describe_job(job)} {job.error}" for _, job in jobs[jobs.state != "done"].iterrows()
         ],
@@ -54,31 +63,45 @@ def write_sweep_page(folder: Path) -> Path:
 
 
 def draw_pareto(metrics: pd.DataFrame) -> Figure:
-    """Plot e_warp against LPIPS to the direct edit: jobs, each edit's Pareto front, and other methods."""
-    figure = Figure(figsize=(8, 5), layout="constrained")
-    axes = figure.subplots()
-    axes.set(xlabel="LPIPS to the direct edit", ylabel="E_warp")
-    results = metrics[metrics.is_result].reset_index()
-    for (edit, clip), jobs in results.groupby(["edit", "clip"], sort=False):
-        front = pareto_front(jobs)
-        (line,) = axes.plot(front.distance, front.e_warp, label=f"{edit}, {Path(clip).name}")
-        colour = line.get_color()
-        fill_colours = ["none" if sharpness < MIN_SHARPNESS else colour for sharpness in jobs.sharpness]
-        axes.scatter(jobs.distance, jobs.e_warp, facecolors=fill_colours, edgecolors=colour, zorder=2)
-        for index, job in jobs.iterrows():
-            axes.annotate(f"{index + 1}", (job.distance, job.e_warp), (5, 5), textcoords="offset points")
-    others = metrics[~metrics.is_result & (metrics.method != "phase1")].drop_duplicates(["distance", "e_warp"])
-    for marker, (method, rows) in zip(MARKERS, others.groupby("method", sort=False), strict=False):
-        axes.scatter(rows.distance, rows.e_warp, color="gray", marker=marker, label=title_of(str(method)))
-    axes.set_ylim(bottom=0)
-    axes.legend()
+    """Plot E_warp and E_lai against LPIPS to the direct edit: jobs, each edit's Pareto front, and other methods.
+
+    Jobs that differ only in their seed are one point, with bars of one standard deviation.
+    """
+    errors = [error for error in ERRORS if error in metrics and metrics[error].notna().any()] or ["e_warp"]
+    figure = Figure(figsize=(2 + 6 * len(errors), 5), layout="constrained")
+    by_seed = metrics.groupby(["edit", "clip", "phase", "settings", "method", "is_result"], sort=False, dropna=False)
+    values = by_seed[[*errors, "distance", "sharpness"]]
+    points = pd.concat([values.mean(), values.std().fillna(0).add_suffix("_std")], axis=1).reset_index()
+    for axes, error in zip(figure.subplots(1, len(errors), squeeze=False)[0], errors, strict=True):
+        _draw_error(axes, points, error, line_style="-" if len(points) < len(metrics) else ":")
+    figure.axes[0].legend()
     return figure
 
 
-def pareto_front(jobs: pd.DataFrame) -> pd.DataFrame:
-    """Return the jobs that are Pareto-optimal in e_warp and distance, sorted by distance."""
-    ordered = jobs.sort_values(["distance", "e_warp"])
-    return ordered[ordered.e_warp < ordered.e_warp.cummin().shift(fill_value=inf)]
+def _draw_error(axes: Axes, points: pd.DataFrame, error: str, line_style: str) -> None:
+    """Draw the panel of one warping error. ``points`` has the means over the seeds, and their ``*_std``."""
+    axes.set(xlabel="LPIPS to the direct edit", ylabel=ERRORS[error])
+    for (edit, clip), jobs in points[points.is_result].reset_index().groupby(["edit", "clip"], sort=False):
+        front = pareto_front(jobs, error)
+        (line,) = axes.plot(front.distance, front[error], line_style, label=escape_math(f"{edit}, {Path(clip).name}"))
+        colour = line.get_color()
+        fill_colours = ["none" if sharpness < MIN_SHARPNESS else colour for sharpness in jobs.sharpness]
+        axes.errorbar(jobs.distance, jobs[error], jobs[f"{error}_std"], jobs.distance_std, "none", color=colour, lw=1)
+        axes.scatter(jobs.distance, jobs[error], facecolors=fill_colours, edgecolors=colour, zorder=2)
+        for index, job in jobs.iterrows():
+            axes.annotate(f"{index + 1}", (job.distance, job[error]), (5, 5), textcoords="offset points")
+    others = points[~points.is_result & (points.method != "phase1")].drop_duplicates(["method", "distance", error])
+    for marker, (method, rows) in zip(MARKERS, others.groupby("method", sort=False), strict=False):
+        label = escape_math(title_of(str(method)))
+        axes.scatter(rows.distance, rows[error], color="gray", marker=marker, label=label)
+    axes.set_ylim(0, 1.05 * axes.get_ylim()[1])
+    axes.ticklabel_format(axis="y", scilimits=(-4, -4))
+
+
+def pareto_front(jobs: pd.DataFrame, error: str = "e_warp") -> pd.DataFrame:
+    """Return the jobs that are Pareto-optimal in a warping error and distance, sorted by distance."""
+    ordered = jobs.dropna(subset=error).sort_values(["distance", error])
+    return ordered[ordered[error] < ordered[error].cummin().shift(fill_value=inf)]
 
 
 def plot_url(metrics: pd.DataFrame, style_name: str, draw: Callable[[pd.DataFrame], Figure] = draw_pareto) -> str:
@@ -89,16 +112,19 @@ def plot_url(metrics: pd.DataFrame, style_name: str, draw: Callable[[pd.DataFram
     return data_url("image/png", file.getvalue())
 
 
-def read_videos(folder: Path, jobs: pd.DataFrame, results: pd.DataFrame) -> list[Video]:
-    """Read the first job's direct edit and each job's result.
+def read_videos(folder: Path, jobs: pd.DataFrame, results: pd.DataFrame, variants: list[Variant]) -> list[Video]:
+    """Read the first job's direct edit and each job's result, beginning with the first seed of every variant.
 
     Videos whose length differs from the first one's are left out, because they can't play in sync with it.
     """
-    selected = list(zip(results.job, results.method, strict=True))[:MAX_VIDEOS]
-    direct = folder / selected[0][0] / "direct.mp4"
+    methods = results.set_index("job").method
+    ordered = sorted(
+        (rank, number, job) for number, variant in enumerate(variants, 1) for rank, job in enumerate(variant.jobs)
+    )
+    direct = folder / variants[0].jobs[0] / "direct.mp4"
     videos = [Video.read(direct)] if direct.exists() else []
-    for number, (job, method) in enumerate(selected, 1):
-        if (path := folder / job / f"{method}.mp4").exists():
+    for _, number, job in ordered[:MAX_VIDEOS]:
+        if (path := folder / job / f"{methods[job]}.mp4").exists():
             title = f"{number}: {describe_job(jobs.loc[job])}"
             videos.append(Video.read(path, name=job, title=title, link=f"{job}/report.html"))
     return [video for video in videos if len(video.info) == len(videos[0].info)]

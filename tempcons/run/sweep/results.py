@@ -20,25 +20,27 @@ from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.sweep.job import METRICS, read_status
 from tempcons.run.sweep.names import NOT_IN_KEY
 
-# change: relative change of e_warp from the direct edit. e_warp_2: e_warp with a flow network not used in training.
+# e_warp_2: e_warp with a flow network not used in training.
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
-METRIC_COLUMNS += ["followed", "blinks"]
+METRIC_COLUMNS += ["followed", "blinks", "e_warp_lai2018", "change_lai2018", "coarse_detail", "coarse_detail_abs"]
+CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 
 
-def read_jobs(folder: Path, latest: bool = False) -> pd.DataFrame:
+def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.DataFrame:
     """Return a sweep's jobs, indexed by folder name. Jobs that were never started have the index "".
 
     Args:
         latest: return only the jobs of the latest command, if its sweeper plans them in advance.
+        metrics: add the ``METRIC_COLUMNS`` of each job's result. They are NaN for an unfinished job.
 
     Returns:
         ``state`` ("done", "failed" or "missing"), ``error``, and every setting that differs between jobs.
 
     Raises:
-        InputError: no sweep in ``folder``.
+        InputError: no sweep in ``folder``; with ``metrics``, also if no job is finished.
     """
     files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
     # A job that was killed while Hydra wrote its settings leaves an empty file.
@@ -59,7 +61,8 @@ def read_jobs(folder: Path, latest: bool = False) -> pd.DataFrame:
     jobs = pd.DataFrame(rows).set_index("job")
     relevant = [name for name in jobs.columns[2:] if re.split("[./]", name)[0] not in NOT_IN_KEY]
     swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
-    return jobs[["state", "error", *swept]]
+    jobs = jobs[["state", "error", *swept]]
+    return jobs.join(read_metrics(folder).query("is_result").set_index("job")[METRIC_COLUMNS]) if metrics else jobs
 
 
 def read_command(folder: Path) -> Any:
@@ -115,9 +118,9 @@ def read_metrics(folder: Path) -> pd.DataFrame:
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", "run the same command again")
     runs = ((folder / str(name), describe_job(job)) for name, job in done.iterrows())
     metrics = pd.DataFrame([row for run, settings in runs for row in job_rows(run, settings)])
-    direct = metrics[metrics.method == "direct"].set_index("job").e_warp
     metrics[METRIC_COLUMNS] = metrics[METRIC_COLUMNS].astype(float)  # unmeasured values are None, and become NaN
-    return metrics.assign(change=metrics.e_warp / metrics.job.map(direct) - 1)
+    direct = metrics[metrics.method == "direct"].set_index("job")
+    return metrics.assign(**{name: metrics[key] / metrics.job.map(direct[key]) - 1 for name, key in CHANGES.items()})
 
 
 def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
@@ -158,6 +161,6 @@ def job_domain(run: Path, config: DictConfig) -> str:
 
 
 def read_curves(folder: Path, jobs: pd.DataFrame) -> dict[str, pd.DataFrame]:
-    """Return the training curves of the finished ``jobs`` that have any, by their swept settings."""
-    files = {describe_job(job): folder / str(name) / CURVES_FILE for name, job in jobs[jobs.state == "done"].iterrows()}
-    return {settings: pd.read_csv(path) for settings, path in files.items() if path.exists()}
+    """Return the training curves of the finished ``jobs`` that have any, by their folders' names."""
+    files = {name: folder / name / CURVES_FILE for name in jobs.index[jobs.state == "done"]}
+    return {name: pd.read_csv(path) for name, path in files.items() if path.exists()}

@@ -5,6 +5,8 @@ Semantic Video Editing", ECCV 2022, Tables 1 to 3. The printed average of dvp in
 rows, which is 0.1998.
 """
 
+import re
+from collections.abc import Sequence
 from pathlib import Path
 
 import pandas as pd
@@ -12,18 +14,24 @@ import pandas as pd
 from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.metrics.table import decimals_for
-from tempcons.run.sweep.results import METRIC_COLUMNS
+from tempcons.run.sweep.results import CHANGES, METRIC_COLUMNS
 
 PAPER = pd.read_csv(Path(__file__).parent / "paper.csv", dtype={"table": str})
 DOMAINS = {"1": "out", "2": "in"}
 FORMATS = ("md", "tex", "csv")
+# The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
+SHOWN = ["e_warp", "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail", "motion"]
+SHOWN += ["drift", "followed", "blinks", "e_long", "e_warp_2"]
+HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
 
 
 def jobs_table(jobs: pd.DataFrame, metrics: pd.DataFrame) -> pd.DataFrame:
     """Return the swept settings of each finished job, with the metrics of its result."""
-    results = metrics[metrics.is_result].set_index("job")[METRIC_COLUMNS]
-    settings = jobs.drop(columns=["state", "error"])
-    return settings.join(results, how="inner").reset_index()
+    results = metrics[metrics.is_result].set_index("job")
+    table = jobs.drop(columns=["state", "error"]).join(results[METRIC_COLUMNS], how="inner")
+    if "seed" in table:  # an earlier command in the same folder may have left it at its default
+        table["seed"] = results.seed.astype(str)
+    return table.reset_index()
 
 
 def paper_table(metrics: pd.DataFrame, number: str | None = None) -> pd.DataFrame:
@@ -84,16 +92,48 @@ def to_text(table: pd.DataFrame, kind: str, command: str) -> str:
     """Format a table as Markdown ("md"), LaTeX booktabs ("tex") or full-precision CSV ("csv"), below its command."""
     if kind == "csv":
         return f"# {command}\n{table.to_csv(index=False)}"
+    hidden = [name for name in table if name in METRIC_COLUMNS or table[name].isna().all()]
+    start = table.columns.get_loc(METRIC_COLUMNS[0])
+    before, after = (names.difference(hidden, sort=False) for names in (table.columns[:start], table.columns[start:]))
+    cells = format_cells(table[[*before, *measured_columns(table), *after]])
+    return to_markup([cells.rename(columns=heading_of)], kind, command)
+
+
+def to_markup(parts: Sequence[str | pd.DataFrame], kind: str, command: str) -> str:
+    """Join sentences and tables of texts as Markdown, below their command. In LaTeX, the sentences are comments."""
     if kind == "tex":
-        return f"% {command}\n{format_cells(table).to_latex(index=False, escape=True)}"
-    return f"`{command}`\n\n{format_cells(table).to_markdown(index=False, disable_numparse=True)}\n"
+        return "".join(
+            f"% {' '.join(part.splitlines())}\n" if isinstance(part, str) else part.to_latex(index=False, escape=True)
+            for part in (command, *parts)
+        )
+    paragraphs = [
+        _escape_markdown(part)
+        if isinstance(part, str)
+        else part.map(_escape_markdown).to_markdown(index=False, disable_numparse=True)
+        for part in parts
+    ]
+    fence = "`" * (1 + max(map(len, re.findall("`+", command)), default=0))
+    return "\n\n".join([fence + command + fence, *paragraphs]) + "\n"
+
+
+def _escape_markdown(text: str) -> str:
+    """Escape the characters that would end a cell, or start code, a tag, emphasis or the target of a link."""
+    return re.sub(r"[\\|`]|[<*](?=\S)|(?<=\])\(", r"\\\g<0>", " ".join(text.splitlines()))
+
+
+def measured_columns(table: pd.DataFrame) -> list[str]:
+    """Return the metrics to show, without those that no row has."""
+    return [name for name in SHOWN if name in table and table[name].notna().any()]
+
+
+def heading_of(name: str) -> str:
+    """Return the heading of a column."""
+    return HEADINGS.get(name, name)
 
 
 def format_cells(table: pd.DataFrame) -> pd.DataFrame:
-    """Format cells as text: the same decimals down a column, ``change`` in percent, and a dash for none."""
-    if {"distance", "lpips"} <= set(table):  # two names of one metric
-        table = table.drop(columns="lpips").rename(columns={"distance": "lpips"})
+    """Format cells as text: the same decimals down a column, changes in percent, and a dash for none."""
     formats = {name: f"{{:.{decimals_for(table[name].dropna())}f}}" for name in table.select_dtypes("number")}
-    formats["change"] = "{:+.0%}"
+    formats |= dict.fromkeys(CHANGES, "{:+.0%}")
     texts = {name: table[name].map(formats.get(name, "{}").format, na_action="ignore") for name in table}
     return pd.DataFrame(texts).fillna("-")

@@ -19,7 +19,7 @@ def page(tmp_path_factory) -> Path:
 def test_opens_without_errors(browser, page, width, dark):
     browser.open(page, width, dark)
     assert browser.evaluate("document.documentElement.scrollWidth <= document.documentElement.clientWidth")
-    assert browser.evaluate("document.querySelector('.plot').naturalWidth > 0")
+    assert browser.evaluate("[...document.querySelectorAll('picture img')].filter(i => i.naturalWidth).length") == 3
     assert browser.requests == [page.resolve().as_uri()]
     assert browser.problems == []
 

@@ -12,7 +12,7 @@ from tiny_assets import random_weights
 from tiny_family import face_clip
 from wandb_files import read_run
 
-from experiments.paper import dashboard
+from tempcons.run.sweep import dashboard
 from tempcons.run.sweep.plot import CURVES, plot_training
 from tempcons.run.sweep.results import describe_job, read_curves, read_jobs, read_metrics
 
@@ -69,7 +69,7 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
 
     settings = {name: describe_job(job) for name, job in jobs.iterrows()}
     figure = plot_training(read_curves(sweep, jobs), read_metrics(sweep), settings)
-    assert [len(axes.lines) for axes in figure.axes] == [4, 8, 8, 8]
+    assert [len(axes.lines) for axes in figure.axes] == [4, 4, 8, 8, 8, 8, 8]
     html = (sweep / "report.html").read_text(encoding="utf-8")
     assert html.count("<picture>") == 3 and ">lpips<" in html and ">distance<" not in html
 

@@ -70,7 +70,7 @@ def test_a_job_with_a_damaged_file_is_missing(tmp_path: Path, damaged: str) -> N
 def test_table_in_every_format(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     main(["table", str(folder)])
     output = capsys.readouterr()
-    assert re.search(r"\| 0.5 +\| 0.04 +\| 0.000107 \| -88% ", output.out) and "1 failed" in output.err
+    assert re.search(r"\| 0.5 +\| 0.04 +\| 1.07e-4 +\| -88% ", output.out) and "1 failed" in output.err
     assert output.out.startswith("`tempcons -m")
     main(["table", str(folder), "--format", "csv"])
     rows = pd.read_csv(io.StringIO(capsys.readouterr().out), comment="#")
@@ -107,7 +107,7 @@ def test_the_plot_has_a_line_for_each_value_of_the_second_setting(folder: Path, 
     table = jobs_table(read_jobs(folder), read_metrics(folder))
     axes = plot_settings(table).axes[0]
     assert [label.get_text() for label in axes.get_xticklabels()] == ["0.5", "3"]
-    assert [line.get_label() for line in axes.lines] == ["alpha=0.04", "alpha=0.12"]
+    assert [line.get_label() for line in axes.containers] == ["alpha=0.04", "alpha=0.12"]
     assert axes.lines[1].get_ydata() == pytest.approx(table[table.alpha == "0.12"].change.to_numpy())
     main(["plot", str(folder), "--out", str(tmp_path / "new")])
     assert (tmp_path / "new" / "s.png").read_bytes().startswith(b"\x89PNG")
@@ -156,7 +156,7 @@ def test_the_page_shows_every_job(folder: Path) -> None:
 def test_a_page_without_videos(folder: Path, tmp_path: Path) -> None:
     copy = Path(shutil.copytree(folder, tmp_path / "copy", ignore=shutil.ignore_patterns("*.mp4")))
     html = write_sweep_page(copy).read_text(encoding="utf-8")
-    assert "<figure" not in html and "0.000107" in html
+    assert "<figure" not in html and "1.07e-4" in html
 
 
 def test_sweep_without_finished_jobs_is_an_error(tmp_path: Path) -> None:

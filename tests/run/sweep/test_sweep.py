@@ -199,6 +199,8 @@ def test_a_killed_sweep_runs_only_what_is_missing(tmp_path: Path, launcher: str)
     assert "missing" in count_states(read_jobs(folder))
     code, output = sweep(tmp_path, *arguments)
     assert code == 0 and "3 done" in output, output
+    table = output.partition("Results of the sweep s\n")[2]
+    assert all(f"\n{alpha} " in table for alpha in (0.04, 0.08, 0.12)) and "seed=0,1,2" in table, output
     assert {path: path.stat().st_mtime_ns for path in finished} == finished
 
 
@@ -208,6 +210,7 @@ def test_failing_job_does_not_stop_the_others(tmp_path: Path) -> None:
     assert code == 1 and "2 done, 2 failed" in output, output
     assert "failed: alpha=-1: config: alpha = -1; use 0 or more" in output
     assert "failed: alpha=2: ValueError: a fault of the program" in output
+    assert output.index("E_lai") < output.index("failed: alpha=-1") and "drift" not in output
 
 
 @pytest.mark.slow

@@ -1,0 +1,69 @@
+"""Creates a W&B workspace for a sweep, or for a whole project. It needs an account and the extra "dashboard"."""
+
+from importlib.util import find_spec
+from typing import Any
+
+from tempcons.errors import ConfigError
+from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS, STAGES
+
+# Blurring or freezing the video can lower a warping error too, so the errors are plotted against each cost.
+COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
+METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
+SETTINGS = ("lambda_r", "alpha", "seed")
+BARS = {f"{name} before and after": [f"{stage}/{error}" for stage in STAGES] for error, name in ERRORS.items()} | {
+    f"reduction of {name} in percent": [f"phase1/{error}_reduction", f"phase2/{error}_reduction"]
+    for error, name in ERRORS.items()
+}
+MEDIA = ("side_by_side", "slices", "masks_phase1", "masks_phase2")
+# Only runs with phase=full have these, and the video "full".
+DELIVERED = ("source/e_warp", "delivered_without_phases/e_warp", "delivered/e_warp")
+
+
+def make_workspace(entity: str, project: str, group: str | None) -> Any:
+    """Build an unsaved workspace with results, the curves of both phases, videos and images."""
+    import wandb_workspaces.reports.v2 as wr
+    import wandb_workspaces.workspaces as ws
+
+    axes: list[Any] = [*map(wr.Config, SETTINGS), *map(wr.SummaryMetric, METRICS)]
+    results: list[Any] = [
+        wr.ScatterPlot(title=f"{name} against {PANELS[cost]}", x=wr.SummaryMetric(cost), y=wr.SummaryMetric(error))
+        for cost in COSTS
+        for error, name in ERRORS.items()
+    ]
+    results += [wr.BarPlot(title=title, metrics=list(keys)) for title, keys in BARS.items()]
+    results.append(wr.ParallelCoordinatesPlot(columns=[wr.ParallelCoordinatesPlotColumn(axis) for axis in axes]))
+    curves: list[Any] = [wr.LinePlot(title=title, x="step", y=[key]) for key, title in CURVES.items()]
+    delivered: list[Any] = [
+        wr.BarPlot(title="E_warp of the face", metrics=list(DELIVERED)),
+        wr.MediaBrowser(media_keys=["full"]),
+    ]
+    sections = [
+        ws.Section(name="Results", panels=results, is_open=True),
+        ws.Section(name="Training: phase 1, then phase 2", panels=curves, is_open=True),
+        ws.Section(name="Delivered video (phase=full)", panels=delivered),
+    ]
+    media = wr.MediaBrowser(media_keys=list(MEDIA), num_columns=2)
+    sections.append(ws.Section(name="Videos and images", panels=[media], is_open=True))
+    runs = ws.RunsetSettings(filters=[ws.Metric("Group") == group] if group else [])
+    name = f"tempcons: {group}" if group else "tempcons"
+    return ws.Workspace(entity=entity, project=project, name=name, sections=sections, runset_settings=runs)
+
+
+def save(entity: str, project: str, group: str | None) -> str:
+    """Save the workspace on W&B, and return its URL.
+
+    Raises:
+        ConfigError: ``entity`` is a path, the extra isn't installed, there is no account, or W&B can't be reached.
+    """
+    if not entity or "/" in entity:
+        remedy = "use tempcons sweep dashboard ENTITY --group NAME, with the name of the sweep's folder"
+        raise ConfigError("dashboard", f"{entity!r} is not a W&B user or team", remedy)
+    if find_spec("wandb_workspaces") is None:
+        raise ConfigError("dashboard", "wandb-workspaces isn't installed", 'pip install "tempcons[dashboard]"')
+    import wandb
+
+    try:
+        wandb.Api()
+        return make_workspace(entity, project, group).save().url
+    except (wandb.errors.UsageError, wandb.errors.CommError) as error:
+        raise ConfigError("dashboard", f"W&B refused ({error})", "log in with wandb login") from error
