@@ -89,13 +89,19 @@ def find_spec(name: str, path: Sequence[str] | None = None, target: object = Non
         loader.old = module
         return util.spec_from_file_location(name, loader.path, loader=loader)
     if module.removesuffix(".__main__") in COMMANDS and module.endswith(".__main__"):
-        return ModuleSpec(name, _Alias(module, "__main__"))
+        return _alias_spec(name, module, "__main__")
     if current := current_module(module):
-        return util.find_spec(PREFIX + current) and ModuleSpec(name, _Alias(module, current))
+        return _alias_spec(name, module, current)
     spec = PathFinder.find_spec(name, path) if module in RENAMED else None
     if spec is not None and isinstance(spec.loader, SourceFileLoader):
         spec.loader = _WithOldNames(name, spec.loader.path)
     return spec
+
+
+def _alias_spec(name: str, old: str, new: str) -> ModuleSpec | None:
+    """Describe an alias, if the current module exists. ``python -m`` puts the origin into ``sys.argv[0]``."""
+    current = util.find_spec(PREFIX + new)
+    return current and ModuleSpec(name, _Alias(old, new), origin=current.origin)
 
 
 def _as_released(name: str) -> str:

@@ -1,0 +1,86 @@
+"""Each ``python -m tempcons.NAME`` of earlier releases does its job, in a process of its own."""
+
+import json
+import os
+import subprocess
+import sys
+from urllib.request import HTTPCookieProcessor, ProxyHandler, build_opener
+
+import pytest
+from sweeps import write_sweep
+from tiny import ROOT
+from videos import moving_square
+
+from tempcons.base.frames import Frames
+from tempcons.video.write import VideoSettings, write_video
+
+
+@pytest.fixture(autouse=True)
+def own_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PYTHONPATH", str(ROOT), prepend=os.pathsep)
+
+
+def python_m(command: str) -> str:
+    """Run ``python -m COMMAND``, check that it succeeds, and return what it printed."""
+    ended = subprocess.run([sys.executable, "-m", *command.split()], capture_output=True, text=True, timeout=600)
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    return ended.stdout
+
+
+@pytest.fixture
+def sweep(tmp_path):
+    return write_sweep(tmp_path / "grid")
+
+
+def test_sweep_table(sweep):
+    printed = python_m("tempcons.sweep table grid")
+    assert "E_warp" in printed and "tempcons -m" in printed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("command", "expected"), [("status", "no such file"), ("paper", "E_warp")])
+def test_sweep_commands_that_print(sweep, command, expected):
+    assert expected in python_m(f"tempcons.sweep {command} grid")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("command", "file", "content"), [("report", "report.html", b"job3"), ("plot", "grid.png", b"PNG")]
+)
+def test_sweep_commands_that_write(sweep, command, file, content):
+    python_m(f"tempcons.sweep {command} grid")
+    assert content in (sweep / file).read_bytes()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("module", ["weights", "weights_command"])
+def test_weights(module):
+    assert "stylegan2-ada-ffhq" in python_m(f"tempcons.{module} list")
+
+
+@pytest.mark.slow
+def test_metrics(tmp_path):
+    write_video(tmp_path / "a.mp4", Frames(moving_square(4)), VideoSettings(fps=25))
+    assert "E_warp" in python_m("tempcons.metrics a.mp4 --out measured")
+    assert json.loads((tmp_path / "measured" / "metrics.json").read_text(encoding="utf-8"))
+
+
+@pytest.mark.slow
+def test_doctor():
+    assert "all stages work" in python_m("tempcons.doctor trainer=cpu inversion=encoder phase=direct")
+
+
+@pytest.mark.slow
+def test_app():
+    pytest.importorskip("aiohttp", reason="the extra 'app' isn't installed")
+    browser = build_opener(ProxyHandler({}), HTTPCookieProcessor())
+    with subprocess.Popen([sys.executable, "-m", "tempcons.app", "--port=0"], stdout=subprocess.PIPE, text=True) as app:
+        try:
+            assert app.stdout is not None
+            address = app.stdout.readline().removeprefix("open ").strip()
+            with browser.open(address, timeout=300) as page:
+                assert b"<title>" in page.read()
+        finally:
+            app.terminate()
+    assert app.returncode == 0
