@@ -24,6 +24,17 @@ def component_key(value: Any) -> Any:
         return {str(name): component_key(item) for name, item in value.items()} | source
     if isinstance(value, list | tuple):
         return [component_key(item) for item in value]
-    if isinstance(value, str | Path) and os.path.isfile(value):  # unlike Path's, it takes a text of any length
-        return [str(value), hash_file_once(value)]
+    if hashes := hash_named_files(value):
+        return [str(value), *hashes]
     return value
+
+
+def hash_named_files(value: Any) -> list[str]:
+    """Return the SHA-256 of each file that a setting names, at any depth of its dicts and lists."""
+    if isinstance(value, dict | list | tuple):
+        items = [value[name] for name in sorted(value, key=str)] if isinstance(value, dict) else value
+        return [digest for item in items for digest in hash_named_files(item)]
+    # Unlike the methods of Path, these functions take any text.
+    if isinstance(value, str | Path) and os.path.isfile(path := os.path.expanduser(value)):
+        return [hash_file_once(path)]
+    return []

@@ -1,15 +1,18 @@
 """Folder names of runs, sweeps and jobs. A sweep's depends only on its settings, so a restart finds its results."""
 
+import os
+import re
 import secrets
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.cache import hash_file, make_key
+from tempcons.base.cache import hash_file, hash_named_files, make_key
+from tempcons.base.settings.components import components_in
 from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.quoting import FILES
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run
@@ -17,15 +20,37 @@ from tempcons.errors import TempconsError
 
 # Groups of settings that don't affect results.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
+# Groups whose components may write to the files that they name. A job's key must stay the same while the job runs.
+WRITERS = ("callbacks", "trainer")
+# The settings that name a folder of images, whose stages hash each image.
+FOLDERS = re.compile(r"clip\.path|edit\.(.+\.)?examples|baselines\.[^.]+(\.path)?")
 
 
 def job_key(config: DictConfig) -> str:
     """Hash all settings that affect a job's result, and the contents of the files they name, to 16 hex digits."""
     relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
-    paths = [OmegaConf.select(config, name) for name in FILES]
-    paths += [value for value in (config.get("baselines") or {}).values() if isinstance(value, str)]
-    files = [hash_files(Path(path)) for path in paths if path and isinstance(path, str)]
-    return make_key("job", {"settings": OmegaConf.to_container(relevant, resolve=True), "files": files})
+    settings: Any = OmegaConf.to_container(relevant, resolve=True)
+    readers = {name: value for name, value in settings.items() if name not in WRITERS}
+    # Other settings aren't searched, because a word such as "out" or "error" may also be the name of a log file.
+    inputs = {component.where: component.values for component in components_in(readers)}
+    inputs |= {
+        name: value for name, value in _texts(settings) if name in FILES or name.startswith(("edit.", "baselines."))
+    }
+    folders = {
+        name: hash_files(Path(value))
+        for name, value in _texts(settings)
+        if FOLDERS.fullmatch(name) and os.path.isdir(os.path.expanduser(value))
+    }
+    return make_key("job", {"settings": settings, "files": hash_named_files(inputs), "folders": folders})
+
+
+def _texts(settings: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
+    """Yield the dotted name and the value of each setting that is a text."""
+    for name, value in settings.items():
+        if isinstance(value, Mapping):
+            yield from _texts(value, f"{prefix}{name}.")
+        elif isinstance(value, str):
+            yield f"{prefix}{name}", value
 
 
 def hash_files(path: Path) -> dict[str, str]:
