@@ -1,6 +1,9 @@
 """The method's claim, with the real weights on the demo clip: the phases lower flicker, and neither blur nor freeze.
 
 As in the paper, E_warp follows each video's own flow. Here that is Farneback's, which no loss or target uses.
+
+Neighbouring frames of the demo clip flicker so little that the seed and the precision would decide the result. So the
+inversion adds an error to each frame's code.
 """
 
 from collections.abc import Callable, Iterator
@@ -16,10 +19,11 @@ import tempcons
 
 pytestmark = pytest.mark.slow
 
-CLIP = "clip.start=10", "clip.stride=3", "clip.num_frames=6"
-SETTINGS = "edit=nada_zombie", "phase=both", "inversion=encoder", "trainer=cpu", "metrics.every_epochs=0"
+CLIP = "clip.start=21", "clip.num_frames=6"  # the smile widens
+INVERSION = "inversion=encoder", "inversion._target_=jittered_encoder.JitteredEncoder"
+SETTINGS = "edit=nada_zombie", "phase=both", *INVERSION, "trainer=cpu", "metrics.every_epochs=0"
 RECIPES = {  # shortened; the paper's makes up for its few steps with longer ones
-    "tempcons": ("phase2.steps=20",),
+    "tempcons": ("phase1.steps=4", "phase2.steps=20"),
     "paper": ("phase1.epochs=1", "phase2.epochs=2", "phase2.lr=6e-3"),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
