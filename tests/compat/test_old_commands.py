@@ -35,11 +35,11 @@ def sweep(tmp_path):
 
 def test_sweep_table(sweep):
     printed = python_m("tempcons.sweep table grid")
-    assert "E_warp" in printed and "tempcons -m" in printed
+    assert "job3" in printed and "tempcons -m" in printed
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("command", "expected"), [("status", "no such file"), ("paper", "E_warp")])
+@pytest.mark.parametrize(("command", "expected"), [("status", "no such file"), ("paper", "smile")])
 def test_sweep_commands_that_print(sweep, command, expected):
     assert expected in python_m(f"tempcons.sweep {command} grid")
 
