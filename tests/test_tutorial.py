@@ -3,6 +3,7 @@
 import contextlib
 import re
 import shlex
+from unittest.mock import Mock
 
 import command_line
 import pytest
@@ -21,18 +22,20 @@ def commands(program: str) -> list[list[str]]:
 
 
 @pytest.mark.slow
-def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys):
-    runs, tables, [[logs]] = commands("python train.py"), commands("tempcons sweep"), commands("wandb sync")
-    assert len(runs) == 3 and len(tables) == 2
+def test_the_commands_run_and_print_what_is_shown(tmp_path, capsys, monkeypatch):
+    runs, actions, [[logs]] = commands("python train.py"), commands("tempcons sweep"), commands("wandb sync")
+    assert len(runs) == 3 and len(actions) == 3
+    monkeypatch.setattr("tempcons.run.sweep.dashboard.save", save := Mock(return_value=""))  # it needs an account
     printed = []
     with own_folder(tmp_path), random_weights(tmp_path / "weights"), contextlib.chdir(tmp_path):
         for arguments in runs:
             ended = command_line.train([*arguments, *TINY.split()], capsys, tmp_path)
             assert ended.code == 0, ended.err
             printed.append(ended.out + ended.err)
-        for arguments in tables:
+        for arguments in actions:
             sweep.main(arguments)
     printed.append(capsys.readouterr().out)
+    save.assert_called_once_with("ENTITY", "tempcons", "first")
 
     shown = "".join(re.findall(r"^```text\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
     words = set(re.findall(r"[a-z][a-z_]+", shown))
