@@ -48,6 +48,11 @@ def gray(image: np.ndarray) -> np.ndarray:
     return image @ np.full(3, 1 / 3, np.float32)
 
 
+def weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
+    """Average the pixels of (H, W, C) with weights (H, W), giving (C,)."""
+    return np.average(image.reshape(weights.size, -1), 0, weights.ravel())
+
+
 def blur(image: np.ndarray, sigma: float) -> np.ndarray:
     """Apply a Gaussian blur; wide blurs are computed at a lower resolution."""
     if sigma <= 8:

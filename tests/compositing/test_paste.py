@@ -89,9 +89,11 @@ def test_blending_hides_the_border(mode: str) -> None:
     assert step(blended) < 0.5 * step(plain)
 
 
-@pytest.mark.parametrize("half", [12.0, 100.0])
-def test_pasting_only_the_changed_window_equals_pasting_the_whole_crop(half: float) -> None:
-    frame, quad, mask = natural(240, 260), square(130, 120, half, 0.4), np.zeros((64, 64), np.float32)
+# OpenCV 4 rounds positions to 1/32 px. In the second case, a pixel of the frame is a step of (10, 4) / 32 px in the
+# crop, so the window doesn't affect the rounding.
+@pytest.mark.parametrize(("half", "angle"), [(12.0, 0.4), (32 * 32 / np.hypot(10, 4), np.arctan2(4, 10))])
+def test_pasting_only_the_changed_window_equals_pasting_the_whole_crop(half: float, angle: float) -> None:
+    frame, quad, mask = natural(240, 260), square(130, 120, half, angle), np.zeros((64, 64), np.float32)
     patch = Patch(np.zeros_like(mask), np.full((64, 64, 3), 250, np.float32))
     np.testing.assert_array_equal(paste(frame, quad, patch.faded(mask)), frame)
     mask[20:30, 8:40] = 1

@@ -8,7 +8,7 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
+from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp, weighted_mean
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
 from tempcons.compositing.light import LUMA, estimate_light
 from tempcons.compositing.viewport import Viewport
@@ -72,4 +72,4 @@ def iris_centre(brightness: np.ndarray, contour: np.ndarray, scale: float) -> np
     matt = np.minimum(brightness, blur(brightness, 0.03 * scale))
     darkness = blur(inside * (np.average(matt, weights=inside) - matt), IRIS_RADIUS * scale / 2).clip(0) ** 4
     grid = pixel_grid(brightness.shape)
-    return np.average(grid, (0, 1), inside * (darkness + 1e-12))
+    return weighted_mean(grid, inside * (darkness + 1e-12))
