@@ -12,7 +12,7 @@ import numpy as np
 import pillow_heif
 import pytest
 from edited_files import CHANGE, PATCH, read, write_edited
-from PIL import ExifTags, Image, ImageCms, ImageOps
+from PIL import ExifTags, Image, ImageCms, ImageOps, PngImagePlugin
 from tiny import ROOT
 from videos import moving_square, read_all
 
@@ -169,6 +169,8 @@ def test_a_10_bit_photo_gives_16_bits(tmp_path, suffix: str) -> None:
     path = tmp_path / f"a.{suffix}"
     if suffix == "heic":
         pillow_heif.from_bytes("RGB;16", (64, 48), DEEP.tobytes()).save(path, quality=100)
+    elif not cv2.haveImageWriter(str(path)):
+        pytest.skip(f"this build of OpenCV {cv2.__version__} has no AVIF codec")
     else:
         cv2.imwrite(str(path), DEEP[..., ::-1] >> 6, [cv2.IMWRITE_AVIF_DEPTH, 10, cv2.IMWRITE_AVIF_QUALITY, 99])
     written = cv2.imread(str(write_edited(read(path))), cv2.IMREAD_UNCHANGED)[..., ::-1]
@@ -186,8 +188,11 @@ def test_an_hdr_photo_is_tone_mapped(tmp_path) -> None:
 def deep_file(path: Path, orientation: int) -> Path:
     """Write ``DEEP`` with an EXIF orientation, as a PNG or as an uncompressed single-strip TIFF."""
     if path.suffix == ".png":
-        exif = np.frombuffer(exif_with({ORIENTATION: orientation})[6:], np.uint8)
-        cv2.imwriteWithMetadata(str(path), DEEP[..., ::-1], [cv2.IMAGE_METADATA_EXIF], [exif])
+        png = cv2.imencode(".png", DEEP[..., ::-1])[1].tobytes()
+        with path.open("wb") as file:
+            file.write(png[:33])  # the signature and the header
+            PngImagePlugin.putchunk(file, b"eXIf", exif_with({ORIENTATION: orientation})[6:])
+            file.write(png[33:])
         return path
     tags = {256: 64, 257: 48, 258: 16, 259: 1, 262: 2, 273: 134, 274: orientation, 277: 3, 278: 48, 279: DEEP.nbytes}
     entries = b"".join(struct.pack("<HHIH2x", tag, 3, 1, value) for tag, value in tags.items())
