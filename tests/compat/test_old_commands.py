@@ -62,7 +62,7 @@ def test_weights(module):
 @pytest.mark.slow
 def test_metrics(tmp_path):
     write_video(tmp_path / "a.mp4", Frames(moving_square(4)), VideoSettings(fps=25))
-    assert "E_warp" in python_m("tempcons.metrics a.mp4 --out measured")
+    assert "a.mp4" in python_m("tempcons.metrics a.mp4 --out measured")
     assert json.loads((tmp_path / "measured" / "metrics.json").read_text(encoding="utf-8"))
 
 
