@@ -22,9 +22,9 @@ pytestmark = pytest.mark.slow
 CLIP = "clip.start=21", "clip.num_frames=6"  # the smile widens
 INVERSION = "inversion=encoder", "inversion._target_=jittered_encoder.JitteredEncoder"
 SETTINGS = "edit=nada_zombie", "phase=both", *INVERSION, "trainer=cpu", "metrics.every_epochs=0"
-RECIPES = {  # shortened; the paper's makes up for its few steps with longer ones
+RECIPES = {  # shortened; the paper's makes up for its few steps with longer ones, and with more flicker
     "tempcons": ("phase1.steps=4", "phase2.steps=20"),
-    "paper": ("phase1.epochs=1", "phase2.epochs=2", "phase2.lr=6e-3"),
+    "paper": ("phase1.epochs=1", "phase2.epochs=2", "phase2.lr=2.5e-3", "+inversion.jitter=1.0"),
 }
 FACE = np.s_[80:220, 70:186]  # of the aligned crop at 256 px
 NOISE_SIGMA = 1.0  # px; finer errors come from the codec and from interpolation
@@ -76,6 +76,12 @@ def run(tmp_path_factory) -> Iterator[Callable[..., Scores]]:
 @pytest.mark.parametrize("recipe", [pytest.param("tempcons", marks=pytest.mark.journey), "paper"])
 def test_the_phases_lower_flicker_and_keep_sharpness_and_motion(run, recipe):
     scores = run(recipe)
+    assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
+
+
+def test_phase_2_alone_lowers_flicker(run):
+    """In the default recipe, phase 1 removes most of the codes' errors, which would hide a fault in phase 2."""
+    scores = run("tempcons", "phase=generator")
     assert scores.e_warp < MAX_E_WARP and scores.sharpness > MIN_SHARPNESS and scores.motion > MIN_MOTION
 
 

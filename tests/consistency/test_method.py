@@ -39,7 +39,8 @@ def rolling() -> torch.Tensor:
     """The ball moves evenly, and its colour flickers."""
     codes = torch.zeros(FRAMES, 2, 3)
     codes[:, 0, 0] = torch.linspace(-0.4, 0.4, FRAMES)
-    codes[:, 1] = torch.tensor([0.8, -0.3, 0.2]) + 0.2 * torch.randn(FRAMES, 3)
+    flicker = (-1) ** torch.arange(FRAMES)[:, None] * torch.tensor([0.2, -0.2, 0.2])
+    codes[:, 1] = torch.tensor([0.8, -0.3, 0.2]) + flicker
     return codes
 
 
@@ -51,7 +52,8 @@ def test_flicker_goes_motion_stays_and_the_callers_module_is_untouched(tmp_path,
     monkeypatch.chdir(tmp_path)
     generator, codes = Ball(), rolling()
     before, given = state_copy(generator), codes.clone()
-    result = tempcons.make_consistent(generator, codes, "phase1.steps=20", "phase2.steps=4", sample_codes=normal)
+    settings = "phase1.steps=20", "phase2.steps=4", "target_data=1"  # The last one keeps more of the motion.
+    result = tempcons.make_consistent(generator, codes, *settings, sample_codes=normal)
     assert result.codes[:, 1].std(0).mean() < 0.7 * codes[:, 1].std(0).mean()
     assert result.codes[-1, 0, 0] - result.codes[0, 0, 0] > 0.6
     assert result.metrics["e_warp"] < 0.7 * result.metrics["direct/e_warp"]

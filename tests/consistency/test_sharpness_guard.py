@@ -33,7 +33,7 @@ class Texture(nn.Module):
 
 
 def blurred(*settings):
-    codes = torch.tensor([1.0, 0]) + torch.tensor([0.05, 0.5]) * torch.randn(4, 2)
+    codes = torch.tensor([[1.08, -0.15], [0.89, 0.28], [0.95, -0.7], [1.02, 0.42]])
     blur = f"+losses.blur._target_={__name__}.Blur", "+losses.blur.weight=1e5", "flow=dis"
     return tempcons.make_consistent(Texture(), codes, *blur, *settings)
 
