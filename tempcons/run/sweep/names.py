@@ -32,7 +32,7 @@ def job_key(config: DictConfig) -> str:
     settings: Any = OmegaConf.to_container(relevant, resolve=True)
     readers = {name: value for name, value in settings.items() if name not in WRITERS}
     # Other settings aren't searched, because a word such as "out" or "error" may also be the name of a log file.
-    inputs = {component.where: component.values for component in components_in(readers)}
+    inputs: dict[str, Any] = {component.where: component.values for component in components_in(readers)}
     inputs |= {
         name: value for name, value in _texts(settings) if name in FILES or name.startswith(("edit.", "baselines."))
     }
