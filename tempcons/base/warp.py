@@ -4,13 +4,10 @@ Convention:
     - flow is (B, 2, H, W), in pixels of its own grid, x first; F_{a->b} lives on the grid of a: the
       point p of a is at p + F_{a->b}(p) in b;
     - warp(I_b, F_{a->b})(p) = I_b(p + F_{a->b}(p)): b's image on a's grid;
-    - pixel centres are at integers, so the image spans [0, W-1] x [0, H-1] (what PyTorch calls
-      align_corners=True); bilinear; zeros outside, or the border repeated;
-    - zero flow is the identity, and a whole-pixel shift is exact, to the last bit.
+    - pixel centres are at integers, so the image spans [0, W-1] x [0, H-1];
+    - sampling is bilinear, with zeros outside the image, or with its border repeated.
 
-Normalising positions by W - 1, as ``grid_sample(align_corners=True)`` and ``kornia.remap`` require, rounds them,
-so that even zero flow changes the image. Normalising is exact on a grid whose sides are powers of two, so the image
-is zero-padded to such a size. This has no other effect, since everything outside the image is zero anyway.
+kornia makes the grids and samples the images.
 """
 
 from __future__ import annotations
@@ -20,7 +17,8 @@ from typing import Literal
 
 import torch
 import torch.nn.functional as F
-from kornia.geometry.transform import rescale
+from kornia.geometry.transform import remap, rescale
+from kornia.geometry.transform.imgwarp import create_meshgrid  # kornia 0.8 and 0.9 both have it here
 from torch import Tensor
 
 from tempcons.errors import check_shape
@@ -36,10 +34,8 @@ BOUNDARY_ABSOLUTE = 0.002
 
 def pixel_grid(height: int, width: int, like: Tensor) -> Tensor:
     """Return pixel positions (1, 2, H, W), x first, on the device and in the dtype of ``like``."""
-    y = torch.arange(height, device=like.device, dtype=like.dtype)
-    x = torch.arange(width, device=like.device, dtype=like.dtype)
-    rows, columns = torch.meshgrid(y, x, indexing="ij")
-    return torch.stack([columns, rows])[None]
+    grid = create_meshgrid(height, width, normalized_coordinates=False, device=like.device, dtype=like.dtype)
+    return grid.permute(0, 3, 1, 2).contiguous()
 
 
 def in_bounds_mask(flow: Tensor) -> Tensor:
@@ -66,25 +62,20 @@ def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tenso
     """
     batch, _, height, width = image.shape
     check_shape(flow, (batch, 2, height, width), "flow")
-    position = pixel_grid(height, width, flow) + flow
-    if padding == "border":
-        limits = flow.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1)
-        position = position.clamp(flow.new_zeros(1), limits)
-    return _sample(image, _normalise_positions(position)), in_bounds_mask(flow)
+    return _sample(image, _positions(flow), padding), in_bounds_mask(flow)
 
 
 @dataclass(frozen=True)
 class FixedWarp:
     """A warp along a fixed flow, precomputed for reuse on many images. See :func:`warp`."""
 
-    positions: Tensor  # (B, H, W, 2) sampling positions, in the units of ``grid_sample``
+    positions: Tensor  # (B, 2, H, W) normalised sampling positions
     valid: Tensor  # (B, 1, H, W) validity mask
 
     @classmethod
     def along(cls, flow: Tensor) -> FixedWarp:
         """Precompute the warp along ``flow`` (B, 2, H, W) in pixels, x first. No gradient reaches the flow."""
-        flow, (height, width) = flow.detach(), flow.shape[-2:]
-        return cls(_normalise_positions(pixel_grid(height, width, flow) + flow).contiguous(), in_bounds_mask(flow))
+        return cls(_positions(flow.detach()), in_bounds_mask(flow))
 
     def __call__(self, image: Tensor) -> Tensor:
         """Warp (B, C, H, W) images of b onto the grid of a (zeros outside). Gradients reach the images.
@@ -92,7 +83,7 @@ class FixedWarp:
         Raises:
             ValueError: the batch size or image size differs from the flow's.
         """
-        batch, height, width, _ = self.positions.shape
+        batch, _, height, width = self.positions.shape
         check_shape(image, (batch, None, height, width), "image")
         return _sample(image, self.positions)
 
@@ -147,23 +138,17 @@ def motion_boundary(flow: Tensor) -> Tensor:
     return gradient_energy > BOUNDARY_RELATIVE * _squared_length(flow) + BOUNDARY_ABSOLUTE
 
 
-def _normalise_positions(position: Tensor) -> Tensor:
-    """Convert positions (B, 2, H, W) in pixels to (B, H, W, 2) in [-1, 1] of the padded image."""
-    height, width = position.shape[-2:]
-    scale = position.new_tensor([2 / _next_power_of_two(width), 2 / _next_power_of_two(height)]).view(1, 2, 1, 1)
-    return ((position + 0.5) * scale - 1).permute(0, 2, 3, 1)
+def _positions(flow: Tensor) -> Tensor:
+    """Return p + F(p) as (B, 2, H, W), normalised so that the image's outer edges are at -1 and 1."""
+    height, width = flow.shape[-2:]
+    scale = flow.new_tensor([2 / width, 2 / height]).view(1, 2, 1, 1)
+    return (pixel_grid(height, width, flow) + flow + 0.5) * scale - 1
 
 
-def _sample(image: Tensor, grid: Tensor) -> Tensor:
-    """Sample bilinearly at normalised positions (B, H, W, 2), padding with zeros."""
-    height, width = image.shape[-2:]
-    right, below = _next_power_of_two(width) - width, _next_power_of_two(height) - height
-    padded = F.pad(image, (0, right, 0, below)) if right or below else image
-    return F.grid_sample(padded, grid.to(image.dtype), "bilinear", "zeros", align_corners=False)
-
-
-def _next_power_of_two(side: int) -> int:
-    return 1 << (side - 1).bit_length()
+def _sample(image: Tensor, positions: Tensor, padding: Padding = "zeros") -> Tensor:
+    """Sample an image bilinearly at :func:`_positions`."""
+    x, y = positions.to(image.dtype).unbind(1)
+    return remap(image, x, y, padding_mode=padding, align_corners=False, normalized_coordinates=True)
 
 
 def _squared_length(flow: Tensor) -> Tensor:

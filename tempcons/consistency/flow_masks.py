@@ -71,7 +71,7 @@ class FlowMaskCallback(pl.Callback):
     """Computes flow and masks of rendered pairs inside the training graph.
 
     The callback attaches itself to the phase as ``flow_masks``. With a differentiable flow network, gradients pass
-    through the flow and the warp into the images.
+    through the flow and the warp into the images. The warps and grids are kornia's (:mod:`tempcons.base.warp`).
 
     Args:
         flow: flow network.
