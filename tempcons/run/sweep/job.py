@@ -12,7 +12,7 @@ from filelock import FileLock
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.cache import component_key, hash_file, make_key, write_json
+from tempcons.base.cache import component_key, hash_file, hash_named_files, make_key, write_json
 from tempcons.base.cache.installation import installation_key
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
@@ -20,11 +20,11 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import components_in
 from tempcons.base.settings.folders import CONF, PACKAGE, folder_of, make_importable
 from tempcons.base.settings.old_names import ENDS
-from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE
+from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
 from tempcons.errors import ConfigError, TempconsError, near_names
 from tempcons.networks.training.job_log import begin_attempt
 from tempcons.run.sweep.gpu import reserve_gpu
-from tempcons.run.sweep.names import hash_files, run_name, setting_name
+from tempcons.run.sweep.names import run_name, setting_name
 
 log = logging.getLogger(__name__)
 
@@ -125,8 +125,10 @@ def code_key(config: DictConfig) -> str:
     make_importable((component.target for component in components), catalogue.folders)
     hashes |= {component.where: make_key("component", component_key(component)) for component in components}
     hashes["installation"] = make_key("installation", installation_key())
-    own_effects = os.environ.get(OWN_FILE_VARIABLE)
-    return make_key("code", hashes | (hash_files(Path(own_effects)) if own_effects else {}))
+    masks = [pigment.mask for effect in effect_table().effects.values() for pigment in effect.pigments]
+    own_edits = [values for name, values in catalogue.listing("edit").items() if name not in Catalogue().files("edit")]
+    named = hash_named_files([own_edits, os.environ.get(OWN_FILE_VARIABLE), masks])
+    return make_key("code", {**hashes, "named files": named})
 
 
 def read_status(folder: Path) -> dict[str, Any]:

@@ -4,8 +4,10 @@ from pathlib import Path
 
 import hydra
 import pytest
+from omegaconf import OmegaConf
 
 from tempcons.base.settings.folders import CONF
+from tempcons.run.sweep import job
 from tempcons.run.sweep.names import job_key
 
 
@@ -51,3 +53,17 @@ def test_the_key_follows_the_contents_of_an_input(settings):
 def test_a_log_that_grows_during_the_sweep_changes_no_key(settings):
     before, after = keys_for_contents(settings, Path("out"), b"one line", b"one line more")
     assert before == after
+
+
+def test_a_job_runs_again_if_a_file_changes_that_only_a_stacked_edit_or_an_effect_names(tmp_path, monkeypatch):
+    Path("edit").mkdir()
+    Path("edit/own.yaml").write_text("mobile: {file: d.npy}", encoding="utf-8")
+    effects = "effects: {own: {layer: surface, pigments: [{colour: [1, 0, 0], mask: mask.png}]}}"
+    Path("effects.yaml").write_text(effects, encoding="utf-8")
+    monkeypatch.setenv("TEMPCONS_EFFECTS", str(tmp_path / "effects.yaml"))
+    monkeypatch.setattr(job, "user_folders", lambda: [tmp_path])
+    keys = set()
+    for number, name in enumerate(["d.npy", "mask.png"] * 2):
+        Path(name).write_bytes(bytes(number))
+        keys.add(job.code_key(OmegaConf.create()))
+    assert len(keys) == 4
