@@ -1,5 +1,6 @@
 """``make_consistent`` and ``prepare_phases`` on a generator that isn't ours, and that shows no face."""
 
+import copy
 import re
 import subprocess
 import sys
@@ -53,7 +54,10 @@ def test_flicker_goes_motion_stays_and_the_callers_module_is_untouched(tmp_path,
     generator, codes = Ball(), rolling()
     before, given = state_copy(generator), codes.clone()
     settings = "phase1.steps=20", "phase2.steps=4", "target_data=1"  # The last one keeps more of the motion.
-    result = tempcons.make_consistent(generator, codes, *settings, sample_codes=normal)
+    # Without a source, the seed decides how much motion stays.
+    steady_codes = torch.stack([codes[:, 0], codes[:, 1].mean(0).expand(FRAMES, 3)], dim=1)
+    source = copy.deepcopy(generator).eval()(steady_codes).detach().clamp(-1, 1)
+    result = tempcons.make_consistent(generator, codes, *settings, source=source, sample_codes=normal)
     assert result.codes[:, 1].std(0).mean() < 0.7 * codes[:, 1].std(0).mean()
     assert result.codes[-1, 0, 0] - result.codes[0, 0, 0] > 0.6
     assert result.metrics["e_warp"] < 0.7 * result.metrics["direct/e_warp"]
