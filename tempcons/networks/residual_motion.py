@@ -74,5 +74,5 @@ def _with_midpoints(images: Tensor) -> Tensor:
     padded = F.pad(images, (LANCZOS_TAPS - 1, LANCZOS_TAPS, 0, 0), "replicate")
     midpoints = torch.zeros_like(images)
     for tap, weight in enumerate((kernel / kernel.sum()).tolist()):
-        midpoints = midpoints.add(padded[..., tap : tap + width], alpha=weight)
+        midpoints.add_(padded[..., tap : tap + width], alpha=weight)
     return torch.stack([images, midpoints], dim=-1).flatten(-2)[..., :-1]
