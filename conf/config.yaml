@@ -91,7 +91,7 @@ render:
   keep_location: false  # copy the source's GPS position
 
 metrics:
-  every_epochs: 1  # epochs between estimates of E_warp and LPIPS; each phase gets at least five, and 0 turns them off
+  every_epochs: 1  # epochs between validations; a phase of one epoch gets three, and 0 turns them off
   controls: false  # also measure two trivial ways to lower E_warp, the recipe's target, and the source
   slice_row: 0.68  # row of the x-t slices, as a fraction of the height
   identity: false  # measure whether the face stays the same person (TL-ID, TG-ID); downloads a network of 110 MB

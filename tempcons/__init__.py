@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from tempcons.consistency.latent_phase import LatentMLPPhase
     from tempcons.consistency.losses import masked_mean
     from tempcons.consistency.metrics.ewarp import e_warp
+    from tempcons.consistency.metrics.warp_error import WarpError
     from tempcons.consistency.pairs import AnchorPairDataModule, stack_pair
     from tempcons.consistent import Consistent, load, make_consistent, prepare_phases
     from tempcons.editing.editor import Edit, Editor
@@ -63,6 +64,7 @@ __all__ = [
     "TempconsError",
     "Tracker",
     "Viewport",
+    "WarpError",
     "apply",
     "choose_parser",
     "compose",
@@ -100,6 +102,7 @@ _LAZY = {
     "consistency.latent_phase": "LatentMLPPhase",
     "consistency.losses": "masked_mean",
     "consistency.metrics.ewarp": "e_warp",
+    "consistency.metrics.warp_error": "WarpError",
     "consistency.pairs": "AnchorPairDataModule stack_pair",
     "consistent": "Consistent load make_consistent prepare_phases",
     "editing.editor": "Edit Editor",

@@ -20,7 +20,7 @@ from tempcons.base.frames import PACKED
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.run import pipeline
-from tempcons.run.cached_phases import run_phases
+from tempcons.run.cached_phases import CachedPhases
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("fork_server")]
 
@@ -62,4 +62,4 @@ def test_two_processes_with_workers_run_both_phases_on_packed_frames(tmp_path, c
 def test_an_error_in_a_worker_process_keeps_its_type_and_message(tmp_path):
     edited, recipe = tiny_edited(), tiny_recipe(phase2=PhaseSettings(1e30, 1, steps=1))
     with pytest.raises(ConfigError, match="training diverged in epoch 1"):
-        run_phases("generator", edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2)))
+        CachedPhases.of(edited, recipe, small_context(tmp_path, trainer=replace(CPU, devices=2))).run("generator")

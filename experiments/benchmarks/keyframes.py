@@ -19,7 +19,7 @@ tempcons doesn't copy. A beard or a false nose disturbs the mesh, and a new colo
 
 A keyframe that is restyled as a whole changes every pixel, so it has other columns:
 
-followed     1 minus our distance from the reference, relative to that of its first frame held still
+closeness    1 minus our distance from the reference, relative to that of its first frame held still
 flicker      mean change of intensity between frames along the source's flow; also for the reference, and our worst step
 """
 
@@ -129,7 +129,7 @@ def run_case(folder: Path, case: str, out: Path) -> tuple[dict[str, object], np.
     videos = read_frames(source), read_frames(painted.result), reference
     if painted.is_restyled:
         scores = score_restyled(*videos)
-        means, quality = {"followed": 1 - scores["error"].sum() / scores["still"].sum()}, -scores["error"]
+        means, quality = {"closeness": 1 - scores["error"].sum() / scores["still"].sum()}, -scores["error"]
         means |= scores[["flicker", "their flicker"]].mean().to_dict()
         means |= {"worst step": scores["flicker"].max(), "their worst step": scores["their flicker"].max()}
     else:

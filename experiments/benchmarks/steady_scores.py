@@ -1,6 +1,6 @@
 """Score a video whose flicker was removed, along Farneback's flow, which ``tempcons steady`` doesn't use.
 
-"E_warp" and "E_long" are the warping errors of frames that are 1 and 8 apart, relative to the source's own. "detail"
+"near" and "far" are the warping errors of frames that are 1 and 8 apart, relative to the source's own. "detail"
 is the variance of the Laplacian after a blur, relative to the edit's; sharpening hardly raises it. "kept" is the part
 of the edit's change to the source that remains.
 """
@@ -11,7 +11,7 @@ import numpy as np
 from tempcons.base.frames import reduced_size
 from tempcons.consistency.solver.arrays import blur, chained, energy, inside, luma, resized, warp
 
-GAPS = {"E_warp": 1, "E_long": 8}
+GAPS = {"near": 1, "far": 8}
 SIDE_PX = 256  # the longer side at which the errors and the change are measured
 DETAIL_SIGMA_PX, CHANGE_SIGMA_PX = 1.5, 2.0  # at the full size, and at SIDE_PX
 MAX_ROUND_TRIP_PX = 1.0  # a pixel whose flow there and back misses it by more is hidden in the other frame

@@ -30,7 +30,6 @@ from torchvision.models.optical_flow import raft_large
 
 from tempcons.api import compose
 from tempcons.consistency.along_flow import consistent_video
-from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
@@ -137,11 +136,9 @@ def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
     train(phase, pairs, config)
     yield "phase 2"
 
-    video = SimpleNamespace(images=lambda pair: images(len(pair)))
-    edited: Any = SimpleNamespace(scenes=[range(2)], frames=video)
-    networks: Any = SimpleNamespace(measuring_flow=flow, flow_size=family.flow.size, perceptual=lpips)
-    with torch.no_grad(), mock.patch("tempcons.consistency.epoch_metrics.WarpError"):
-        EpochMetrics(edited, codes(2), networks, every=1).measure(phase)
+    with torch.no_grad():  # validation renders and measures one frame after the other
+        lpips(phase.render(codes(1)), images(1))
+        flow.pair(*images(2, size=family.flow.size).chunk(2))
     del phase, pairs
     yield "measuring an epoch"
 

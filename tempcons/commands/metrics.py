@@ -10,24 +10,33 @@ from pathlib import Path
 
 from tempcons.base.runtime.exit_codes import exit_on_error
 from tempcons.video.clip import ClipConfig, find_source
+from tempcons.video.images import separate_videos
 
 
 def main(argv: Sequence[str] | None = None) -> None:
     """Run the command."""
     formatter = argparse.RawDescriptionHelpFormatter
     parser = argparse.ArgumentParser("tempcons metrics", description=__doc__, formatter_class=formatter)
-    add, flows = parser.add_argument, ["dis", "farneback"]
-    add("videos", nargs="+", metavar="VIDEO", help="video files or folders of images, one for each clip")
+    add, flows = parser.add_argument, ["dis", "farneback", "raft", "raft-large"]
+    add("videos", nargs="+", metavar="VIDEO", help="video files, folders of videos, or folders of one clip's frames")
     add("--reference", nargs="+", default=[], help="the direct edit of each video, or one for all")
-    add("--input", nargs="+", default=[], help="the aligned input of each video, or one for all")
-    add("--flow", nargs="+", choices=flows, default=flows, help="flow networks, the main one first")
+    add("--input", nargs="+", default=[], help="the source of each video, or one for all; adds e_warp_lai2018")
+    add("--flow", nargs="+", choices=flows, default=flows[:2], help="flow networks, the main one first")
     add("--anchor", type=int, help="position of the anchor frame (default: the middle one)")
+    add("--cuts", nargs="*", type=int, help="the frames that begin a new scene, or none (default: detect them)")
     add("--size", type=int, help="maximum side in px for flow and warping errors (default: full size)")
     add("--out", type=Path, help="folder for metrics.json and per_frame.csv")
     arguments = parser.parse_args(argv)
     with exit_on_error():
-        for path in (*arguments.videos, *arguments.reference, *arguments.input):
-            find_source(ClipConfig(path))
+        for option in ("videos", "reference", "input"):
+            setattr(arguments, option, [clip for path in getattr(arguments, option) for clip in _clips_in(path)])
         from tempcons.run.metrics.files import run  # loads PyTorch
 
         run(arguments)
+
+
+def _clips_in(path: str) -> list[str]:
+    """Return the videos of a folder that holds several clips, or else the path; InputError if it can't be read."""
+    source = find_source(ClipConfig(path))
+    videos = separate_videos(source) if source.is_dir() else []
+    return list(map(str, videos)) or [path]

@@ -1,11 +1,14 @@
-"""``tempcons.networks.training.latent_phase`` and ``generator_phase``: the two modules with their first arguments."""
+"""The two modules of the phases with their first arguments, and ``tempcons.pipeline.run_phases``."""
 
 from torch import nn
 
 from tempcons.consistency import generator_phase, latent_phase
+from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.settings import Recipe
+from tempcons.networks.context import Context
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.perceptual import FeatureDistance
+from tempcons.run.cached_phases import CachedPhases
 
 
 class LatentMLPPhase(latent_phase.LatentMLPPhase):
@@ -31,3 +34,8 @@ class GeneratorTunePhase(generator_phase.GeneratorTunePhase):
         seed: int = 0,
     ) -> None:
         super().__init__(generator, sample_codes, alpha_interp, perceptual, hyper, in_domain, seed)
+
+
+def run_phases(phase: str, edited: EditedVideo, recipe: Recipe, context: Context) -> dict[str, Rendering]:
+    """Run the phases that ``phase`` selects, or take them from the cache."""
+    return CachedPhases.of(edited, recipe, context).run(phase)

@@ -13,8 +13,8 @@ from torch import Tensor, nn
 from tempcons.base.frames import Frames, to_frames
 from tempcons.base.settings.components import Component
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
-from tempcons.consistency.epoch_metrics import ESTIMATES
 from tempcons.consistency.settings import PHASE_NAMES, Recipe
+from tempcons.consistency.validation import MONITORED
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.image_generator import ImageGenerator, Sampler
@@ -23,7 +23,7 @@ from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
 
-# A callback can monitor the estimates, and the keys with these prefixes. Lightning itself logs the last three.
+# A callback can monitor the validation, and the keys with these prefixes. Lightning itself logs the last three.
 MONITORABLE = ("train/loss", "loss", "lr-", "step", "epoch")
 
 
@@ -51,10 +51,8 @@ def _check_monitored(trainer: TrainerConfig) -> None:
     only_lightning = all(callback.target.startswith("pytorch_lightning.") for callback in trainer.callbacks.values())
     for name, key in trainer.monitored.items():
         finding = f"callbacks.{name}.monitor = {key}"
-        if key in ESTIMATES and trainer.device_count > 1:
-            raise ConfigError("config", f"{finding}, which only the first device measures", "monitor train/loss")
-        if only_lightning and key not in ESTIMATES and not key.startswith(MONITORABLE):
-            remedy = "monitor train/loss, estimate/e_warp, estimate/lpips or estimate/sharpness"
+        if only_lightning and key not in MONITORED and not key.startswith(MONITORABLE):
+            remedy = "monitor train/loss, val/e_warp, val/e_warp_lai2018, val/lpips or val/sharpness"
             raise ConfigError("config", f"{finding}, which the phases don't log", remedy)
 
 

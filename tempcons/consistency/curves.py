@@ -1,6 +1,7 @@
-"""The training curve of a phase: the losses of each step, and estimates of E_warp and LPIPS at a few steps."""
+"""The training curve of a phase: the losses of each step, and the validation metrics at a few steps."""
 
 import json
+import math
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -10,11 +11,31 @@ import torch
 from torch import Tensor
 
 from tempcons.base.runtime.events import CurvePoint, emit
-from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.networks.training.preconditioner import without_preconditioning
 
 CURVE_FILE = "curve.jsonl"
-INTERVALS = 4  # A phase is estimated before its first step, and at the end of each of this many intervals.
+INTERVALS = 3  # A phase of one epoch is validated at the end of each of this many intervals.
+
+
+class ValidationSchedule(pl.Callback):
+    """Makes Lightning validate after every n-th epoch and after the last step. A single epoch is split into thirds.
+
+    ``val_check_interval`` would miss the last step, unless it happened to divide the length of an epoch.
+    """
+
+    def __init__(self, every_epochs: int) -> None:
+        self.every_epochs, self.step_before = every_epochs, 0
+
+    def on_train_batch_start(self, trainer: pl.Trainer, *_: Any) -> None:
+        self.step_before = trainer.global_step
+
+    def on_train_batch_end(self, trainer: pl.Trainer, *_: Any) -> None:
+        intervals = INTERVALS if trainer.max_epochs == 1 else 1
+        steps = int(trainer.estimated_stepping_batches)
+        ends = {index * steps // intervals for index in range(1, intervals + 1)}
+        is_due = trainer.global_step in ends - {self.step_before}  # a batch may only have accumulated gradients
+        is_due |= trainer.is_last_batch and (trainer.current_epoch + 1) % self.every_epochs == 0
+        trainer.val_check_batch = 1 if is_due else trainer.num_training_batches + 1
 
 
 class CurveRecord(pl.Callback):
@@ -25,49 +46,68 @@ class CurveRecord(pl.Callback):
     Args:
         run, phase: see :class:`~tempcons.base.runtime.events.CurvePoint`.
         folder: the phase's cache folder.
-        metrics: makes the estimates, unless it is disabled.
+        start: the validation metrics before the phase, if they are known.
         gradients: also record the norm of each loss term's gradient, at the cost of one backward pass per term.
     """
 
-    def __init__(self, run: str | None, phase: str, folder: Path, metrics: EpochMetrics, gradients: bool) -> None:
-        self.run, self.phase, self.folder, self.metrics, self.gradients = run, phase, folder, metrics, gradients
-        self.point: dict[str, float] = {}
+    def __init__(
+        self, run: str | None, phase: str, folder: Path, start: dict[str, float] | None, gradients: bool
+    ) -> None:
+        self.run, self.phase, self.folder, self.gradients = run, phase, folder, gradients
+        self.validated = {} if start is None else {0: start}  # the validation metrics by step
+
+    def state_dict(self) -> dict[str, Any]:
+        return {"validated": self.validated}
+
+    def load_state_dict(self, state_dict: dict[str, Any]) -> None:
+        self.validated = state_dict["validated"]
 
     def on_fit_start(self, trainer: pl.Trainer, pl_module: Any) -> None:
         if trainer.is_global_zero:
             replay_curve(self.run, self.phase, self.folder)  # log the steps that ran before an interruption
 
-    def on_train_batch_start(self, trainer: pl.Trainer, pl_module: Any, *_: Any) -> None:
-        epochs_suffice = (trainer.max_epochs or 0) >= INTERVALS * self.metrics.every
-        steps = int(trainer.estimated_stepping_batches)
-        due = {0} if epochs_suffice else {index * steps // INTERVALS for index in range(INTERVALS)}
-        is_free = trainer.global_step == self.metrics.measured_step  # an epoch has just ended, so estimates exist
-        self._begin_point(trainer, pl_module, is_free or trainer.global_step in due)
+    def on_train_start(self, trainer: pl.Trainer, pl_module: Any) -> None:
+        if trainer.global_step == 0:
+            self._validate_if_missing(trainer, pl_module)
+
+    def on_validation_batch_end(self, trainer: pl.Trainer, pl_module: Any, outputs: Any, *_: Any, **__: Any) -> None:
+        self.validated.setdefault(trainer.global_step, outputs)
+
+    def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: Any) -> None:
+        pl_module.log_dict(self.validated.get(trainer.global_step, {}), sync_dist=trainer.world_size > 1)
 
     def on_before_backward(self, trainer: pl.Trainer, pl_module: Any, loss: Tensor) -> None:
         terms, pl_module.loss_terms = pl_module.loss_terms, {}
-        self.point |= {"train/loss": loss.item()} | {f"train/loss_{name}": term.item() for name, term in terms.items()}
+        point = {"train/loss": loss.item()} | {f"train/loss_{name}": term.item() for name, term in terms.items()}
         if self.gradients:
             with without_preconditioning(pl_module):
                 norms = gradient_norms(terms, [weight for weight in pl_module.parameters() if weight.requires_grad])
-            self.point |= {f"gradient/{name}": norm for name, norm in norms.items()}
-        self._record_point(trainer)
+            point |= {f"gradient/{name}": norm for name, norm in norms.items()}
+        self._record_point(trainer, point)
 
     def on_fit_end(self, trainer: pl.Trainer, pl_module: Any) -> None:
         # Unlike on_train_end, this also runs if the fit was resumed after its last step. The module is on the CPU now.
-        self._begin_point(trainer, pl_module.to(trainer.strategy.root_device), with_estimates=True)
-        self._record_point(trainer)
+        self._validate_if_missing(trainer, pl_module.to(trainer.strategy.root_device))
+        self._record_point(trainer, {})
 
-    def _begin_point(self, trainer: pl.Trainer, module: pl.LightningModule, with_estimates: bool) -> None:
-        self.point = {"step": trainer.global_step}
-        if with_estimates and self.metrics.every and trainer.is_global_zero:
-            self.point |= {f"estimate/{name}": value.item() for name, value in self.metrics.current(module).items()}
+    def _validate_if_missing(self, trainer: pl.Trainer, module: Any) -> None:
+        """Measure the curve's first or last point, if Lightning's loop doesn't validate there."""
+        if trainer.enable_validation and trainer.global_step not in self.validated:
+            [batch] = trainer.datamodule.val_dataloader()  # type: ignore[attr-defined]
+            self.validated[trainer.global_step] = module.measure(**batch)
 
-    def _record_point(self, trainer: pl.Trainer) -> None:
+    def _record_point(self, trainer: pl.Trainer, values: dict[str, float]) -> None:
         if trainer.is_global_zero:
+            point = validation_point(trainer.global_step, self.validated.get(trainer.global_step, {})) | values
             with (self.folder / CURVE_FILE).open("a", encoding="utf-8") as file:
-                file.write(json.dumps(self.point) + "\n")
-            emit(CurvePoint(self.run, self.phase, self.point))
+                file.write(json.dumps(point) + "\n")
+            emit(CurvePoint(self.run, self.phase, point))
+
+
+def validation_point(step: float, metrics: Mapping[str, float]) -> dict[str, float]:
+    """Return a point with the metrics that could be measured, as ``val/NAME`` and as its alias ``estimate/NAME``."""
+    known = {name: value for name, value in metrics.items() if not math.isnan(value)}
+    return {"step": step} | {prefix + name: value for prefix in ("val/", "estimate/") for name, value in known.items()}
 
 
 def gradient_norms(terms: Mapping[str, Tensor], weights: Sequence[Tensor]) -> dict[str, float]:

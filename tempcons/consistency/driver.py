@@ -7,7 +7,7 @@ directly, and a run adds a cache (:mod:`tempcons.run.cached_phases`).
 import copy
 import logging
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from tempfile import TemporaryDirectory, mkdtemp
@@ -17,27 +17,32 @@ from pytorch_lightning.loggers import Logger
 from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, Positions
-from tempcons.consistency.curves import CurveRecord
+from tempcons.base.runtime.events import CurvePoint, emit
+from tempcons.consistency.curves import CurveRecord, ValidationSchedule, load_curve, validation_point
 from tempcons.consistency.edited_video import EditedVideo, Rendering
-from tempcons.consistency.epoch_metrics import ESTIMATES, EpochMetrics
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase, build_mapper
 from tempcons.consistency.mask_images import MaskImages
+from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.pairs import AnchorPairDataModule
 from tempcons.consistency.phase import ConsistencyPhase
 from tempcons.consistency.settings import PhaseSettings, Recipe
 from tempcons.consistency.sharpness_guard import GuardOutcome, last_sharp_state, report_blur
 from tempcons.consistency.solved_residuals import RIDGE_SCALE, solve_residuals
 from tempcons.consistency.target import target_frames
+from tempcons.consistency.validation import MONITORED
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.networks.training.callbacks import EpochRecord
-from tempcons.networks.training.fit import fit
+from tempcons.networks.training.callbacks import VALIDATED, EpochRecord, SaveByTime
+from tempcons.networks.training.fit import LAST_CHECKPOINT, fit
 from tempcons.networks.training.settings import TrainerConfig, steps_for
 
 log = logging.getLogger(__name__)
+
+# With one of these Trainer arguments, the user has chosen when to validate.
+OWN_SCHEDULE = {"val_check_interval", "check_val_every_n_epoch"}
 
 
 @dataclass(kw_only=True)
@@ -50,10 +55,13 @@ class Phases:
     trainer: TrainerConfig
     seed: int = 0  # seeds initial weights, the order of pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
-    metrics_every: int = 0  # epochs between estimates of E_warp and LPIPS; 0 disables them
+    metrics_every: int = 0  # epochs between validations; 0 disables them
     log_id: str | None = None  # identifies the log that receives the curves
     log_gradients: bool = False  # record each loss term's gradient norm
     records: Path | None = None  # a folder that keeps the curves and masks of each fit; None discards them
+    measured: list[int] | None = None  # the positions of the frames that the final table measures; None for all
+    _last_points: dict[str, dict[str, float]] = field(default_factory=dict, init=False)  # of each phase's curve
+    _refined: Tensor | None = field(default=None, init=False)  # the codes at which phase 1's curve ends
 
     def run(self, phase: str = "both") -> dict[str, Rendering]:
         """Run phase 1 ("latent"), phase 2 ("generator"), neither ("direct") or both, and return their results by name.
@@ -64,7 +72,7 @@ class Phases:
         results, codes = dict[str, Rendering](), self.video.codes
         if phase not in ("direct", "generator"):
             results["phase1"] = self.refine_codes()
-            codes = results["phase1"].codes
+            codes = self._refined = results["phase1"].codes
         if phase not in ("direct", "latent"):
             results["phase2"] = self.tune_generator(codes)
         return results
@@ -74,7 +82,7 @@ class Phases:
         module, generator = self.latent_phase(), self.video.generator
         folder = self._fit_anew(module, self.video.codes)
         codes, frames, outcome = self.sharp_codes(module)
-        report_blur("phase1", outcome, self.recipe.min_sharpness)
+        self.report_guard("phase1", outcome, folder, frames)
         return Rendering(codes=codes, generator=generator, frames=frames, folder=folder)
 
     def tune_generator(self, codes: Tensor) -> Rendering:
@@ -82,7 +90,7 @@ class Phases:
         module = self.generator_phase()
         folder = self._fit_anew(module, codes)
         frames, outcome = self.sharp_weights(module, codes)
-        report_blur("phase2", outcome, self.recipe.min_sharpness)
+        self.report_guard("phase2", outcome, folder, frames)
         return Rendering(codes=codes, generator=module.generator.requires_grad_(False), frames=frames, folder=folder)
 
     def _fit_anew(self, module: ConsistencyPhase, codes: Tensor) -> Path:
@@ -133,6 +141,43 @@ class Phases:
 
         return last_sharp_state(render, self.video.frames, self.recipe.min_sharpness)
 
+    def report_guard(self, phase: str, outcome: GuardOutcome, folder: Path, frames: Frames) -> None:
+        """Say in the log and in the curve what the sharpness guard did to a phase."""
+        report_blur(phase, outcome, self.recipe.min_sharpness)
+        if self.log_id is not None and self.validates:
+            self._last_points[phase] = load_curve(folder)[-1]
+        if outcome["share"] < 1:
+            self.extend_curve(phase, "after_guard", frames)
+
+    def extend_curve(self, phase: str, label: str, frames: Frames) -> None:
+        """Validate a result that was changed after training, as one more step of the curve, with ``val/LABEL`` = 1.
+
+        Args:
+            frames: all frames of the video, or only the ``measured`` ones.
+        """
+        if phase not in self._last_points:
+            return
+        metrics = self.measurements.validate(frames)
+        point = self._last_points[phase] = validation_point(self._last_points[phase]["step"] + 1, metrics)
+        emit(CurvePoint(self.log_id, phase, point | {f"val/{label}": 1}))
+
+    @cached_property
+    def measurements(self) -> Measurements:
+        """Measures the results, during training and after it."""
+        return Measurements(self.video, self.networks, self.measured)
+
+    @property
+    def is_monitored(self) -> bool:
+        """Whether one of the user's callbacks needs the validation."""
+        return any(key in MONITORED for key in self.trainer.monitored.values())
+
+    @property
+    def validates(self) -> bool:
+        """Whether :meth:`fit` validates."""
+        arguments = self.trainer.arguments
+        is_wanted = self.metrics_every or self.is_monitored or OWN_SCHEDULE & arguments.keys()
+        return bool(arguments.get("limit_val_batches", is_wanted))
+
     @cached_property
     def target(self) -> Frames | None:
         """The frames for the target loss; None if the recipe has none, as the paper's."""
@@ -168,11 +213,23 @@ class Phases:
         module.flow_masks = FlowMaskCallback(networks.flow, networks.flow_size, recipe)
         return module
 
-    def pairs(self, codes: Tensor | None = None) -> AnchorPairDataModule:
-        """Create the data module for these codes (T, ...); None takes the direct edit's."""
+    def pairs(self, codes: Tensor | None = None, validates: bool = True) -> AnchorPairDataModule:
+        """Create the data module for these codes (T, ...); None takes the direct edit's.
+
+        Args:
+            validates: choose the validation pairs, for which the direct edit is measured once.
+        """
         codes, recipe = self.video.codes if codes is None else codes, self.recipe
         options = recipe.pairs_per_step, self.seed, self.trainer.workers, recipe.rare_frames
-        return AnchorPairDataModule(self.video, codes, recipe.pairs, self.target, *options)
+        validation = self.measurements.validation if validates else None
+        return AnchorPairDataModule(self.video, codes, recipe.pairs, self.target, *options, validation)
+
+    def _known_start(self, codes: Tensor) -> dict[str, float] | None:
+        """Return the validation metrics of a phase's input codes, or None if they must be measured."""
+        if codes is self._refined and (point := self._last_points.get("phase1")):
+            return {name: point[f"val/{name}"] for name in VALIDATED if f"val/{name}" in point}
+        # The curve starts at the direct edit, even if phase 1's MLP starts at solved residuals.
+        return self.measurements.validation.start if self.validates and codes is self.video.codes else None
 
     def fit(self, module: ConsistencyPhase, codes: Tensor, folder: Path) -> None:
         """Train a phase on the codes (T, ...) that it renders, and leave it on the CPU.
@@ -183,16 +240,27 @@ class Phases:
         Raises:
             KeyboardInterrupt: stopped by the user.
         """
-        name, settings, pairs = module.phase_name, module.settings, self.pairs(codes)
+        name, settings, pairs = module.phase_name, module.settings, self.pairs(codes, self.validates)
         torch.manual_seed(self.seed)
-        is_monitored = any(key in ESTIMATES for key in self.trainer.monitored.values())
-        metrics = EpochMetrics(self.video, codes, self.networks, 1 if is_monitored else self.metrics_every)
         callbacks = [
+            SaveByTime(folder / LAST_CHECKPOINT),
             MaskImages(folder, self.video, codes),
-            metrics,
-            CurveRecord(self.log_id, name, folder, metrics, self.log_gradients),
+            CurveRecord(self.log_id, name, folder, self._known_start(codes), self.log_gradients),
             EpochRecord(folder),
         ]
+        if self.validates and not OWN_SCHEDULE & self.trainer.arguments.keys():
+            callbacks.insert(0, ValidationSchedule(1 if self.is_monitored else self.metrics_every or 1))
         label, logger, steps = f"{name} ({self.recipe.recipe})", self.loggers(name), self.epoch_steps(settings)
         log.info("%s: %s", label, self.describe_length(name))
-        fit(module, pairs, folder, self.trainer, label, settings.epochs, -1, steps, callbacks, logger)
+        fit(
+            module,
+            pairs,
+            folder,
+            self.trainer,
+            label,
+            settings.epochs,
+            epoch_steps=steps,
+            callbacks=callbacks,
+            logger=logger,
+            validates=self.validates,
+        )

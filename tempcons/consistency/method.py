@@ -24,7 +24,7 @@ from tempcons.consistency.checks import adapt_generator, check_components, check
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering, anchor_windows
 from tempcons.consistency.mask_images import PairMasks, load_masks
-from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, with_reduction
+from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, with_reduction
 from tempcons.consistency.settings import PHASES, RECIPE, build_recipe
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
@@ -103,10 +103,11 @@ class Method:
         with TemporaryDirectory(prefix="tempcons-") as records:
             trainer = replace(self.phases.trainer, root_dir=str(run_log.folder))
             logged = replace(self.phases, loggers=run_log.loggers, log_id=run_log.id)
-            phases = wrap(replace(logged, trainer=trainer, records=Path(records))).run(phase)
+            runner = wrap(replace(logged, trainer=trainer, records=Path(records)))
+            phases = runner.run(phase)
             masks = {name: load_masks(result.folder) for name, result in phases.items()}
             epochs = {name: load_epochs(result.folder) for name, result in phases.items()}
-        measured, metrics = self.measure({"direct": video, **phases})
+        measured, metrics = _measure(runner, {"direct": video, **phases})
         return Outcome(
             direct=video,
             phases=phases,
@@ -119,26 +120,17 @@ class Method:
             settings=self.settings,
         )
 
-    def measure(self, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
-        """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
-        video, family = self.phases.video, self.family
-        family.to_device()
-        flows = [flow for flow in (family.measuring_flow, family.second_flow) if flow is not None]
-        evaluator = Evaluator(video.frames, flows, family.perceptual, video.anchor, (), family.flow_size, family.device)
-        measured = {name: evaluator.measure(result.frames, name) for name, result in results.items()}
-        measured = {name: metrics.relative_to(measured["direct"]) for name, metrics in measured.items()}
-        source = {} if video.aligned is None else evaluator.measure(video.aligned, "source").summary
-        family.generator.cpu()
-        for name, metrics in measured.items():
-            for row in metrics.per_frame:
-                row["frame"] = int(video.frame_ids[row["frame"]])
-            if metrics.problem:
-                log.warning("%s can't be measured: %s", name, metrics.problem)
-        rows = with_reduction({name: metrics.summary for name, metrics in measured.items()})
-        rows = {"": list(rows.values())[-1]} | {f"{name}/": row for name, row in rows.items()}
-        rows["source/"] = {name: source.get(name) for name in ("e_warp", "e_long")}
-        values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
-        return measured, {name: value for name, value in values.items() if isinstance(value, float)}
+
+def _measure(phases: Phases, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
+    """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
+    measurements, aligned = phases.measurements, phases.video.aligned
+    measured = measurements.table({name: result.frames for name, result in results.items()})
+    source = {} if aligned is None else measurements.absolute(aligned, "source").summary
+    rows = with_reduction({name: metrics.summary for name, metrics in measured.items()})
+    rows = {"": list(rows.values())[-1]} | {f"{name}/": row for name, row in rows.items()}
+    rows["source/"] = {name: source.get(name) for name in (*ERRORS, "e_long")}
+    values = {prefix + name: value for prefix, row in rows.items() for name, value in row.items()}
+    return measured, {name: value for name, value in values.items() if isinstance(value, float)}
 
 
 def set_up(
@@ -184,6 +176,9 @@ def build_method(
             "domain=in keeps the result close to the source frames",
             "pass source=FRAMES, or in a run set clip.path",
         )
+    if source is None and any(key.endswith("e_warp_lai2018") for key in trainer.monitored.values()):
+        finding = "a callback monitors e_warp_lai2018, which needs the source frames"
+        raise ConfigError("config", finding, "pass source=FRAMES, or in a run set clip.path")
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     check_components(family, [recipe], trainer, loggers)
     codes = checked_codes(codes)
@@ -215,7 +210,7 @@ def build_method(
         networks=networks,
         trainer=trainer,
         seed=seed or 0,
-        metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the estimates
+        metrics_every=every_epochs if loggers or trainer.callbacks else 0,  # nothing else reads the validations
         log_gradients=convert_value(bool, composed["metrics"]["gradients"], "metrics.gradients"),
     )
     return Method(phases, networks, composed["phase"], loggers, composed)

@@ -1,7 +1,8 @@
 """Frame pairs from a cached edited video (Xu 2022, Section 3.2, "Frame sampling")."""
 
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from itertools import islice, pairwise
+from typing import Any
 
 import pytorch_lightning as pl
 import torch
@@ -11,6 +12,7 @@ from torch.utils.data import DataLoader, Dataset, DistributedSampler
 from tempcons.base.frames import Frames
 from tempcons.consistency.edited_video import AnchorWindow, EditedVideo
 from tempcons.consistency.patches import is_centre_step
+from tempcons.consistency.validation import ValidationPairs
 from tempcons.networks.training.gpu import gpu_problem
 
 Batch = dict[str, Tensor]
@@ -84,6 +86,19 @@ class RaritySampler(DistributedSampler):
                 yield index
 
 
+class ResumedSampler(DistributedSampler):
+    """Continues another sampler in an ``epoch`` of which ``done`` samples were trained on before an interruption."""
+
+    def __init__(self, sampler: DistributedSampler, epoch: int, done: int) -> None:
+        super().__init__(sampler.dataset, sampler.num_replicas, sampler.rank)
+        self.sampler, self.done = sampler, {epoch: done}
+        self.set_epoch(epoch)  # a loader's workers begin before Lightning sets it
+
+    def __iter__(self) -> Iterator[int]:
+        self.sampler.set_epoch(self.epoch)
+        yield from islice(self.sampler, self.done.get(self.epoch, 0), None)
+
+
 class AnchorPairDataModule(pl.LightningDataModule):
     """Samples (anchor, i) frame pairs, and optionally neighbouring frames, from a cached edited video.
 
@@ -100,6 +115,7 @@ class AnchorPairDataModule(pl.LightningDataModule):
         seed: seed of the shuffling. The order depends only on seed and epoch, so a resumed run sees the same pairs.
         workers: number of data loader processes.
         rare_frames: every third step takes pairs by the ``rarity`` of their second frame, if the edit has one.
+        validation: the pairs that :meth:`val_dataloader` gives; None for no validation.
     """
 
     def __init__(
@@ -112,11 +128,29 @@ class AnchorPairDataModule(pl.LightningDataModule):
         seed: int = 0,
         workers: int = 0,
         rare_frames: bool = False,
+        validation: ValidationPairs | None = None,
     ) -> None:
         super().__init__()
         self.dataset = PairDataset(edited, codes, pairs, target)
         self.pairs_per_step, self.seed, self.workers = pairs_per_step, seed, workers
         self.rarity = edited.rarity if rare_frames else None
+        self.validation = validation
+        self.resumed_at: tuple[int, int] | None = None  # the epoch, and how many of its samples are done
+
+    def state_dict(self) -> dict[str, int]:
+        """Return the position of the next batch, for a checkpoint."""
+        assert self.trainer is not None
+        loop = self.trainer.fit_loop
+        epoch, batches = loop.epoch_progress.current.ready - 1, loop.batch_idx + 1
+        if epoch < 0 or batches >= self.trainer.num_training_batches:
+            epoch, batches = epoch + 1, 0
+        return {"epoch": epoch, "samples": batches * self.pairs_per_step}
+
+    def load_state_dict(self, state_dict: dict[str, int]) -> None:
+        self.resumed_at = state_dict["epoch"], state_dict["samples"]
+
+    def teardown(self, stage: str) -> None:
+        self.resumed_at = None
 
     def train_dataloader(self) -> DataLoader:
         world_size, rank = (self.trainer.world_size, self.trainer.global_rank) if self.trainer else (1, 0)
@@ -127,11 +161,19 @@ class AnchorPairDataModule(pl.LightningDataModule):
         return DataLoader(
             self.dataset,
             batch_size=self.pairs_per_step,
-            sampler=sampler,
+            sampler=sampler if self.resumed_at is None else ResumedSampler(sampler, *self.resumed_at),
             num_workers=self.workers,
             pin_memory=gpu_problem() is None,
             persistent_workers=self.workers > 0,
         )
+
+    def val_dataloader(self) -> list[DataLoader] | DataLoader:
+        """Return one batch with the validation ``pairs`` and their frames' ``codes``. Each device measures it all."""
+        if self.validation is None:
+            return []
+        batches: Any = [{"pairs": self.validation, "codes": self.dataset.codes[self.validation.positions]}]
+        # Without a generator of its own, the loader would take a random number from training.
+        return DataLoader(batches, batch_size=None, generator=torch.Generator())
 
 
 def stack_pair(values: Tensor) -> Tensor:

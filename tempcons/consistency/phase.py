@@ -1,20 +1,23 @@
-"""Base class of both phases: flow and masks of a rendered pair, the total loss and the optimiser."""
+"""Base class of both phases: flow and masks of a rendered pair, the total loss, validation and the optimiser."""
 
 from collections.abc import Sequence
 from functools import partial
-from typing import ClassVar
+from typing import Any, ClassVar
 
+import numpy as np
 import torch
 from pytorch_lightning import Callback
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
+from tempcons.base.frames import Frames, to_frames
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
 from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.patches import ENTIRE_CROP, TrainingPatch
 from tempcons.consistency.settings import PhaseSettings, Recipe
+from tempcons.consistency.validation import ValidationPairs
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.perceptual import FeatureDistance
@@ -97,6 +100,28 @@ class ConsistencyPhase(PartialCheckpointModule):
         if self.trainer.world_size > 1:  # DDP waits for the gradient of every weight, even of one that no loss uses
             loss = loss + 0 * torch.stack([weight.sum() for weight in self.parameters() if weight.requires_grad]).sum()
         return loss
+
+    def validation_step(self, batch: dict[str, Any], batch_idx: int) -> dict[str, float]:
+        """Log ``val/e_warp``, ``val/e_warp_lai2018`` (with a source), ``val/lpips`` and ``val/sharpness``."""
+        values = self.measure(batch["codes"], batch["pairs"])
+        log = partial(self.log_dict, batch_size=1, sync_dist=self.trainer.world_size > 1)
+        log({f"val/{name}": value for name, value in values.items()})
+        if self.trainer.state.fn == "fit":  # callbacks may monitor the same values by their earlier keys
+            log({f"estimate/{name}": value for name, value in values.items()}, logger=False)
+        return values
+
+    @torch.inference_mode(False)  # a later fit can't use tensors that a network has cached in this mode
+    def measure(self, codes: Tensor, pairs: ValidationPairs) -> dict[str, float]:
+        """Estimate the table's metrics with the current weights, given the input codes of the pairs' frames."""
+
+        def render(code: Tensor) -> np.ndarray:
+            return to_frames(self.render(code).nan_to_num())  # the end of the epoch reports a divergence
+
+        # The table measures 8-bit frames that were rendered in float32. Training must keep its random numbers.
+        gpus = [self.device] if self.device.type == "cuda" else []
+        with torch.autocast(self.device.type, enabled=False), torch.random.fork_rng(gpus):
+            frames = np.concatenate(list(in_threads(render, codes.to(self.device).split(1), self.device)))
+            return pairs.estimate(pairs.evaluator.to(self.device).measure(Frames(frames)))
 
     def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:
         """Return Adam with the phase's schedule. If ``kernel_lr`` is set, Muon trains the convolution kernels.

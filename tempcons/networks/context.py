@@ -23,7 +23,7 @@ class Context:
     trainer: TrainerConfig
     seed: int = 0  # seeds initial weights, the order of frames and pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
-    metrics_every: int = 0  # epochs between measurements of E_warp and LPIPS during a phase; 0 disables them
+    metrics_every: int = 0  # epochs between validations during a phase; 0 disables them
     log_id: str | None = None  # of the log that receives the phases' curves
     log_gradients: bool = False  # record each loss term's gradient norm
 

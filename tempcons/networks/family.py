@@ -51,7 +51,6 @@ class Family(PhaseNetworks):
     # aligned images (B, 3, S, S) in [-1, 1] to codes (B, L, D); None if the inversion needs none
     encoder: nn.Module | None
     mean_code: Tensor  # (L, D)
-    second_flow: FlowNetwork | None  # for a second column of warping errors; optional
     records: list[dict[str, str]]  # name, sha256 and licence of every weight file used
     keys: dict[str, Any]  # the contribution of each network to cache keys
 
@@ -70,9 +69,7 @@ class Family(PhaseNetworks):
 
     def to_device(self) -> None:
         super().to_device()
-        for network in (self.generator, self.second_flow):
-            if isinstance(network, nn.Module):
-                network.to(self.device)
+        self.generator.to(self.device)
 
 
 def load_family(

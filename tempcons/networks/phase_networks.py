@@ -22,6 +22,7 @@ class PhaseNetworks:
     flow: FlowNetwork  # for the losses
     flow_size: int  # side in px at which training computes flow
     measuring_flow: FlowNetwork  # for the target and the metrics
+    second_flow: FlowNetwork | None = None  # for a second column of warping errors
     thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
     device: torch.device  # the device to compute on
 
@@ -33,6 +34,6 @@ class PhaseNetworks:
 
     def to_device(self) -> None:
         """Move the networks to the device. Lightning leaves them on the CPU after a fit."""
-        for network in (self.flow, self.measuring_flow, self.perceptual):
+        for network in (self.flow, self.measuring_flow, self.second_flow, self.perceptual):
             if isinstance(network, nn.Module):
                 network.to(self.device)

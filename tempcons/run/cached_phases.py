@@ -14,11 +14,12 @@ from tempcons.consistency.added_losses import losses_of_phase
 from tempcons.consistency.curves import replay_curve
 from tempcons.consistency.driver import Phases
 from tempcons.consistency.edited_video import EditedVideo, Rendering
+from tempcons.consistency.measuring import Measurements
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.sharpness_guard import report_blur
 from tempcons.consistency.target import target_frames
 from tempcons.networks.context import Context
 from tempcons.networks.weights.stored import save_codes, save_generator, saved_codes, saved_generator
+from tempcons.run.metrics.crops import cached_measurements
 
 # Settings that only one phase reads. The other's cache key omits them, so a sweep over lambda_r runs phase 1 once.
 ONLY_PHASE1 = ("alpha", "lambda_rf", "mapper", "mapper_init", "thumbnails", "phase1")
@@ -30,26 +31,11 @@ ONLY_PHASE2 = (
 NOT_IN_KEY = ("recipe", "typical_anchor", "refit_motion")
 
 
-def run_phases(
-    phase: str, edited: EditedVideo, recipe: Recipe, context: Context, measured: Positions | None = None
-) -> dict[str, Rendering]:
-    """Run the phases that ``phase`` selects, or take them from the cache; see :meth:`Phases.run`.
-
-    Args:
-        measured: the frames that phase 1 renders; None renders all. Phase 2 needs only its codes.
-
-    Raises:
-        KeyboardInterrupt: stopped by the user; the next run resumes from the last epoch.
-    """
-    return CachedPhases.of(edited, recipe, context, measured).run(phase)
-
-
 @dataclass(kw_only=True)
 class CachedPhases(Phases):
-    """Keeps the target and each phase's result in the run's cache."""
+    """Keeps the target and each phase's result in the run's cache. Phase 1 renders only the ``measured`` frames."""
 
     context: Context
-    measured: list[int]
 
     @classmethod
     def of(
@@ -82,7 +68,9 @@ class CachedPhases(Phases):
             "target": self.target,
             "recipe": {name: value for name, value in settings.items() if name not in (*unused, *NOT_IN_KEY)},
             "losses": component_key(losses_of_phase(self.recipe, phase)),
-            "curve": {"estimates": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
+            "curve": {"validation": self.metrics_every, "gradients": self.log_gradients},  # cached with the result
+            # Other validation pairs change a result only through a callback, so phase=full can reuse phase=both.
+            "validated": self.measured if self.trainer.callbacks else None,
             "trainer": self.trainer.cache_key(),
             "seed": self.seed,
             **self.context.family.cache_key("generator", "perceptual", "flow", "measuring_flow"),
@@ -100,6 +88,10 @@ class CachedPhases(Phases):
         depends |= {"solver": self.recipe.target_solver, "flow_size": self.networks.flow_size}
         folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
         return Frames.open(folder / "frames.npy")
+
+    @cached_property
+    def measurements(self) -> Measurements:
+        return cached_measurements(self.video, self.context, self.measured)
 
     def refine_codes(self) -> Rendering:
         edited = self.video
@@ -129,7 +121,10 @@ class CachedPhases(Phases):
 
     def _cached(self, phase: str, depends: dict[str, Any], make: Any) -> Path:
         with logged_stage(f"phase {phase[-1]}", self.describe_length(phase)):
-            folder = self.context.cache.get(phase, depends | self.key(phase), make, resumable=True)
+            depends = depends | self.key(phase)
+            if self.validates:  # this is a stage of its own, which a run lists also if the phase is cached
+                _ = self.measurements.direct
+            folder = self.context.cache.get(phase, depends, make, resumable=True)
         replay_curve(self.log_id, phase, folder)
-        report_blur(phase, self.context.cache.info(folder)["guard"], self.recipe.min_sharpness)
+        self.report_guard(phase, self.context.cache.info(folder)["guard"], folder, Frames.open(folder / "frames.npy"))
         return folder

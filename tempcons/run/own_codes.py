@@ -36,7 +36,7 @@ from tempcons.networks.weights.settings import FamilyConfig
 from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
 from tempcons.run.report.outcome import report_of, write_outcome
-from tempcons.run.report.report import print_tables
+from tempcons.run.report.summary import print_metrics
 from tempcons.video.clip import DEMO, FOLDER_FPS, ClipConfig, count_frames, open_clip
 from tempcons.video.clip_frames import Clip
 
@@ -97,7 +97,7 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
             files = write_outcome(folder, outcome, report)
         run_log.log_results(outcome.metrics, files)
     point_latest(folder, Path(output.root))
-    print_tables(report)
+    print_metrics(report)
     print(f"video: {files['side_by_side']}\nreport: {folder / 'report.html'}")
     return report.result
 

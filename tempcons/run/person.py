@@ -23,6 +23,7 @@ from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_referenc
 from tempcons.compositing.settings import StitchConfig
 from tempcons.compositing.stack import in_stack_order
 from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.measuring import Measurements
 from tempcons.editing.config import EditConfig
 from tempcons.editing.inversion.latents import Latents
 from tempcons.faces.align import store_crops, track_face
@@ -75,6 +76,7 @@ class PhaseResults(NamedTuple):
 
     edited: EditedCrops  # the direct edit
     phases: dict[str, Rendering]  # by name, in order; empty if no phase ran
+    measurements: Measurements | None = None  # those of the phases, which have estimated the source's flow
 
     @property
     def last(self) -> Rendering:

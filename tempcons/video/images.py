@@ -71,6 +71,12 @@ def image_paths(folder: Path) -> list[Path]:
     return [path for path in _visible_files(folder) if path.suffix.lower() in IMAGE_SUFFIXES]
 
 
+def separate_videos(folder: Path) -> list[Path]:
+    """List the videos of a folder in natural order, or none if it mostly holds the frames of one clip."""
+    videos = [path for path in _visible_files(folder) if path.suffix.lower() in VIDEO_SUFFIXES]
+    return videos if videos and len(image_paths(folder)) <= len(videos) else []
+
+
 def list_images(folder: Path) -> list[Path]:
     """List the frames of a folder in natural order, and validate their headers.
 
@@ -78,13 +84,12 @@ def list_images(folder: Path) -> list[Path]:
         InputError: too many files, videos in place of frames, no images, an unreadable or too large one, or images of
             different sizes.
     """
-    files = _visible_files(folder)
-    images = [path for path in files if path.suffix.lower() in IMAGE_SUFFIXES]
-    videos = [path for path in files if path.suffix.lower() in VIDEO_SUFFIXES]
-    if videos and len(images) <= len(videos):
+    images = image_paths(folder)
+    if videos := separate_videos(folder):
         finding = f"{folder} holds videos ({_first_names(videos)}), not the frames of one clip"
         raise InputError("clip", finding, _shell_loop_hint(folder))
     if not images:
+        files = _visible_files(folder)
         remedy = f"frames must end in {', '.join(sorted(IMAGE_SUFFIXES))}"
         raise InputError("clip", f"no images in {folder} (found: {_first_names(files) or 'nothing'})", remedy)
     sides = _sorted_sides(images[0])

@@ -14,15 +14,14 @@ from tiny import CPU, FRAMES, same_state, state_copy, tiny_codes, tiny_edited, t
 from torch import Tensor
 
 from tempcons.base.cache import make_key
-from tempcons.consistency.curves import gradient_norms, load_curve
+from tempcons.consistency.curves import CurveRecord, gradient_norms, load_curve
 from tempcons.consistency.edited_video import Domain, Rendering
-from tempcons.consistency.epoch_metrics import EpochMetrics
 from tempcons.consistency.mask_images import load_masks
 from tempcons.consistency.settings import PhaseSettings
 from tempcons.errors import ConfigError
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.settings import TrainerConfig
-from tempcons.run.cached_phases import CachedPhases, run_phases
+from tempcons.run.cached_phases import CachedPhases
 
 PHASES = pytest.mark.parametrize("phase", ["phase1", "phase2"])
 
@@ -50,17 +49,17 @@ def check_equal(first: Rendering, second: Rendering) -> None:
 
 @pytest.mark.parametrize(("phase", "error"), [("phase1", RuntimeError), ("phase2", KeyboardInterrupt)])
 def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, phase, error):
-    """A failure after an epoch, such as in its measurement, doesn't lose the epoch."""
-    epochs, measure = [], EpochMetrics.on_train_epoch_end
+    """A failure after an epoch, such as in a callback, doesn't lose the epoch."""
+    epochs, measure = [], CurveRecord.on_train_epoch_end
 
-    def stop_in_the_second(self: EpochMetrics, trainer: Any, module: Any) -> None:
+    def stop_in_the_second(self: CurveRecord, trainer: Any, module: Any) -> None:
         epochs.append(module.current_epoch)
         if len(epochs) == 2:
             raise error
         measure(self, trainer, module)
 
     with monkeypatch.context() as patch:
-        patch.setattr(EpochMetrics, "on_train_epoch_end", stop_in_the_second)
+        patch.setattr(CurveRecord, "on_train_epoch_end", stop_in_the_second)
         with pytest.raises(error):
             run_phase(phase, tmp_path / "stopped")
         torch.rand(3)  # another process has other random numbers
@@ -72,11 +71,36 @@ def test_interrupted_phase_resumes_to_the_same_result(tmp_path, monkeypatch, pha
     assert not list(tmp_path.rglob("*.ckpt"))
 
 
+@pytest.mark.parametrize(
+    ("phase", "epochs", "step", "workers"),
+    [("phase2", 1, 4, 0), ("phase2", 1, 6, 0), ("phase2", 2, 12, 1), ("phase1", 3, 14, 1)],
+)
+def test_a_phase_resumes_within_an_epoch_to_the_same_result(tmp_path, monkeypatch, phase, epochs, step, workers):
+    """An epoch has 12 steps."""
+    monkeypatch.setattr("tempcons.networks.training.callbacks.SAVE_EVERY_S", 0)
+    changes = {"pairs": "both", phase: PhaseSettings(1e-3, epochs, "cosine", kernel_lr=1e-2)}
+    unbroken, steps = run_phase(phase, tmp_path / "unbroken", **changes), []
+
+    def stop_once(self, trainer, *_):
+        steps.append(trainer.global_step)
+        if len(steps) == step + 1:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(CurveRecord, "on_train_batch_start", stop_once)
+    with pytest.raises(KeyboardInterrupt):
+        run_phase(phase, tmp_path / "stopped", **changes)
+    resumed = run_phase(phase, tmp_path / "stopped", replace(CPU, workers=workers), **changes)
+    assert steps[step + 1] >= step - 1, "at most a validated step is repeated"
+    check_equal(resumed, unbroken)
+    assert load_curve(resumed.folder) == load_curve(unbroken.folder)
+    assert logged(resumed, "e_warp") == logged(unbroken, "e_warp")
+
+
 @PHASES
 def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monkeypatch, phase):
     epochs = []
     monkeypatch.setattr(
-        EpochMetrics, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
+        CurveRecord, "on_train_epoch_end", lambda self, trainer, _: epochs.append(trainer.current_epoch)
     )
     with monkeypatch.context() as patch:
         patch.setattr("tempcons.consistency.driver.render_frames", Mock(side_effect=KeyboardInterrupt))
@@ -89,7 +113,7 @@ def test_phase_interrupted_after_its_last_epoch_is_not_retrained(tmp_path, monke
 
 @PHASES
 def test_phase_changes_the_result_and_lowers_the_loss(tmp_path, phase):
-    result, edited = run_phase(phase, tmp_path), tiny_edited()
+    result, edited = run_phase(phase, tmp_path, alpha=1.0, phase1=PhaseSettings(0.5, 3)), tiny_edited()
     before = trained_state(edited)
     assert any(not torch.equal(value, before[name]) for name, value in trained_state(result).items())
     losses = logged(result, "loss")
@@ -133,7 +157,7 @@ def test_measuring_curves_and_gradients_changes_no_result(tmp_path):
     )
     results = []
     for context in (small_context(tmp_path), small_context(tmp_path, metrics_every=1, log_gradients=True)):
-        results.append(run_phases("both", edited, recipe, context)["phase2"])
+        results.append(CachedPhases.of(edited, recipe, context).run("both")["phase2"])
     check_equal(*results)
     assert ["gradient/photo" in load_curve(result.folder)[0] for result in results] == [False, True]
 

@@ -14,7 +14,7 @@ def test_each_fault_shows_in_its_own_score():
     truth = with_rims(source)
     scorer = SteadyScorer(source, flickering(truth))
     edit, ideal, unedited = (scorer.score(video) for video in (flickering(truth), truth, source))
-    assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1)) and min(edit["E_warp"], edit["E_long"]) > 5
-    assert ideal == pytest.approx({"E_warp": 1, "E_long": 1, "detail": 1, "kept": 1}, abs=0.2)
-    assert (unedited["E_warp"], unedited["kept"]) == (1, 0)
+    assert (edit["detail"], edit["kept"]) == pytest.approx((1, 1)) and min(edit["near"], edit["far"]) > 5
+    assert ideal == pytest.approx({"near": 1, "far": 1, "detail": 1, "kept": 1}, abs=0.2)
+    assert (unedited["near"], unedited["kept"]) == (1, 0)
     assert scorer.score(np.stack([cv2.GaussianBlur(frame, (0, 0), 1) for frame in truth]))["detail"] < 0.6

@@ -95,6 +95,8 @@ FORMER_KEYS = {
 }
 # Values of a recipe that were tables by edit, family and domain, such as {in: 0.04, out: 0.04, eyeglasses: 0.12}.
 TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 phase2", "epochs lr patch steps")}
+# Keys that the metrics of tempcons steady keep, beside their current names.
+STEADY_METRICS = {"e_warp": "e_guided_1", "e_long": "e_guided_8"}
 # Arguments of python -m tempcons.sweep.
 SWEEP = {"--csv": "--format=csv", "pareto": "report", "summary": "paper"}
 # Files that recorded how a sweep's job ended, replaced by status.json.

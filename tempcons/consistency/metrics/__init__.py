@@ -1,1 +1,1 @@
-"""The warping error E_warp, sharpness and LPIPS of a video. It may import ``networks`` and ``base``."""
+"""The warping errors, the detail and the LPIPS of a video. It may import ``networks`` and ``base``."""

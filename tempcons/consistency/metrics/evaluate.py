@@ -1,37 +1,39 @@
 """Computes the rows of a run's metrics table by measuring its videos against the direct edit.
 
-Freezing, averaging and blurring all lower the warping error. It is therefore reported with the long-range error, the
-distance to the direct edit, and sharpness and motion relative to the direct edit.
+Freezing, averaging and blurring all lower E_warp. It is therefore reported with the error along the source's flow, the
+long-range error, the distance to the direct edit, and detail and motion relative to the direct edit.
 """
 
 from __future__ import annotations
 
-import logging
-import math
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
 from typing import Any
 
 import numpy as np
 import torch
-import torch.nn.functional as F
-from torch import Tensor
+from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.threads import in_threads
-from tempcons.base.warp import visible_xu
-from tempcons.consistency.metrics.ewarp import NanMean, e_warp, e_warp_lai2018, mean_motion, running_mean, safe_ratio
-from tempcons.consistency.metrics.quality import Distance, sharpness
+from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
+from tempcons.consistency.metrics.quality import Distance, coarse_detail, sharpness
 from tempcons.errors import InputError
 from tempcons.networks.flow import FlowNetwork
-
-log = logging.getLogger(__name__)
+from tempcons.networks.perceptual import FeatureDistance, Features
 
 LONG_STEP = 4  # e_long compares the anchor with every fourth frame
 MIN_CONTRAST = 2  # intensity range (0 to 255) up to which a frame counts as a single colour
+SOURCE_FLOW_PX = 256  # the longer side at which runs measure e_warp_lai2018
+KEPT_FLOW_PIXELS = 128 * 256**2  # This much of the source's flow (75 MB) is kept for the next video.
 
-METRICS = ("e_warp", "e_long", "motion_px", "motion", "lpips", "distance", "sharpness_abs", "sharpness")
+ERRORS = ("e_warp", "e_warp_lai2018")
+# Each metric that is relative to the direct edit, and the absolute one from which it is computed.
+RELATIVE = {"motion": "motion_px", "sharpness": "sharpness_abs", "coarse_detail": "coarse_detail_abs"}
+PER_FRAME = (*ERRORS, "e_long", "distance", *RELATIVE.values())
 
+Pair = tuple[int, int]
 Value = float | None
 
 
@@ -39,8 +41,8 @@ Value = float | None
 class VideoMetrics:
     """Metrics of one video."""
 
-    # Metric -> value, or None if it can't be measured. ``motion`` and ``sharpness`` are relative to the direct edit (1
-    # means unchanged). ``second_flow`` holds ``e_warp`` for each additional flow network, by name.
+    # Metric -> value, or None if it can't be measured. For the ``RELATIVE`` ones, 1 means unchanged. ``second_flow``
+    # holds ``e_warp`` for each additional flow network, by name.
     summary: dict[str, Any]
     # One row per frame. The errors of two neighbours are in the row of the first. The errors between the anchor and
     # another frame are in the row of that other frame.
@@ -53,54 +55,61 @@ class VideoMetrics:
         return replace(self, per_frame=[rows.get(frame_id, {"frame": frame_id}) for frame_id in frame_ids])
 
     def relative_to(self, direct: VideoMetrics) -> VideoMetrics:
-        """Return a copy with ``motion`` and ``sharpness`` relative to the direct edit."""
-        absolute_keys = {"motion": "motion_px", "sharpness": "sharpness_abs"}
-        ratios = {name: safe_ratio(self.summary[key], direct.summary[key]) for name, key in absolute_keys.items()}
+        """Return a copy with the ``RELATIVE`` metrics."""
+        ratios = {name: safe_ratio(self.summary[key], direct.summary[key]) for name, key in RELATIVE.items()}
         return replace(self, summary=self.summary | ratios)
 
 
+@dataclass
 class Evaluator:
-    """Measures videos whose frames correspond to those of one direct edit.
+    """Measures videos whose frames correspond to those of one direct edit; InputError for a wrong anchor."""
 
-    Args:
-        flows: flow networks, the main one first.
-        perceptual: distance between images (B, 3, H, W) in [-1, 1]; None skips the distance.
-        anchor: index of the anchor frame.
-        cuts: indices of frames that start a new scene; pairs across a cut are skipped.
-        flow_size: maximum longer side in px for flow and warping errors; larger frames are area-downscaled.
-        gaps: in a sample of a clip, the indices of frames that don't directly follow the previous frame.
+    direct: Frames
+    flows: Sequence[FlowNetwork]  # the main one first
+    perceptual: Distance | None  # the distance between images (B, 3, H, W) in [-1, 1]; None skips it
+    anchor: int | None  # the index of the frame that e_long starts from; None skips it
+    cuts: Collection[int] = ()  # the indices of frames that start a new scene; pairs across a cut are skipped
+    flow_size: int | None = None  # larger frames are reduced to this longer side in px for e_warp and e_long
+    device: torch.device | str = "cpu"
+    gaps: Collection[int] = ()  # in a sample of a clip, the frames that don't directly follow the previous one
+    source: Frames | None = None  # the unedited frames, of any size; None skips e_warp_lai2018
+    source_size: int | None = SOURCE_FLOW_PX  # like ``flow_size``, for e_warp_lai2018
+    skipped: Collection[int] = ()  # the indices of frames that no metric includes
+    # What is kept for the next video: the source's flow, and the direct edit's LPIPS features of the frames that have a
+    # key. The keys are the frames' ``positions``, so that an evaluator of a part of the video can share both.
+    source_flows: dict[tuple[int, ...], SourceFlow] = field(default_factory=dict)
+    direct_features: dict[int, Features | None] = field(default_factory=dict)
 
-    Raises:
-        InputError: the anchor is out of range.
-    """
+    def __post_init__(self) -> None:
+        if self.anchor is not None and not 0 <= self.anchor < len(self.direct):
+            finding = f"anchor {self.anchor} is not among {len(self.direct)} frames"
+            raise InputError("metrics", finding, "frames are counted from 0")
 
-    def __init__(
-        self,
-        direct: Frames,
-        flows: Sequence[FlowNetwork],
-        perceptual: Distance | None,
-        anchor: int,
-        cuts: Collection[int] = (),
-        flow_size: int | None = None,
-        device: torch.device | str = "cpu",
-        gaps: Collection[int] = (),
-    ) -> None:
-        if not 0 <= anchor < len(direct):
-            raise InputError(
-                "metrics", f"anchor {anchor} is not among {len(direct)} frames", "frames are counted from 0"
-            )
-        self.direct, self.flows, self.perceptual = direct, flows, perceptual
-        self.flow_size, self.device = flow_size, device
-        pairs = {
-            "e_warp": [(t, t + 1) for t in range(len(direct) - 1) if t + 1 not in gaps],
-            "e_long": [(anchor, t) for t in range(anchor % LONG_STEP, len(direct), LONG_STEP) if t != anchor],
-        }
-        self.pairs = {
-            name: [pair for pair in candidates if not any(min(pair) < cut <= max(pair) for cut in cuts)]
-            for name, candidates in pairs.items()
-        }
+    def to(self, device: torch.device | str) -> Evaluator:
+        """Move the networks to a device, and measure there from now on."""
+        for network in (*self.flows, self.perceptual):
+            if isinstance(network, nn.Module):
+                network.to(device)
+        self.device = device
+        return self
 
-    @torch.no_grad()
+    @cached_property
+    def neighbours(self) -> list[Pair]:
+        """The pairs of e_warp and e_warp_lai2018."""
+        return self._measurable([(t, t + 1) for t in range(len(self.direct) - 1) if t + 1 not in self.gaps])
+
+    @cached_property
+    def distant(self) -> list[Pair]:
+        """The pairs of e_long."""
+        if (anchor := self.anchor) is None:
+            return []
+        frames = range(anchor % LONG_STEP, len(self.direct), LONG_STEP)
+        return self._measurable([(anchor, t) for t in frames if t != anchor])
+
+    def _measurable(self, pairs: list[Pair]) -> list[Pair]:
+        pairs = [pair for pair in pairs if not any(t in self.skipped for t in pair)]
+        return [pair for pair in pairs if not any(min(pair) < cut <= max(pair) for cut in self.cuts)]
+
     def measure(self, frames: Frames, name: str = "video") -> VideoMetrics:
         """Compute the absolute metrics of ``frames``; :meth:`VideoMetrics.relative_to` adds the relative ones.
 
@@ -112,85 +121,79 @@ class Evaluator:
         """
         check_same_clip(frames, self.direct, name, "direct edit")
         rows: list[dict[str, Any]] = [{"frame": t} for t in range(len(frames))]
-        if problem := why_unmeasurable(frames):
-            empty = {"second_flow": {flow.name: {"e_warp": None} for flow in self.flows[1:]}}
-            return VideoMetrics(dict.fromkeys(METRICS) | empty, rows, problem)
-        flow_metrics = self._flow_metrics(frames, self.flows[0], rows, "e_warp", "e_long")
-        summary = flow_metrics | self._frame_metrics(frames, rows)
-        unused: list[dict[str, Any]] = [{} for _ in rows]
-        second = {flow.name: self._flow_metrics(frames, flow, unused, "e_warp") for flow in self.flows[1:]}
-        return VideoMetrics(summary | {"second_flow": second}, rows)
+        problem = why_unmeasurable(frames, self.skipped)
+        if not problem:
+            measure_frame = partial(self._measure_frame, frames, self._image(frames, self.anchor or 0))
+            rows = list(in_threads(measure_frame, range(len(frames)), self.device))
+        summary: dict[str, Any] = {key: known_mean(row.get(key) for row in rows) for key in PER_FRAME}
+        summary["lpips"] = summary["distance"]  # stored files and users' scripts know LPIPS as "distance"
+        summary["second_flow"] = {
+            flow.name: {
+                key: known_mean(row.pop(f"{key}/{rank}", None) for row in rows) for key in ("e_warp", "motion_px")
+            }
+            for rank, flow in enumerate(self.flows[1:], start=1)
+        }
+        return VideoMetrics(summary, rows, problem)
 
     @torch.no_grad()
-    def e_warp_lai2018(self, frames: Frames, source: Frames) -> Value:
-        """Average :func:`e_warp_lai2018` over neighbouring frames, using the flow of the aligned input video.
+    def _measure_frame(self, frames: Frames, anchor: Tensor, t: int) -> dict[str, Any]:
+        """Return a frame's row. The keys of an additional flow end with its rank, as in ``e_warp/1``."""
+        if t in self.skipped:
+            return {"frame": t}
+        image, values = self._image(frames, t), dict[str, Tensor]()
+        if (t, t + 1) in self.neighbours:
+            following = self._image(frames, t + 1)
+            for rank, flow in enumerate(self.flows):
+                pair, suffix = OwnFlow.estimate(flow, image, following, self.flow_size), f"/{rank}" * (rank > 0)
+                values |= {f"e_warp{suffix}": pair.e_warp, f"motion_px{suffix}": pair.motion_px}
+            if self.source is not None:
+                values["e_warp_lai2018"] = self._source_flow(self.source, (t, t + 1)).error(image, following)
+        if (self.anchor, t) in self.distant:
+            values["e_long"] = OwnFlow.estimate(self.flows[0], anchor, image, self.flow_size).e_long
+        values |= {"sharpness_abs": sharpness(image), "coarse_detail_abs": coarse_detail(image)}
+        if self.perceptual is not None:
+            values["distance"] = self._distance(self.perceptual, image, t)
+        return {"frame": t} | {key: known_mean([value.item()]) for key, value in values.items()}
 
-        Raises:
-            InputError: the input's frame count or size differs from the direct edit's.
-        """
-        check_same_clip(source, self.direct, "input", "direct edit")
-        error = NanMean(e_warp_lai2018)
-        for pair in self.pairs["e_warp"]:
-            error.update(*self._images(frames, *pair), *self.flows[0].pair(*self._images(source, *pair)))
-        return running_mean(error)
+    def _distance(self, perceptual: Distance, image: Tensor, t: int) -> Tensor:
+        if image.equal(direct := self._image(self.direct, t)):
+            return torch.zeros(1)
+        key = int(self.direct.positions[t])
+        if key not in self.direct_features or not isinstance(perceptual, FeatureDistance):
+            return perceptual(image, direct)
+        if (kept := self.direct_features[key]) is None:
+            kept = self.direct_features[key] = tuple(layer.cpu() for layer in perceptual.features(direct))
+        features = tuple(layer.to(self.device) for layer in kept)
+        return perceptual.distance_of_features(perceptual.features(image), features)
 
-    def _flow_metrics(
-        self, frames: Frames, flow: FlowNetwork, rows: list[dict[str, Any]], *names: str
-    ) -> dict[str, Value]:
-        """Compute warping errors and motion with the video's own flow. Writes per-frame values into ``rows``."""
+    def _source_flow(self, source: Frames, pair: Pair) -> SourceFlow:
+        key = tuple(source.positions[list(pair)].tolist())
+        if (flow := self.source_flows.get(key)) is None:
+            height, width = reduced_size(self.direct.size, self.source_size)
+            a, b = (self._image(source, t) for t in pair)
+            flow = SourceFlow.estimate(self.flows[0], a, b, (height, width))
+            if len(self.source_flows) * height * width < KEPT_FLOW_PIXELS:
+                self.source_flows[key] = flow
+        return flow
 
-        @torch.no_grad()
-        def measure_pair(pair: tuple[int, int]) -> tuple[Value, Value]:
-            a, b = self._images(frames, *pair)
-            forward, backward = flow.pair(a, b)
-            visible = visible_xu(forward, backward)
-            return _none_if_nan(e_warp(a, b, forward, visible)), _none_if_nan(mean_motion(forward, visible))
-
-        for name in names:
-            pairs = self.pairs[name]
-            for (first, second), (error, motion) in zip(
-                pairs, in_threads(measure_pair, pairs, self.device), strict=True
-            ):
-                if name == "e_warp":
-                    rows[first] |= {name: error, "motion_px": motion}
-                else:
-                    rows[second][name] = error
-        return {name: _column_mean(rows, name) for name in (*names, "motion_px")}
-
-    def _frame_metrics(self, frames: Frames, rows: list[dict[str, Any]]) -> dict[str, Value]:
-        """Compute sharpness and the distance to the direct edit. Writes per-frame values into ``rows``."""
-
-        @torch.no_grad()
-        def measure_frame(t: int) -> dict[str, float]:
-            image, direct = (video.images([t]).to(self.device) for video in (frames, self.direct))
-            values = {"sharpness_abs": sharpness(image).item()}
-            if self.perceptual is not None:
-                values["distance"] = 0.0 if image.equal(direct) else self.perceptual(image, direct).item()
-            return values
-
-        for row, values in zip(rows, in_threads(measure_frame, range(len(rows)), self.device), strict=True):
-            row |= values
-        means = {name: _column_mean(rows, name) for name in ("distance", "sharpness_abs")}
-        return {"lpips": means["distance"], **means}  # stored files and users' scripts know LPIPS as "distance"
-
-    def _images(self, frames: Frames, first: int, second: int) -> tuple[Tensor, Tensor]:
-        """Return two frames (1, 3, H, W) at the flow's resolution."""
-        images = frames.images([first, second]).to(self.device)
-        size = reduced_size(frames.size, self.flow_size)
-        if size != frames.size:
-            images = F.interpolate(images, size, mode="area")
-        return images[:1], images[1:]
+    def _image(self, frames: Frames, t: int) -> Tensor:
+        return frames.images([t]).to(self.device)
 
 
-def why_unmeasurable(frames: Frames) -> str:
+def blank_frames(frames: Frames) -> list[int]:
+    """Return the indices of the frames that are a single colour."""
+    # One axis after the other is far faster than both at once.
+    contrasts = ((frame.max(0).max(0) - frame.min(0).min(0)).max() for frame in frames.stream())
+    return [t for t, contrast in enumerate(contrasts) if contrast <= MIN_CONTRAST]
+
+
+def why_unmeasurable(frames: Frames, skipped: Collection[int] = ()) -> str:
     """Return the reason why a video's warping error would be meaningless, or "" if there is none."""
-    first, changes = None, False
-    for t, frame in enumerate(frames.stream()):
-        if (frame.max(0).max(0) - frame.min(0).min(0)).max() <= MIN_CONTRAST:  # far faster than both axes at once
-            return f"frame {t} is a single colour"
-        first = frame if first is None else first
-        changes = changes or not np.array_equal(frame, first)
-    return "" if changes else "all frames are the same"
+    kept = [t for t in range(len(frames)) if t not in skipped] or list(range(len(frames)))
+    if blank := blank_frames(frames := frames.select(kept)):
+        return f"frame {kept[blank[0]]} is a single colour"
+    first = frames.take(0)
+    return "all frames are the same" if all(np.array_equal(frame, first) for frame in frames.stream()) else ""
 
 
 def check_same_clip(frames: Frames, other: Frames, name: str, other_name: str) -> None:
@@ -204,22 +207,11 @@ def check_same_clip(frames: Frames, other: Frames, name: str, other_name: str) -
         raise InputError("metrics", finding, "resize both to the same size")
 
 
-def _column_mean(rows: Sequence[Mapping[str, Any]], name: str) -> Value:
-    """Average one metric over the rows that have it; None if no row does."""
-    values = [row[name] for row in rows if row.get(name) is not None]
-    return sum(values) / len(values) if values else None
-
-
-def _none_if_nan(number: Tensor) -> Value:
-    """Convert to a float, or to None for NaN (a pair without a visible pixel)."""
-    value = number.item()
-    return None if math.isnan(value) else value
-
-
 def with_reduction(rows: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
-    """Add to each video's metrics by how many percent its E_warp is below that of the video "direct"."""
-    ratios = {name: safe_ratio(row["e_warp"], rows["direct"]["e_warp"]) for name, row in rows.items()}
-    return {
-        name: {**rows[name], "e_warp_reduction": None if ratio is None else 100 * (1 - ratio)}
-        for name, ratio in ratios.items()
-    }
+    """Add to each video's metrics by how many percent its two errors are below those of the video "direct"."""
+
+    def reduction(row: Mapping[str, Any], error: str) -> Value:
+        ratio = safe_ratio(row.get(error), rows["direct"].get(error))
+        return None if ratio is None else 100 * (1 - ratio)
+
+    return {name: {**row, **{f"{key}_reduction": reduction(row, key) for key in ERRORS}} for name, row in rows.items()}

@@ -1,48 +1,114 @@
-"""Warping errors and motion of frame pairs, and their means.
+"""The two warping errors of frame pairs: along a video's own flow, and along the flow of its source.
 
 Images (B, 3, H, W) are passed in [-1, 1] and measured on the scale [0, 1]. Flow is F_{a->b} on a's grid, in pixels.
-Masks are (B, 1, H, W) on a's grid, 1 where visible. The error of a pair without visible pixels is NaN. The means skip
-such pairs.
+Masks are (B, 1, H, W) on a's grid, 1 where visible.
 """
 
-from collections.abc import Callable
-from functools import partial
+from __future__ import annotations
 
+import math
+import warnings
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import cached_property
+
+import torch
+import torch.nn.functional as F
 from torch import Tensor
-from torchmetrics import MeanMetric
 
-from tempcons.base.warp import Padding, flow_magnitude, visible_lai, warp
+from tempcons.base.frames import reduced_size
+from tempcons.base.warp import flow_magnitude, in_bounds_mask, visible_lai, visible_xu, warp
 from tempcons.errors import check_images, check_range, check_shape
+from tempcons.networks.flow import FlowNetwork
+
+# A flow that has lost track still passes the forward-backward check on up to this fraction of the pixels, by chance.
+MIN_VISIBLE = 0.25
+ROUNDING = 1e-10  # a smaller squared difference comes from rounding the warp's positions
+
+ValueRange = tuple[float, float]
 
 
-def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor) -> Tensor:
+@dataclass(frozen=True)
+class OwnFlow:
+    """Pairs of frames a and b, with their own forward and backward flow. Each property has (B,) values."""
+
+    a: Tensor
+    b: Tensor
+    forward: Tensor
+    backward: Tensor
+
+    @classmethod
+    def estimate(cls, flow: FlowNetwork, a: Tensor, b: Tensor, size: int | None = None) -> OwnFlow:
+        """Estimate the flow, after reducing the frames to a longer side of at most ``size`` px."""
+        a, b = (_resized(images, reduced_size((a.shape[2], a.shape[3]), size)) for images in (a, b))
+        return cls(a, b, *flow.pair(a, b))
+
+    @cached_property
+    def _visible(self) -> Tensor:
+        return visible_xu(self.forward, self.backward)
+
+    @property
+    def e_warp(self) -> Tensor:
+        """The error of Eq. 9; NaN without a visible pixel."""
+        return e_warp(self.a, self.b, self.forward, self._visible, (-1, 1))
+
+    @property
+    def e_long(self) -> Tensor:
+        """The same error for distant frames; NaN if the flow can't follow that far."""
+        return self.e_warp.where(self._visible.mean((1, 2, 3)) >= MIN_VISIBLE, math.nan)
+
+    @property
+    def motion_px(self) -> Tensor:
+        """The mean length of the visible flow."""
+        return mean_motion(self.forward, self._visible)
+
+
+class SourceFlow:
+    """The flow and the mask of pairs of source frames, along which any number of edits can be measured.
+
+    Source: Lai et al. 2018, "Learning Blind Video Temporal Consistency".
+    """
+
+    def __init__(self, forward: Tensor, backward: Tensor) -> None:
+        self.flow, self.visible = forward.cpu().clone(), visible_lai(forward, backward).bool().cpu()
+
+    @classmethod
+    def estimate(cls, flow: FlowNetwork, a: Tensor, b: Tensor, size: tuple[int, int]) -> SourceFlow:
+        """Estimate the flow between source frames, after resizing them to the (H, W) at which edits are measured."""
+        return cls(*flow.pair(_resized(a, size), _resized(b, size)))
+
+    def error(self, a: Tensor, b: Tensor) -> Tensor:
+        """Return the (B,) errors of the same frames of an edit, which are resized to the flow.
+
+        Unlike :func:`e_warp`, this averages over channels, masks motion boundaries, and is 0 if nothing is visible.
+        """
+        a, b = (_resized(images, self.flow.shape[2:]) for images in (a, b))
+        error, mask = _squared_error(a, b, self.flow.to(a)).mean(1, keepdim=True), self.visible.to(a)
+        return (error * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3)).clamp_min(1)
+
+
+def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueRange | None = None) -> Tensor:
     """Return (B,) means over visible pixels of |a(p) - warp(b)(p)|^2, summed over channels, on the scale [0, 1].
+
+    The result is float32, and NaN without a visible pixel. :class:`tempcons.WarpError` estimates the flow and mask.
 
     Args:
         a: (B, 3, H, W) frames t.
         b: (B, 3, H, W) frames t+1, or any others of the same scene.
         flow: (B, 2, H, W) F_{a->b}.
-        mask: (B, 1, H, W) visibility, normally :func:`tempcons.base.warp.visible_xu`.
+        mask: (B, 1, H, W) visibility. Pixels whose flow leaves the frame never count.
+        value_range: the values of black and white; see :func:`range_of`.
 
     Raises:
-        ValueError: mismatched shapes, or images outside [-1, 1].
+        ValueError: mismatched shapes, or images outside the range.
 
     Source: Xu et al. 2022, Eq. 9.
     """
     check_shape(mask, (len(a), 1, *a.shape[-2:]), "mask")
-    error = _squared_error(a, b, flow, "zeros")
+    value_range, flow = value_range or range_of(a), flow.float()
+    error = _squared_error(normalised(a, value_range, "a"), normalised(b, value_range, "b"), flow)
+    mask = mask.float() * in_bounds_mask(flow)
     return (error.sum(1, keepdim=True) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
-
-
-def e_warp_lai2018(a: Tensor, b: Tensor, flow_ab: Tensor, flow_ba: Tensor) -> Tensor:
-    """Return (B,) warping errors as in Lai et al. 2018, "Learning Blind Video Temporal Consistency".
-
-    Unlike :func:`e_warp`, this averages over channels, masks motion boundaries, and pads with the border. The error is
-    0 if nothing is visible. The protocol uses the flow of the input video.
-    """
-    mask = visible_lai(flow_ab, flow_ba)
-    error = _squared_error(a, b, flow_ab, "border").mean(1, keepdim=True)
-    return (error * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3)).clamp_min(1)
 
 
 def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
@@ -52,24 +118,28 @@ def mean_motion(flow: Tensor, mask: Tensor) -> Tensor:
     return (flow_magnitude(flow) * mask).sum((1, 2, 3)) / mask.sum((1, 2, 3))
 
 
-class NanMean(MeanMetric):
-    """The running mean of ``measure``, which returns (B,) values for frames or pairs. NaN values are skipped."""
-
-    def __init__(self, measure: Callable[..., Tensor]) -> None:
-        super().__init__(nan_strategy="ignore", sync_on_compute=False)  # only one process measures
-        self.measure = measure
-
-    def update(self, *inputs: Tensor) -> None:  # type: ignore[override]
-        """Add B frames or pairs."""
-        super().update(self.measure(*inputs).to(self.device))
+def range_of(images: Tensor) -> ValueRange:
+    """Return the default range: (0, 255) for uint8, and else (-1, 1), with a warning if it looks like (0, 1)."""
+    if images.dtype == torch.uint8:
+        return 0, 255
+    if 0 <= images.min() < images.max() <= 1:
+        message = "the images have no negative value, but are read as [-1, 1]; pass value_range=(0, 1) or (-1, 1)"
+        warnings.warn(message, stacklevel=3)
+    return -1, 1
 
 
-WarpError = partial(NanMean, e_warp)
+def normalised(images: Tensor, value_range: ValueRange, name: str) -> Tensor:
+    """Convert images (B, 3, H, W) to float32 in [-1, 1]; ValueError if they have another shape or leave the range."""
+    low, high = value_range
+    check_images(images := images.float(), name)
+    check_range(images, low, high, name, slack=5e-4 * (high - low))
+    return (images - (low + high) / 2) * (2 / (high - low))
 
 
-def running_mean(metric: MeanMetric) -> float | None:
-    """Return the mean so far, or None if nothing was measured."""
-    return metric.compute().item() if metric.weight else None
+def known_mean(values: Iterable[float | None]) -> float | None:
+    """Average the values that are neither None nor NaN; None if there are none."""
+    known = [value for value in values if value is not None and not math.isnan(value)]
+    return sum(known) / len(known) if known else None
 
 
 def safe_ratio(value: float | None, reference: float | None) -> float | None:
@@ -77,11 +147,13 @@ def safe_ratio(value: float | None, reference: float | None) -> float | None:
     return value / reference if value is not None and reference else None
 
 
-def _squared_error(a: Tensor, b: Tensor, flow: Tensor, padding: Padding) -> Tensor:
+def _resized(images: Tensor, size: tuple[int, ...]) -> Tensor:
+    if images.shape[2:] == size:
+        return images
+    return F.interpolate(images, size, mode="area" if size[1] <= images.shape[3] else "bilinear")
+
+
+def _squared_error(a: Tensor, b: Tensor, flow: Tensor) -> Tensor:
     """Return the (B, 3, H, W) squared differences between a and the warped b, on the scale [0, 1]."""
-    for images, name in ((a, "a"), (b, "b")):
-        check_images(images, name)
-        check_range(images, -1, 1, name)
     check_shape(b, a.shape, "b")
-    warped, _ = warp((b + 1) / 2, flow, padding=padding)
-    return ((a + 1) / 2 - warped).square()
+    return F.threshold(((a - warp(b, flow, padding="border")[0]) / 2).square(), ROUNDING, 0)

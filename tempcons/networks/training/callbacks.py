@@ -16,8 +16,11 @@ from tempcons.errors import ConfigError
 log = logging.getLogger(__name__)
 
 EPOCHS_FILE = "epochs.jsonl"
+VALIDATED = ("e_warp", "e_warp_lai2018", "lpips", "sharpness")
+VALIDATION_KEYS = tuple(f"{prefix}/{name}" for prefix in ("val", "estimate") for name in VALIDATED)
 # The keys of the training curve. Callbacks also get their values for each epoch, which are recorded under other names.
-CURVE_KEYS = ("train/", "estimate/")
+CURVE_KEYS = ("train/", *VALIDATION_KEYS)
+SAVE_EVERY_S = 30.0
 
 
 class SaveEpoch(pl.Callback):
@@ -28,6 +31,25 @@ class SaveEpoch(pl.Callback):
 
     def on_train_epoch_end(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         trainer.save_checkpoint(self.path)
+
+
+class SaveByTime(pl.Callback):
+    """Saves a checkpoint within a long epoch. The data module must be able to resume there."""
+
+    def __init__(self, path: Path) -> None:
+        self.path, self.interval_s, self.saved_s = path, SAVE_EVERY_S, time.monotonic()
+
+    def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
+        self.saved_s = time.monotonic()
+
+    def on_train_batch_end(self, trainer: pl.Trainer, module: Any, outputs: Any, batch: Any, index: int) -> None:
+        # A checkpoint holds no accumulated gradients, and a resumed fit would skip the validation that follows it.
+        validates = trainer.enable_validation and trainer.val_check_batch and (index + 1) % trainer.val_check_batch == 0
+        if trainer.is_last_batch or validates or (index + 1) % trainer.accumulate_grad_batches:
+            return
+        if trainer.strategy.broadcast(time.monotonic() - self.saved_s >= self.interval_s):  # all processes must agree
+            trainer.save_checkpoint(self.path)
+            self.saved_s = time.monotonic()
 
 
 class StopAfter(pl.Callback):
@@ -55,7 +77,7 @@ class EpochLog(pl.Callback):
     """
 
     def __init__(self, name: str, metric: str) -> None:
-        self.name, self.metric, self.logged_s = name, metric, 0.0
+        self.name, self.metric, self.logged_s = name, metric, time.monotonic()
 
     def on_train_epoch_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
         self.logged_s = time.monotonic()

@@ -30,7 +30,10 @@ from tempcons.networks.training.settings import TrainerConfig
 log = logging.getLogger(__name__)
 
 LAST_CHECKPOINT = Path(CHECKPOINT, "last.ckpt")  # relative to the folder of a fit
-IGNORED_WARNINGS = (".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*")
+IGNORED_WARNINGS = (
+    *(".*num_workers.*", ".*GPU available but.*", ".*in eval mode.*", ".*LeafSpec.*", ".*treespec.*"),
+    ".*your dataloader is not resumable.*",  # the data module resumes it
+)
 
 
 def fit(
@@ -45,6 +48,7 @@ def fit(
     callbacks: Sequence[pl.Callback] = (),
     logger: Logger | Sequence[Logger] | bool = False,
     metric: str = "loss",
+    validates: bool = False,
 ) -> None:
     """Train ``module`` and leave it on the CPU. Resumes from a checkpoint in ``folder`` if there is one.
 
@@ -54,6 +58,7 @@ def fit(
         name, metric: label and metric shown in the progress log.
         epochs, steps: length of training; -1 for no limit.
         epoch_steps: maximum number of steps per epoch; None for one pass over the data.
+        validates: run Lightning's validation loop.
 
     Raises:
         KeyboardInterrupt: stopped by the user; the checkpoint is kept.
@@ -64,10 +69,11 @@ def fit(
             warnings.filterwarnings("ignore", message=message)
         runner = build_trainer(
             trainer,
-            # The checkpoint is saved before ``callbacks`` run, so a failed measurement doesn't lose the epoch.
+            # The checkpoint is saved before ``callbacks`` run, so an error in one of them doesn't lose the epoch.
             [StopAfter(steps), EpochLog(name, metric), SaveEpoch(checkpoint), *callbacks],
             max_epochs=epochs if steps < 0 else math.ceil(steps / len(data)),  # type: ignore[arg-type]
             limit_train_batches=epoch_steps,
+            limit_val_batches=None if validates else 0,
             logger=logger,
             default_root_dir=Path(trainer.root_dir, name.split()[0]) if trainer.root_dir else folder,
         )
@@ -90,7 +96,7 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
     if config.arguments.get("deterministic") is True and config.uses_gpu:
         finding = "trainer.deterministic=true can't train on a GPU, where the gradient of a warp isn't deterministic"
         raise ConfigError("config", finding, "set +trainer.deterministic=warn")
-    callbacks = [*callbacks, *(callback.build(pl.Callback) for callback in config.callbacks.values())]
+    callbacks = [*callbacks, *map(_build_callback, config.callbacks.values())]
     callbacks.sort(key=lambda callback: isinstance(callback, EpochRecord))  # it records what all others log
     has_bar = any(isinstance(callback, ProgressBar) for callback in callbacks)
     if not has_bar and config.arguments.get("enable_progress_bar", sys.stderr.isatty()):
@@ -115,6 +121,13 @@ def build_trainer(config: TrainerConfig, callbacks: Sequence[pl.Callback] = (), 
         num_sanity_val_steps=0,
     )
     return Component({TARGET: "pytorch_lightning.Trainer"} | ours | defaults | config.arguments, "trainer").build()
+
+
+def _build_callback(callback: Component) -> pl.Callback:
+    """Create a user's callback. One that monitors ``val/*`` acts after each validation, also within an epoch."""
+    if str(callback.values.get("monitor")).startswith("val/"):
+        return callback.build(pl.Callback, check_on_train_epoch_end=False, save_on_train_epoch_end=False)
+    return callback.build(pl.Callback)
 
 
 @contextmanager

@@ -14,7 +14,7 @@ from pytorch_lightning.utilities import rank_zero_only
 
 from tempcons.base.runtime.events import CurvePoint, EpochPoint, Event, emit, subscribe
 from tempcons.base.settings.components import Component
-from tempcons.networks.training.callbacks import load_epochs
+from tempcons.networks.training.callbacks import VALIDATION_KEYS, load_epochs
 from tempcons.networks.training.logger_settings import CURVES_FILE
 
 PHASES = ("phase1", "phase2")
@@ -152,4 +152,6 @@ class PhaseLogger(Logger):
 
     @rank_zero_only
     def log_metrics(self, metrics: dict[str, float], step: int | None = None) -> None:
-        emit(EpochPoint(self.run, self.phase, step or 0, {name: float(value) for name, value in metrics.items()}))
+        values = {name: float(value) for name, value in metrics.items() if name not in VALIDATION_KEYS}
+        if values.keys() - {"epoch"}:
+            emit(EpochPoint(self.run, self.phase, step or 0, values))

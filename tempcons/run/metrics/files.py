@@ -4,6 +4,7 @@ import argparse
 import sys
 import tempfile
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -11,17 +12,21 @@ from scipy import stats
 
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.frames import Frames
-from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics
+from tempcons.consistency.measuring import omissions
+from tempcons.consistency.metrics.evaluate import RELATIVE, Evaluator, VideoMetrics, blank_frames, check_same_clip
 from tempcons.consistency.metrics.quality import Distance
-from tempcons.errors import ConfigError, InputError, check_number
+from tempcons.consistency.metrics.warp_error import FLOWS, MIN_SIDE
+from tempcons.errors import ConfigError, InputError, check_number, id_ranges
 from tempcons.networks.family import load_lpips
-from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
+from tempcons.networks.flow import FlowNetwork
 from tempcons.run.metrics.columns import write_per_frame
 from tempcons.run.metrics.table import COLUMNS, print_table
 from tempcons.video.clip import ClipConfig, read_clip
+from tempcons.video.cuts import find_cuts
+from tempcons.video.signatures import common_area, cuts_from_signatures, signatures
 
-FLOWS: dict[str, type[FlowNetwork]] = {"dis": DISFlow, "farneback": FarnebackFlow}
-NO_REFERENCE_COLUMNS = ("e_warp", "e_long", "sharpness_abs", "motion_px")
+NO_REFERENCE_COLUMNS = tuple(RELATIVE.get(name, name) for name in COLUMNS if name != "lpips")
+MAX_STRETCH = 0.05  # the fraction by which an input's aspect ratio may differ from its video's
 
 
 def run(arguments: argparse.Namespace) -> None:
@@ -39,7 +44,7 @@ def run(arguments: argparse.Namespace) -> None:
             hint = "give one for all, or one for each in the same order"
             raise ConfigError("metrics", f"{count} videos but {given} given with --{option}", hint)
     if arguments.size is not None:
-        check_number("--size", arguments.size, 12)  # the smallest size that DIS accepts
+        check_number("--size", arguments.size, MIN_SIDE)
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
     flows = [FLOWS[name]() for name in arguments.flow]
@@ -49,12 +54,11 @@ def run(arguments: argparse.Namespace) -> None:
         names = [f"{position}: {name}" for position, name in enumerate(names, start=1)]
     measured = {name: measure(arguments, position, flows, lpips) for position, name in enumerate(names)}
     rows = {name: metrics.summary for name, metrics in measured.items()}
-    columns = [
-        *(COLUMNS if arguments.reference else NO_REFERENCE_COLUMNS),
-        *(["e_warp_lai2018"] if arguments.input else []),
-    ]
-    means = {"mean [95%]": {name: interval_of_mean([row[name] for row in rows.values()]) for name in columns}}
-    print_table(f"flow {flows[0].name} on the videos themselves", rows | (means if count > 1 else {}), columns)
+    columns = list(COLUMNS if arguments.reference else NO_REFERENCE_COLUMNS)
+    if not arguments.input:
+        columns.remove("e_warp_lai2018")
+    means = {"mean [95%]": {name: interval_of_mean([row.get(name) for row in rows.values()]) for name in columns}}
+    print_table(f"flow {flows[0].name}", rows | (means if count > 1 else {}), columns)
     if arguments.out is not None:
         conditions = {"flow": [flow.name for flow in flows], "size": arguments.size, "distance": "LPIPS (alex)"}
         write_json(arguments.out / "metrics.json", {**rows, "conditions": conditions})
@@ -72,14 +76,62 @@ def measure(
             for paths in (arguments.videos, arguments.reference, arguments.input)
         )
         assert frames is not None
-        anchor = (len(frames) - 1) // 2 if arguments.anchor is None else arguments.anchor
-        evaluator = Evaluator(direct or frames, flows, lpips, anchor, flow_size=arguments.size)
-        metrics = evaluator.measure(frames, arguments.videos[index])
+        name = arguments.videos[index]
+        if direct is not None:
+            check_same_clip(frames, direct, name, f"its reference {arguments.reference[index]}")
         if source is not None:
-            metrics.summary["e_warp_lai2018"] = None if metrics.problem else evaluator.e_warp_lai2018(frames, source)
-        if metrics.problem:
-            print(f"{arguments.videos[index]} can't be measured: {metrics.problem}", file=sys.stderr)
-        return metrics if direct is None else metrics.relative_to(evaluator.measure(direct))
+            _check_input(frames, source, name, arguments.input[index])
+        skipped = {t for video in (frames, direct) if video is not None for t in blank_frames(video)}
+        kept = [t for t in range(len(frames)) if t not in skipped] or [0]
+        cuts = arguments.cuts
+        if cuts is None:
+            cuts = _find_cuts(source or direct or frames, kept, name, may_flicker=source is None)
+        elif outside := [cut for cut in cuts if not 0 < cut < len(frames)]:
+            raise InputError("metrics", f"--cuts {outside[0]} is not within {name}", f"use 1 to {len(frames) - 1}")
+        evaluator = Evaluator(
+            direct or frames,
+            flows,
+            lpips,
+            anchor=kept[(len(kept) - 1) // 2] if arguments.anchor is None else arguments.anchor,
+            cuts=cuts,
+            flow_size=arguments.size,
+            source=source,
+            source_size=arguments.size,
+            skipped=skipped,
+        )
+        metrics = evaluator.measure(frames, name)
+        for note in omissions(name, metrics):
+            print(note, file=sys.stderr)
+        if direct is None:
+            return metrics
+        # The relative metrics need only the reference's detail, and its motion along the main flow.
+        return metrics.relative_to(replace(evaluator, flows=flows[:1], anchor=None, source=None).measure(direct))
+
+
+def _check_input(frames: Frames, source: Frames, name: str, source_name: str) -> None:
+    """Raise InputError unless an input has a video's length and aspect ratio."""
+    if len(frames) != len(source):
+        finding = f"{name} has {len(frames)} frames, its input {source_name} has {len(source)}"
+        raise InputError("metrics", finding, "give the same part of both")
+    (height, width), (source_height, source_width) = frames.size, source.size
+    if abs(height * source_width / (width * source_height) - 1) > MAX_STRETCH:
+        finding = f"{name} is {width}x{height} pixels, its input {source_name} is {source_width}x{source_height}"
+        raise InputError("metrics", finding, "crop both to the same view")
+
+
+def _find_cuts(frames: Frames, kept: list[int], name: str, may_flicker: bool) -> list[int]:
+    """Return the frames among the ``kept`` ones that begin a scene, and name them in a warning."""
+    frames = frames.select(kept)
+    cuts = jumps = set(find_cuts(frames.stream()))
+    if may_flicker and jumps:  # strong flicker changes as many pixels as a cut does, but it keeps the layout
+        cuts = jumps & set(cuts_from_signatures(signatures(frames.stream(), common_area(frames))))
+    for indices, finding in (
+        (cuts, "the cut before frame {} is left out"),
+        (jumps - cuts, "the jump before frame {} counts as flicker"),
+    ):
+        if ids := id_ranges(kept[index] for index in sorted(indices)):
+            print(f"{name}: {finding.format(ids)}; if that is wrong, name the cuts with --cuts", file=sys.stderr)
+    return [kept[index] for index in cuts]
 
 
 def interval_of_mean(values: Sequence[float | None]) -> tuple[float, float, float] | None:

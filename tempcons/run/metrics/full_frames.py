@@ -7,21 +7,21 @@ import numpy as np
 import torch
 
 from tempcons.base.frames import reduced_size, to_images
-from tempcons.base.warp import visible_xu
-from tempcons.consistency.metrics.evaluate import LONG_STEP
-from tempcons.consistency.metrics.ewarp import NanMean, WarpError, running_mean, safe_ratio
-from tempcons.consistency.metrics.quality import sharpness
+from tempcons.consistency.metrics.evaluate import ERRORS, LONG_STEP
+from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
+from tempcons.consistency.metrics.quality import coarse_detail, sharpness
 from tempcons.networks.flow import FlowNetwork
 
 FACE_FRACTION = 0.7  # side of the face box, relative to the side of the crop
 MAX_FLOW_PX = 256  # the face is downscaled to at most this size for the warping error
+DETAIL = {"sharpness": sharpness, "coarse_detail": coarse_detail}
 
 Box = tuple[slice, slice]
 Metrics = dict[str, float | None]
 
 
 class FaceMetrics:
-    """Sharpness, E_warp (Eq. 9) and E_long of the face in one video of full frames.
+    """The detail and the warping errors of the face in one video of full frames.
 
     E_long is the warping error between every fourth frame and the first face of its scene. Only three frames are kept
     in memory.
@@ -30,6 +30,7 @@ class FaceMetrics:
         faces: the face's box in each frame (:func:`face_box`), or None for a frame without a face.
         cuts: indices of frames that start a new scene; pairs across a cut are skipped.
         stride: E_warp is the mean over every n-th pair of neighbours.
+        source: has already watched the source, and gives its flow; None if this video is the source.
     """
 
     def __init__(
@@ -39,10 +40,12 @@ class FaceMetrics:
         cuts: Collection[int] = (),
         device: torch.device | str = "cpu",
         stride: int = 1,
+        source: "FaceMetrics | None" = None,
     ) -> None:
         self.stride = stride
         self.faces, self.flow, self.cuts, self.device = faces, flow, cuts, device
-        self.sharpness, self.errors = NanMean(sharpness), {"e_warp": WarpError(), "e_long": WarpError()}
+        self.source_flows: dict[int, SourceFlow] = {} if source is None else source.source_flows
+        self.values: dict[str, list[float]] = {name: [] for name in (*ERRORS, "e_long", *DETAIL)}
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:
         """Measure (H, W, 3) uint8 frames and yield them, so that the same pass can also write them."""
@@ -52,29 +55,34 @@ class FaceMetrics:
             if t in self.cuts:
                 previous = first_face = None
             if face is not None:
-                self.sharpness.update(to_images(frame[face]))
+                image = to_images(frame[face])
+                self._add(**{name: measure(image) for name, measure in DETAIL.items()})
                 if previous is not None and t % self.stride == 0:
-                    self._update_error("e_warp", previous[face], frame[face])
+                    pair = self._own_flow(previous[face], frame[face])
+                    if t not in self.source_flows:
+                        self.source_flows[t] = SourceFlow(pair.forward, pair.backward)
+                    self._add(e_warp=pair.e_warp, e_warp_lai2018=self.source_flows[t].error(pair.a, pair.b))
                 if first_face is None:
                     first_face = frame[face]
                 elif t % LONG_STEP == 0:
-                    self._update_error("e_long", first_face, frame[face])
+                    self._add(e_long=self._own_flow(first_face, frame[face]).e_long)
             previous = frame
             yield frame
 
     @torch.no_grad()
-    def _update_error(self, name: str, earlier: np.ndarray, later: np.ndarray) -> None:
+    def _own_flow(self, earlier: np.ndarray, later: np.ndarray) -> OwnFlow:
         height, width = reduced_size(later.shape[:2], MAX_FLOW_PX)
         small = (cv2.resize(face, (width, height), interpolation=cv2.INTER_AREA) for face in (earlier, later))
         a, b = (to_images(face).to(self.device) for face in small)
-        forward, backward = self.flow.pair(a, b)
-        self.errors[name].update(a, b, forward, visible_xu(forward, backward))
+        return OwnFlow.estimate(self.flow, a, b)
+
+    def _add(self, **values: torch.Tensor) -> None:
+        for name, value in values.items():
+            self.values[name].append(value.item())
 
     def compute(self) -> Metrics:
-        """Return absolute ``e_warp``, ``e_long`` and ``sharpness``; None for what wasn't measured."""
-        return {name: running_mean(error) for name, error in self.errors.items()} | {
-            "sharpness": running_mean(self.sharpness)
-        }
+        """Return the absolute metrics; None for what wasn't measured."""
+        return {name: known_mean(values) for name, values in self.values.items()}
 
 
 def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
@@ -92,7 +100,7 @@ def face_box(quad: np.ndarray, size: tuple[int, int]) -> Box | None:
 
 
 def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
-    """Make each video's ``sharpness`` relative to the source's.
+    """Make each video's ``sharpness`` and ``coarse_detail`` relative to the source's.
 
     If the face is a single colour, all its metrics become None, because it would have the lowest possible error.
     """
@@ -100,5 +108,5 @@ def relative_to_source(videos: Mapping[str, Metrics]) -> dict[str, Metrics]:
     relative = {}
     for name, metrics in videos.items():
         valid = metrics if metrics["sharpness"] else dict.fromkeys(metrics)
-        relative[name] = valid | {"sharpness": safe_ratio(valid["sharpness"], source["sharpness"])}
+        relative[name] = valid | {key: safe_ratio(valid[key], source[key]) for key in DETAIL}
     return relative

@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-COLUMNS = ("e_warp", "e_long", "lpips", "sharpness", "motion")
+COLUMNS = ("e_warp", "e_warp_lai2018", "e_long", "lpips", "sharpness", "coarse_detail", "motion")
 WIDTH, GAP = 100, "   "  # characters of a line, and between columns
 DECIMALS, MAX_DECIMALS = 3, 5
 
@@ -73,8 +73,12 @@ def format_cell(
     if isinstance(value, tuple):
         mean, low, high = (format_cell(name, number, None, decimals) for number in value)
         return f"{mean} [{low}, {high}]"
-    if not name.startswith("e_"):
+    if not name.startswith("e_") and name != "coarse_detail_abs":  # its values are as small as the errors
         return f"{value:.{decimals}f}"
-    percent = 100 * (value / baseline - 1) if baseline else 0
-    change = f"{percent:+.0f}%" if abs(percent) >= 0.5 else "0%"
-    return f"{1e4 * value:.2f}e-4" + (f" ({change})" if baseline else "")
+    return f"{1e4 * value:.2f}e-4" + (f" ({format_change(value / baseline)})" if baseline else "")
+
+
+def format_change(ratio: float) -> str:
+    """Format a ratio as a change in percent: 0.6 gives "-40%"."""
+    percent = 100 * (ratio - 1)
+    return f"{percent:+.0f}%" if abs(percent) >= 0.5 else "0%"

@@ -57,7 +57,7 @@ def compare_full_frames(
     """Measure the face in full-frame videos, and write small previews of the frames with a face. Cached.
 
     Args:
-        videos: (H, W, 3) uint8 frames of "source", "direct" and others, one per frame of ``clip``. They are read once,
+        videos: (H, W, 3) uint8 frames of "source" and then of others, one per frame of ``clip``. They are read once,
             one video after another, and not at all if the result is cached.
         depends: what the videos depend on, for the cache key.
         stride: see :class:`~tempcons.run.metrics.full_frames.FaceMetrics`.
@@ -73,9 +73,10 @@ def compare_full_frames(
 
     def make(folder: Path) -> dict[str, Metrics]:
         family.to_device()
-        absolute, scorer = {}, FaceScorer(geometry)
+        absolute, scorer, source = {}, FaceScorer(geometry), None
         for name, frames in videos.items():
-            metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device, stride)
+            metrics = FaceMetrics(faces, family.measuring_flow, cuts, family.device, stride, source)
+            source = source or metrics
             measured = track(metrics.watch(prefetch(frames)), f"measuring full frames, {name}", len(crops))
             with_face = (frame for frame, crop in zip(measured, crops, strict=True) if crop is not None)
             write_preview(folder / f"{name}.mp4", scorer.watch(name, with_face), clip.frames.size, clip.fps)

@@ -13,15 +13,15 @@ from tempcons.consistency.method import Outcome, unwrapped
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.training.run_log import write_curves
+from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.table import COLUMNS, cells
 from tempcons.run.report.page import data_url, title_of
 from tempcons.run.report.report import Run, write_report
+from tempcons.run.report.summary import STAGES
 from tempcons.video.clip import FOLDER_FPS
 from tempcons.video.labels import side_by_side
 from tempcons.video.write import VideoSettings, write_video
-
-STAGES = ("direct", "phase1", "phase2")
 
 
 def videos_of(outcome: Outcome) -> dict[str, Frames]:
@@ -73,6 +73,7 @@ def notebook_view(videos: Mapping[str, Frames] | Path, metrics: Mapping[str, flo
     rows = {stage: row for stage, row in rows.items() if row["e_warp"] is not None}
     if "direct" not in rows:
         return player
-    lines = [["", *COLUMNS], *([title_of(name), *row.values()] for name, row in cells(rows, COLUMNS, "direct").items())]
+    columns = columns_of(rows)
+    lines = [["", *columns], *([title_of(name), *row.values()] for name, row in cells(rows, columns, "direct").items())]
     table = "".join(f"<tr>{''.join(f'<td>{html.escape(cell)}</td>' for cell in line)}</tr>" for line in lines)
     return f"{player}<table>{table}</table>"

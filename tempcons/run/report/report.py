@@ -29,19 +29,20 @@ from tempcons.run.metrics import delivered
 from tempcons.run.metrics.columns import columns_of, write_per_frame
 from tempcons.run.metrics.crops import metric_conditions
 from tempcons.run.metrics.full_frames import Metrics
-from tempcons.run.metrics.table import cells, print_table
+from tempcons.run.metrics.table import cells
 from tempcons.run.person import Person
 from tempcons.run.report.page import Video, data_url, templates, title_of
 from tempcons.video.clip_frames import Clip
 from tempcons.video.labels import side_by_side, write_slices
 from tempcons.video.write import VideoSettings, write_video
 
-FULL_COLUMNS = ("e_warp", "e_long", "sharpness", *delivered.COLUMNS)
+FULL_COLUMNS = ("e_warp", "e_warp_lai2018", "e_long", "sharpness", "coarse_detail", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
 FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # in W&B
 # Chart title -> (per-frame metric, scale factor for display).
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
+    "Error along the source's flow, 1e-4": ("e_warp_lai2018", 1e4),
     "LPIPS to the direct edit": ("distance", 1.0),
     "Sharpness, 1e-4": ("sharpness_abs", 1e4),
     "Motion to the next frame, px": ("motion_px", 1.0),
@@ -167,15 +168,6 @@ def write_report(folder: Path, run: Run, written: Mapping[str, Path] | None = No
     return files
 
 
-def print_tables(run: Run) -> None:
-    """Print the metrics of all variants, and those of the composited video."""
-    print_table(run.title, run.summaries, columns_of(run.summaries), baseline="direct")
-    if run.full:
-        print_table(
-            "the delivered video (direct: the same without the phases)", run.face, FULL_COLUMNS, baseline="source"
-        )
-
-
 def metrics_document(run: Run) -> dict[str, Any]:
     """Return the contents of ``metrics.json``: summaries by variant, controls, full frames and conditions."""
     summaries = run.summaries
@@ -209,6 +201,7 @@ def render_run(run: Run, files: Mapping[str, Path], manifest: Mapping[str, Any])
         charts=[
             build_chart(title, *chart, [video.per_frame for video in measured.values()])
             for title, chart in CHARTS.items()
+            if chart[0] != "e_warp_lai2018" or "input" in run.videos
         ],
         conditions=to_yaml(run.conditions),
         masks=masks,

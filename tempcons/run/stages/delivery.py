@@ -15,8 +15,8 @@ from tempcons.consistency.method import unwrapped
 from tempcons.consistency.result_file import StoredResult, write_results
 from tempcons.networks.generator import FaceGenerator
 from tempcons.run.bundled_targets import ALLOW_FLAG
-from tempcons.run.metrics.delivered import FRAME_GAPS
-from tempcons.run.report.report import Run, print_tables, provenance, write_report
+from tempcons.run.report.report import Run, provenance, write_report
+from tempcons.run.report.summary import print_metrics
 from tempcons.run.stages.each_person import PersonResult, composited_clip
 from tempcons.run.stages.job import Job
 from tempcons.run.stages.saved_filter import save_run_filter
@@ -97,14 +97,10 @@ def print_summary(report: Run | None, files: Mapping[str, Path], job: Job) -> No
     if report is not None:
         for phase, fractions in job.run_log.gradient_fractions().items():
             print(f"gradient of {phase}:", ", ".join(f"{term} {value:.1%}" for term, value in fractions.items()))
-        print_tables(report)
+        print_metrics(report)
         print(f"video: {files.get('full', files['side_by_side'])}\nreport: {job.folder / 'report.html'}")
         if job.config.edit.domain == "out" and report.full:
             print(f"frame by frame, next to the result: {files['side_by_side']}")
-            for name in FRAME_GAPS:
-                direct, result = (report.face[video][name] for video in ("direct", "result"))
-                if direct is not None and result is not None:
-                    print(f"{name}: {direct:.2f} frame by frame, {result:.2f} after the phases (the source has 1)")
         if not job.composites:
             command = f"{program()} repeat {shlex.quote(str(job.folder))} phase=full"
             command += f" {ALLOW_FLAG}" if job.config.may_run_own_code else ""

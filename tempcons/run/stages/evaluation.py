@@ -13,7 +13,7 @@ from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
 from tempcons.run.baselines.controls import controls, target_control
 from tempcons.run.config import Config
-from tempcons.run.metrics.crops import measure, neighbours_of
+from tempcons.run.metrics.crops import cached_measurements
 from tempcons.run.metrics.drift import generator_drift
 from tempcons.run.metrics.full_frames import Metrics
 from tempcons.run.metrics.identity import with_identity
@@ -44,23 +44,23 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     whole, person = edit.references, edit.person
     geometry = person.geometry.select(np.searchsorted(person.aligned.frame_ids, whole.edited.frame_ids))
     indices = measured_indices(whole.edited, geometry, config)
-    edited, phases = measured_part(whole, indices)
-    geometry, gaps = geometry.select(indices), (np.flatnonzero(np.diff(indices) > 1) + 1).tolist()
+    measurements = whole.measurements or cached_measurements(whole.edited, context, indices)
+    edited, phases, _ = measured_part(whole, indices)
+    geometry, evaluator = geometry.select(indices), measurements.evaluator
     videos = {"direct": edited.frames, **{name: phase.frames for name, phase in phases.items()}}
     baselines = run_baselines(config, edited, geometry, person.latents, context.without_logging())
     measured = {**videos, **baselines}
     if config.metrics.controls:
         measured |= controls(edited, context) | (target_control(edited, config.recipe, context) if phases else {})
-    metrics = measure(edited, measured, context, gaps)
+    metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
-        pairs = neighbours_of(edited, gaps)
-        metrics = with_kept_motion(metrics, measured, geometry, pairs, edited.aligned, context.cache)
+        metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
     if "phase2" in phases:
         metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
     if job.face_network is not None:
         device = context.family.device
         metrics = with_identity(metrics, measured, edited.aligned, edited.scenes, job.face_network, device)
-    if gaps:  # a sample is no video to watch
+    if evaluator.gaps:  # a sample is no video to watch
         log.info("metrics: of a sample of %d frames; metrics=all measures all, and writes phase1.mp4", len(indices))
         videos = {"direct": whole.edited.frames, "phase2": whole.last.frames}
         metrics = {name: row.on_frames(whole.edited.frame_ids.tolist()) for name, row in metrics.items()}

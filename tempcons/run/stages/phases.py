@@ -11,7 +11,7 @@ from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.networks.context import Context
-from tempcons.run.cached_phases import run_phases
+from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.config import Config
 from tempcons.run.person import PhaseResults
 from tempcons.run.stages.measured_frames import measured_indices
@@ -23,10 +23,12 @@ def run_recipe(
 ) -> PhaseResults:
     """Run the phases that ``phase`` selects on a direct edit, given the geometry of its frames."""
     edited = with_anchors(edited, geometry, recipe, config)
-    phases = run_phases(phase, edited, recipe, context, measured_indices(edited, geometry, config))
-    if recipe.refit_motion and "phase2" in phases and edited.domain == "out" and edited.displacement is not None:
-        phases["phase2"] = source_motion(geometry, config, context).for_phase(phases["phase2"])
-    return PhaseResults(edited, phases)
+    phases = CachedPhases.of(edited, recipe, context, measured_indices(edited, geometry, config))
+    results = phases.run(phase)
+    if recipe.refit_motion and "phase2" in results and edited.domain == "out" and edited.displacement is not None:
+        results["phase2"] = source_motion(geometry, config, context).for_phase(results["phase2"])
+        phases.extend_curve("phase2", "after_refit", results["phase2"].frames)
+    return PhaseResults(edited, results, phases.measurements)
 
 
 def with_anchors(edited: EditedCrops, geometry: Geometry, recipe: Recipe, config: Config) -> EditedCrops:

@@ -8,8 +8,8 @@ from scipy.spatial.distance import cdist
 
 from tempcons.errors import InputError, id_ranges
 from tempcons.tools.deflicker.match import match
-from tempcons.tools.deflicker.signatures import common_area, signatures
 from tempcons.video.clip_frames import Clip
+from tempcons.video.signatures import common_area, signatures
 
 SHIFTS = np.array([0, -1, 1, -2, 2, -3, 3])  # offsets in frames from the coarse match; ties go to the first
 JUMP_COST = 6.0  # cost of a dropped or repeated frame, relative to the mean cost of a frame

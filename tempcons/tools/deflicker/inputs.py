@@ -13,10 +13,10 @@ from tempcons.consistency.solver.arrays import Size
 from tempcons.errors import InputError
 from tempcons.tools.deflicker.match import Alignment, match, match_equally_long, times_at
 from tempcons.tools.deflicker.placement import OriginalPlacement, find_placement, has_same_shape
-from tempcons.tools.deflicker.signatures import common_area, signatures
 from tempcons.video.clip import MAX_SKIP, ClipConfig, count_frames, find_source, open_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.encode import VideoSettings
+from tempcons.video.signatures import common_area, signatures
 from tempcons.video.write import settings_like
 
 log = logging.getLogger(__name__)

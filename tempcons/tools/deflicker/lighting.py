@@ -13,8 +13,8 @@ from scipy.ndimage import gaussian_filter1d, median_filter
 
 from tempcons.base.frames import Frames
 from tempcons.consistency.solver.arrays import estimate_flow, inside, mean_colour, normalise_contrast, resized, warp
-from tempcons.tools.deflicker.signatures import crop_small, split_at
 from tempcons.video.bars import Area
+from tempcons.video.signatures import crop_small, split_at
 
 # Intensities are from 0 to 255.
 MIN_FLASH = 8.0  # smallest jump in the original's brightness between two frames that counts as a flash

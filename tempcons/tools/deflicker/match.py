@@ -80,7 +80,7 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
     """Align an edit with its original: it may start later, go on longer, lack frames, or have another rate.
 
     Args:
-        edited_signatures, original_signatures: the clips' :func:`~tempcons.tools.deflicker.signatures.signatures`.
+        edited_signatures, original_signatures: the clips' :func:`~tempcons.video.signatures.signatures`.
 
     Raises:
         InputError: their aspect ratios or their content differ.

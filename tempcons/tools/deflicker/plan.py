@@ -15,8 +15,8 @@ from tempcons.consistency.solver.survey import SceneSurvey, survey_scene
 from tempcons.consistency.solver.videos import FrameSequence, Videos
 from tempcons.errors import id_ranges
 from tempcons.tools.deflicker.lighting import Lighting
-from tempcons.tools.deflicker.signatures import common_area, cuts_from_signatures, signatures, split_at
 from tempcons.video.cuts import find_cuts
+from tempcons.video.signatures import common_area, cuts_from_signatures, signatures, split_at
 
 log = logging.getLogger(__name__)
 

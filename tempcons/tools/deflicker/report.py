@@ -14,6 +14,7 @@ from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
+from tempcons.base.settings.old_names import STEADY_METRICS
 from tempcons.consistency.solver.arrays import (
     chained,
     energy,
@@ -28,9 +29,9 @@ from tempcons.run.metrics.table import cells
 from tempcons.run.report.page import SLICE_FRAMES, Video, templates, write_preview
 from tempcons.tools.deflicker.steps import DeflickerResult
 
-COLUMNS = ("e_warp", "e_long", "sharpness")
+COLUMNS = ("e_guided_1", "e_guided_8", "sharpness")
 TITLES = {"original": "Original", "edited": "Edited", "steady": "Without flicker"}
-GAPS = {"e_warp": 1, "e_long": 8}  # frames between the two of a pair
+GAPS = {"e_guided_1": 1, "e_guided_8": 8}  # frames between the two of a pair
 PAIRS = 12  # of each gap
 MEASURED_PX = 256  # the longer side at which the errors are measured
 MAX_ROUND_TRIP_PX = 1.0  # a pixel whose flow there and back misses it by more is hidden in the other frame
@@ -54,6 +55,8 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
         watched = track(samples[name].watch(islice(frames, count)), f"writing the report, {name}", count)
         write_preview(copies / f"{name}.mp4", watched, size, result.settings.fps, is_draft=True)
     metrics = measure(samples, pairs, follows_original=result.small.small_source is not None)
+    for row in metrics.values():
+        row |= {old: row[new] for old, new in STEADY_METRICS.items()}
     write_json(folder / "metrics.json", metrics)
     write_json(folder / "manifest.json", {**inputs, "environment": environment()})
     players = [Video.read(copies / f"{name}.mp4", title=TITLES[name]) for name in videos]
@@ -94,7 +97,7 @@ class Sample:
 def measure(
     samples: Mapping[str, Sample], pairs: Mapping[str, list[Pair]], follows_original: bool
 ) -> dict[str, Metrics]:
-    """Return each video's warping errors (Eq. 9), and its sharpness relative to the edit's.
+    """Return each video's warping errors, and its sharpness relative to the edit's.
 
     All videos are measured along one flow: the original's, or else the edit's. A video's own flow would follow its
     wobble, and hide it.

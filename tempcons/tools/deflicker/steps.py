@@ -20,11 +20,11 @@ from tempcons.consistency.solver.videos import FrameSequence, LazyFrames, Videos
 from tempcons.tools.deflicker.inputs import Original, open_clips, pair_frames, video_settings
 from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
 from tempcons.tools.deflicker.settings import SteadySettings
-from tempcons.tools.deflicker.signatures import split_at
 from tempcons.video.clip_frames import Clip
 from tempcons.video.depth import source_pixels, with_channels
 from tempcons.video.encode import VideoSettings
 from tempcons.video.images import image_paths
+from tempcons.video.signatures import split_at
 from tempcons.video.transparency import composite_on_grey
 
 COMMENT = "Edited video, made steady with tempcons"

@@ -1,7 +1,7 @@
 """The metrics reveal blurred, frozen, noisy and black videos."""
 
 import json
-from dataclasses import asdict
+from dataclasses import asdict, replace
 
 import numpy as np
 import pytest
@@ -10,8 +10,7 @@ from torchvision.transforms.functional import gaussian_blur
 
 from tempcons.base.frames import Frames, to_frames
 from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics
-from tempcons.consistency.metrics.ewarp import NanMean
-from tempcons.consistency.metrics.quality import sharpness
+from tempcons.consistency.metrics.quality import coarse_detail, sharpness
 from tempcons.errors import InputError
 from tempcons.networks.flow import DISFlow, FarnebackFlow
 
@@ -70,7 +69,8 @@ def test_summary_is_the_mean_of_the_rows(measured):
 
 
 def test_noise_is_detected_along_the_flow_of_the_input(videos, evaluator):
-    clean, direct = (evaluator.e_warp_lai2018(videos[name], videos["clean"]) for name in ("clean", "direct"))
+    evaluator = replace(evaluator, source=videos["clean"])
+    clean, direct = (evaluator.measure(videos[name]).summary["e_warp_lai2018"] for name in ("clean", "direct"))
     assert 0 < clean < 0.5 * direct
 
 
@@ -128,9 +128,8 @@ def test_sharpness_by_hand():
     assert sharpness(torch.ones(1, 3, 5, 5)).item() == pytest.approx(0, abs=1e-12)
 
 
-def test_distance_is_averaged_over_frames():
-    x, y = torch.zeros(4, 3, 8, 8), torch.arange(4.0).view(4, 1, 1, 1).expand(4, 3, 8, 8)
-    metric = NanMean(difference)
-    metric.update(x[:1], y[:1])
-    metric.update(x[1:], y[1:])
-    assert metric.compute() == (0 + 1 + 4 + 9) / 4
+def test_grain_hides_faded_features_from_sharpness_but_not_from_coarse_detail(videos):
+    clean = videos["clean"].images()
+    faded = 0.7 * clean + 0.05 * torch.randn_like(clean)
+    assert sharpness(faded).mean() > sharpness(clean).mean()
+    assert coarse_detail(faded).mean() / coarse_detail(clean).mean() == pytest.approx(0.49, abs=0.03)

@@ -6,7 +6,8 @@ import pytest
 import torch
 from torch import Tensor
 
-from tempcons.consistency.metrics.ewarp import NanMean, WarpError, e_warp, e_warp_lai2018, mean_motion, running_mean
+from tempcons.compat.metrics import NanMean, WarpError, e_warp_lai2018, running_mean
+from tempcons.consistency.metrics.ewarp import e_warp, mean_motion
 
 
 def still(batch: int = 1) -> tuple[Tensor, Tensor]:
@@ -25,9 +26,9 @@ def test_e_warp_by_hand():
     flow = torch.tensor([1.0, 0.0]).view(1, 2, 1, 1).expand(1, 2, 1, 4)
     mask = torch.tensor([1.0, 1, 1, 0]).view(1, 1, 1, 4)
     torch.testing.assert_close(e_warp(a, b, flow, mask), torch.tensor([3 * 0.01]))
-    # The last pixel leaves the image, where there is black.
+    # The last pixel leaves the image, so it doesn't count.
     everywhere = e_warp(a, b, flow, torch.ones_like(mask))
-    torch.testing.assert_close(everywhere, torch.tensor([(3 * 3 * 0.01 + 3 * 0.09) / 4]))
+    torch.testing.assert_close(everywhere, torch.tensor([3 * 0.01]))
 
 
 def test_lai2018_averages_over_channels():
@@ -82,3 +83,16 @@ def test_bad_input_is_refused():
         e_warp(image, image, flow, mask[..., :3])
     with pytest.raises(ValueError, match="b must be"):
         e_warp(image, image[..., :3], flow, mask)
+
+
+def test_half_precision_does_not_overflow():
+    a = torch.zeros(1, 3, 256, 256).half()
+    assert e_warp(a, a + 0.1, a[:, :2], a[:, :1] + 1).item() == pytest.approx(0.0075, rel=1e-3)
+
+
+def test_images_in_the_unit_range_get_a_warning_unless_the_range_is_given():
+    a, b = noise(1), noise(1, seed=1)
+    unit = (a + 1) / 2, (b + 1) / 2
+    with pytest.warns(UserWarning, match=r"value_range=\(0, 1\)"):
+        e_warp(*unit, *still())
+    torch.testing.assert_close(e_warp(*unit, *still(), value_range=(0, 1)), e_warp(a, b, *still()))

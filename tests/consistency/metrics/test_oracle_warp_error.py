@@ -1,13 +1,16 @@
 """Warping error, occlusion and warp against the reference implementations' recorded numbers."""
 
+from unittest.mock import Mock
+
 import pytest
 import torch
 from oracle_state import cases
 from safetensors.torch import load_file
 
+from tempcons import WarpError
 from tempcons.base.frames import to_images
 from tempcons.base.warp import in_bounds_mask, round_trip_error, visible_lai, visible_xu, warp
-from tempcons.consistency.metrics.ewarp import NanMean, e_warp_lai2018
+from tempcons.consistency.metrics.ewarp import SourceFlow
 
 MAX_MASK_MISMATCH = 1e-3
 
@@ -43,12 +46,16 @@ def test_warped_next_frame(case):
 
 
 def test_warp_error_of_lai2018(case):
-    pair = *frame_pairs(case), case["in/flow_fw"], case["in/flow_bw"]
-    close(e_warp_lai2018(*pair), case["out/warp_error_per_pair"].flatten())
-    metric = NanMean(e_warp_lai2018)
-    for index in range(len(pair[0])):
-        metric.update(*(tensor[index : index + 1] for tensor in pair))
-    close(metric.compute(), case["out/warp_error_video"].flatten()[0])
+    errors = SourceFlow(case["in/flow_fw"], case["in/flow_bw"]).error(*frame_pairs(case))
+    torch.testing.assert_close(errors, case["out/warp_error_per_pair"].flatten(), rtol=1e-4, atol=0)
+
+
+@pytest.mark.parametrize("dtype", [torch.uint8, torch.float16, torch.bfloat16, torch.float32])
+def test_the_metric_gives_the_error_of_the_whole_video(case, dtype):
+    flow = Mock(pair=Mock(side_effect=zip(case["in/flow_fw"].split(1), case["in/flow_bw"].split(1), strict=True)))
+    video = case["in/frames_uint8"].to(dtype)
+    error = WarpError(flow, value_range=(0, 255))(video, video)
+    torch.testing.assert_close(error, case["out/warp_error_video"].flatten()[0], rtol=1e-4, atol=0)
 
 
 def test_round_trip_error(case):

@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 from command_line import exit_code
+from pans import LAI_ERROR, pan
 from PIL import Image
 
 from tempcons.commands import metrics as command
@@ -105,6 +106,9 @@ def test_black_video_has_no_metrics(clips, capsys):
         (["clean", "--reference", "short"], "6 frames"),
         (["clean", "--reference", "narrow"], "48x32 pixels"),
         (["clean", "noisy", "clean", "--reference", "clean", "noisy"], "3 videos but 2 given with --reference"),
+        (["clean", "--input", "short"], "its input"),
+        (["clean", "--input", "narrow"], "crop both to the same view"),
+        (["clean", "--cuts", "6"], "--cuts 6 is not within"),
         (["single"], "has 1 frame"),
         (["missing"], "no such file or folder"),
         (["clean", "--anchor", "6"], "anchor 6 is not among 6 frames"),
@@ -133,3 +137,52 @@ def test_cells_compare_errors_with_the_baseline():
     assert format_cell("motion", 0.5, 1.0) == "0.500"
     assert format_cell("motion", (0.5, 0.25, 1.0)) == "0.500 [0.250, 1.000]"
     assert format_cell("e_warp", None, 1e-4) == "-"
+
+
+@pytest.fixture
+def measure(tmp_path, capsys):
+    def run(frames, *options):
+        video = write_video(tmp_path / "video.mp4", frames, VideoSettings(25, lossless=True))
+        assert exit_code(command.main, [*map(str, (video, "--flow", "dis", "--out", tmp_path, *options))]) == 0
+        return json.loads((tmp_path / "metrics.json").read_bytes())[video.name], capsys.readouterr().err
+
+    return run
+
+
+def test_a_cut_is_no_flicker_unless_the_user_says_that_there_is_none(measure):
+    frames = np.concatenate([pan(frames=6) - 45, pan(frames=6, seed=1) + 45])
+    metrics, warning = measure(frames)
+    assert metrics["e_warp"] < 0.5e-4 and "cut before frame 6" in warning
+    assert measure(frames, "--cuts")[0]["e_warp"] > 50e-4
+
+
+def test_a_jump_in_brightness_is_no_cut(measure):
+    frames = pan() - 45
+    frames[6:] += 90
+    metrics, warning = measure(frames)
+    assert metrics["e_warp"] > 50e-4 and "frame 6 counts as flicker" in warning
+
+
+def test_e_long_is_not_measured_where_the_flow_cannot_follow(measure):
+    metrics, warning = measure(pan(speed=14))
+    assert metrics["e_long"] is None and "e_long leaves out 2 of 2" in warning
+
+
+def test_a_black_frame_is_left_out(measure):
+    frames = pan(flicker=2)
+    frames[0] = 0
+    metrics, warning = measure(frames)
+    assert metrics["e_warp"] == pytest.approx(3 * LAI_ERROR, rel=0.04) and "left out: 0" in warning
+
+
+def test_the_input_may_be_smaller(measure, tmp_path):
+    metrics, _ = measure(pan(flicker=2), "--input", write_folder(tmp_path / "small", pan()[:, ::2, ::2]))
+    assert metrics["e_warp_lai2018"] == pytest.approx(LAI_ERROR, rel=0.2)
+
+
+def test_each_video_of_a_folder_gets_a_row(tmp_path, capsys):
+    for name in ("a.mp4", "b.mp4"):
+        write_video(tmp_path / name, moving(0, frames=2), VideoSettings(25))
+    assert exit_code(command.main, [str(tmp_path), "--flow", "raft"]) == 0
+    output = capsys.readouterr().out
+    assert "a.mp4" in output and "b.mp4" in output and "flow raft" in output

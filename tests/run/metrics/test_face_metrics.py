@@ -71,3 +71,12 @@ def test_e_long_detects_slow_drift():
     fading += np.arange(FRAMES, dtype=np.uint8)[:, None, None, None] * 3
     scores = measure(fading)
     assert scores["e_long"] > 10 * scores["e_warp"] > measure(still)["e_long"]
+
+
+def test_a_frozen_face_has_an_error_along_the_sources_flow():
+    source = FaceMetrics([BOX] * FRAMES, DISFlow())
+    list(source.watch(np.roll(frame, t, axis=1) for t, frame in enumerate(frames())))
+    frozen = FaceMetrics([BOX] * FRAMES, DISFlow(), source=source)
+    list(frozen.watch(frames()))
+    assert frozen.compute()["e_warp"] == 0
+    assert frozen.compute()["e_warp_lai2018"] > 5 * source.compute()["e_warp_lai2018"]

@@ -1,6 +1,7 @@
 """What W&B receives from whole runs of small random networks, read back from its offline files."""
 
 import json
+import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
@@ -35,8 +36,7 @@ def metrics_of(folder: Path) -> dict:
 
 @pytest.mark.journey
 def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
-    # So that the curves begin exactly at the direct edit, whose frames are otherwise clamped before their warp.
-    settings = [*quick, "mapper_init=zero", "residual_motion=0"]
+    settings = [*quick, "min_sharpness=0"]  # the guard would add points
     ended = train(["-m", "lambda_r=50,200", "alpha=0.04,0.12", "sweep.name=s", *settings], capsys, tmp_path)
     assert ended.code == 0, ended.err
     sweep, first_phase = tmp_path / "outputs" / "sweeps" / "s", {}
@@ -56,7 +56,7 @@ def test_a_sweep_logs_all_that_the_dashboard_plots(quick, tmp_path, capsys):
         history = pd.DataFrame(run.history)
         assert history.dropna(subset="train/loss").step.tolist() == list(range(14))
         estimates = history.dropna(subset=["estimate/e_warp", "estimate/lpips"])
-        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 2, 4, 6, 8], 2: [8, 9, 11, 12, 14]}
+        assert estimates.groupby("train/phase").step.agg(list).to_dict() == {1: [0, 4, 8], 2: [8, 10, 12, 14]}
         assert estimates["estimate/lpips"].iloc[0] == pytest.approx(0, abs=1e-5), "before the first step"
         curve = history[history["train/phase"] == 1][["step", *CURVES]].reset_index(drop=True)
         assert curve.equals(first_phase.setdefault(job.alpha, curve)), "the second job has phase 1 from the cache"
@@ -86,6 +86,18 @@ def test_the_last_line_after_the_crops_makes_the_whole_video(quick, tmp_path, ca
     ]
     assert run.summary["smoothed_codes/e_warp"] == metrics["controls"]["smoothed_codes"]["e_warp"]
     assert (folder / "full.mp4").exists() and "full" in run.history[-1]
+
+
+def test_a_styles_curves_and_last_screen_show_the_result_after_the_refit(quick, tmp_path, capsys):
+    ended = train([*quick, "edit=nada_zombie", "phase1.steps=1", "phase2.steps=2", "min_sharpness=0"], capsys, tmp_path)
+    folder = tmp_path / "outputs" / "latest"
+    last, summary = pd.read_csv(folder / "curves.csv").iloc[-1], read_run(folder).summary
+    assert last["val/after_refit"] == 1
+    for name in ("e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # this clip is so short that all pairs are sampled
+        assert last[f"val/{name}"] == pytest.approx(summary[name], rel=1e-4)
+    shown = {key: int(percent) for percent, key in re.findall(r"(\S+)%   (\w+)", ended.out)}
+    assert list(shown) == ["e_warp", "e_warp_lai2018", "sharpness", "coarse_detail", "motion"]
+    assert shown["e_warp_lai2018"] == -round(summary["e_warp_lai2018_reduction"])
 
 
 def test_variables_of_wandb_apply_unless_a_setting_is_given(quick, tmp_path, capsys, monkeypatch):

@@ -49,6 +49,7 @@ def test_the_command(tmp_path, output):
     assert flicker(read_all(folder / "steady.mp4")) < 0.3 * flicker(EDITED)
     metrics = json.loads((folder / "metrics.json").read_text(encoding="utf-8"))
     assert list(metrics) == ["original", "edited", "steady"] and metrics["edited"]["sharpness"] == 1
+    assert metrics["edited"]["e_warp"] == metrics["edited"]["e_guided_1"] > 0, "the released key stays"
     assert "Without flicker" in (folder / "report.html").read_text(encoding="utf-8")
 
 

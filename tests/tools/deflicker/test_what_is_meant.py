@@ -10,9 +10,9 @@ from per_frame import error, flickering, panning
 from tempcons.base.frames import Frames
 from tempcons.tools.deflicker.lighting import Lighting
 from tempcons.tools.deflicker.settings import parse_steady_settings
-from tempcons.tools.deflicker.signatures import FULL_AREA
 from tempcons.tools.deflicker.steps import remove_flicker
 from tempcons.video.encode import VideoSettings
+from tempcons.video.signatures import FULL_AREA
 from tempcons.video.write import write_video
 
 TOTAL = 14

@@ -1,0 +1,91 @@
+"""Measures renderings of an edited video. Runs, :func:`tempcons.make_consistent` and validation all do it this way."""
+
+import logging
+from collections.abc import Callable, Mapping
+from functools import cached_property
+
+import numpy as np
+
+from tempcons.base.frames import Frames, Positions
+from tempcons.base.runtime.progress import track
+from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.metrics.evaluate import Evaluator, VideoMetrics, blank_frames
+from tempcons.consistency.validation import ValidationPairs
+from tempcons.errors import id_ranges
+from tempcons.networks.phase_networks import PhaseNetworks
+
+log = logging.getLogger(__name__)
+
+
+class Measurements:
+    """The final table of one edited video, and the validation that estimates it.
+
+    Args:
+        positions: of the frames that the table measures, ascending and with the anchor; None takes all.
+        measure: :meth:`Evaluator.measure`, or a cached form of it.
+    """
+
+    def __init__(
+        self,
+        video: EditedVideo,
+        networks: PhaseNetworks,
+        positions: Positions | None = None,
+        measure: Callable[[Evaluator, Frames, str], VideoMetrics] = Evaluator.measure,
+    ) -> None:
+        self.positions = positions = np.arange(len(video.frames)) if positions is None else np.asarray(positions)
+        self.frame_ids, self.device, self._measure = video.frame_ids[positions].tolist(), networks.device, measure
+        self.evaluator = Evaluator(
+            direct=(direct := video.frames.select(positions)),
+            flows=[flow for flow in (networks.measuring_flow, networks.second_flow) if flow is not None],
+            perceptual=networks.perceptual,
+            anchor=int(np.searchsorted(positions, video.anchor)),
+            cuts=np.searchsorted(positions, [scene.start for scene in video.scenes[1:]]).tolist(),
+            flow_size=networks.flow_size,
+            gaps=(np.flatnonzero(np.diff(positions) > 1) + 1).tolist(),
+            source=video.aligned and video.aligned.select(positions),
+            skipped=blank_frames(direct),
+        )
+
+    def absolute(self, frames: Frames, name: str) -> VideoMetrics:
+        """Return the absolute metrics of a video, given its frames at the table's positions."""
+        return self._measure(self.evaluator.to(self.device), frames, name)
+
+    @cached_property
+    def direct(self) -> VideoMetrics:
+        """The absolute metrics of the direct edit."""
+        return self.absolute(self.evaluator.direct, "direct")
+
+    def table(self, videos: Mapping[str, Frames]) -> dict[str, VideoMetrics]:
+        """Measure videos relative to the direct edit, with rows by frame id, and warn of what was left out."""
+        table = {}
+        for name, frames in track(videos.items(), "measuring", len(videos)):
+            metrics = self.direct if name == "direct" else self.absolute(frames, name)
+            rows = [row | {"frame": self.frame_ids[row["frame"]]} for row in metrics.per_frame]
+            table[name] = VideoMetrics(metrics.summary, rows, metrics.problem).relative_to(self.direct)
+            for note in omissions(name, table[name]):
+                log.warning("%s", note)
+        return table
+
+    @cached_property
+    def validation(self) -> ValidationPairs:
+        """The pairs that both phases are validated on."""
+        return ValidationPairs(self.evaluator, self.direct, self.positions)
+
+    def validate(self, frames: Frames) -> dict[str, float]:
+        """Return the validation metrics of a rendered video, given all of its frames or those of the table."""
+        pairs = self.validation
+        sample = frames.select(pairs.indices if len(frames) == len(self.positions) else pairs.positions)
+        return pairs.estimate(self._measure(pairs.evaluator.to(self.device), sample, "validation"))
+
+
+def omissions(name: str, metrics: VideoMetrics) -> list[str]:
+    """Return a sentence for each part of a video that couldn't be measured."""
+    if metrics.problem:
+        return [f"{name} can't be measured: {metrics.problem}"]
+    notes = []
+    if blank := [row["frame"] for row in metrics.per_frame if "sharpness_abs" not in row]:
+        notes.append(f"{name}: frames of a single colour are left out: {id_ranges(blank)}")
+    distant = [row["e_long"] for row in metrics.per_frame if "e_long" in row]
+    if lost := distant.count(None):
+        notes.append(f"{name}: e_long leaves out {lost} of {len(distant)} pairs, as the flow can't follow that far")
+    return notes

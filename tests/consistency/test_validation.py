@@ -1,0 +1,123 @@
+"""Validation estimates the final table, and works with Lightning's Trainer and callbacks."""
+
+from dataclasses import replace
+
+import numpy as np
+import pytest
+import pytorch_lightning as pl
+import torch
+from pans import pan
+from small_family import phases_of
+from tiny import CPU, ZeroFlow, tiny_edited, tiny_recipe
+
+from tempcons.base.frames import Frames
+from tempcons.base.settings.components import Component
+from tempcons.consistency import sharpness_guard
+from tempcons.consistency.curves import load_curve
+from tempcons.consistency.metrics.evaluate import Evaluator
+from tempcons.consistency.settings import PhaseSettings
+from tempcons.consistency.validation import ValidationPairs, systematic_sample
+from tempcons.networks.training.run_log import RunLog
+
+NAMES = ("e_warp", "e_warp_lai2018", "lpips", "sharpness")
+RECIPE = tiny_recipe(pairs="both", phase1=PhaseSettings(0.02, 2, steps=2), phase2=PhaseSettings(1e-3, 1, steps=7))
+
+
+def validated(point, prefix="val/"):
+    return [point[prefix + name] for name in NAMES]
+
+
+def in_table(phases, frames):
+    return pytest.approx(validated(phases.measurements.table({"video": frames})["video"].summary, ""), rel=1e-4)
+
+
+def test_a_few_pairs_estimate_a_video_whose_error_comes_in_bursts():
+    random, times = np.random.default_rng(0), np.arange(100)
+    source, noise = pan(speed=0, frames=100)[:, :32, :32], random.normal(size=(100, 32, 32, 3))
+    source[70:] = 255 - source[70:]
+    strength = 2 + 14 * (abs(times - 22) < 4) + 8 * (abs(times - 61) < 3)
+
+    def noisy(strength):
+        return Frames((source + strength[:, None, None, None] * noise).clip(0, 255).astype(np.uint8))
+
+    direct, result = noisy(strength), noisy(2 + 0.4 * strength)  # the bursts get better, and the rest gets worse
+    table = Evaluator(direct, [ZeroFlow()], None, 0, cuts=[70], source=Frames(source))
+    pairs = ValidationPairs(table, table.measure(direct), times)
+    estimate = pairs.estimate(pairs.evaluator.measure(result.select(pairs.positions)))
+    assert len(pairs.positions) <= 28
+    for name in NAMES[:2]:
+        assert estimate[name] == pytest.approx(table.measure(result).summary[name], rel=0.15)
+        assert pairs.start[name] == pytest.approx(table.measure(direct).summary[name])
+
+
+def test_a_dominant_item_is_sampled_once_and_stands_only_for_itself():
+    chosen, weights = systematic_sample(np.array([1.0, 1, 1, 100, 1, 1, 1]), 3)
+    assert chosen.tolist() == [1, 3, 5] and weights == pytest.approx([3, 1, 3])
+
+
+@pytest.mark.parametrize("precision", ["32-true", "bf16-mixed"])
+def test_the_curves_lead_from_the_direct_edits_row_to_each_phases_row(tmp_path, precision):
+    phases = phases_of(tiny_edited(), RECIPE, tmp_path, metrics_every=1, trainer=replace(CPU, precision=precision))
+    before = phases.video
+    for result, steps in zip(phases.run().values(), ([0, 2, 4], [0, 2, 4, 7]), strict=True):
+        points = [point for point in load_curve(result.folder) if "val/lpips" in point]
+        assert [point["step"] for point in points] == steps
+        assert validated(points[0]) == in_table(phases, before.frames)
+        assert validated(points[-1]) == validated(points[-1], "estimate/") == in_table(phases, result.frames)
+        before = result
+
+
+def test_the_curve_shows_what_the_guard_undoes_also_from_the_cache(tmp_path, monkeypatch):
+    def undo_half(render, direct, minimum):
+        return render(0.5), sharpness_guard.GuardOutcome(share=0.5, trained=0.8, kept=0.9)
+
+    monkeypatch.setattr("tempcons.consistency.driver.last_sharp_state", undo_half)
+    for _ in range(2):
+        with RunLog([], tmp_path, {}) as log:
+            phases = phases_of(tiny_edited(), RECIPE, tmp_path, metrics_every=1, log_id=log.id)
+            results = phases.run()
+        trained, guarded = list(log.points.values())[-2:]
+        assert guarded["val/after_guard"] == guarded["step"] - trained["step"] == 1
+        assert validated(guarded) == in_table(phases, results["phase2"].frames) != validated(trained)
+        assert validated(log.points["phase2", 0]) == in_table(phases, results["phase1"].frames)
+
+
+@pytest.mark.parametrize("devices", [1, pytest.param(2, marks=pytest.mark.slow)])
+@pytest.mark.usefixtures("fork_server")
+def test_callbacks_stop_a_single_epoch_and_keep_its_best_state(tmp_path, devices):
+    settings = {
+        "EarlyStopping": {"monitor": "val/e_warp_lai2018", "patience": 1, "min_delta": 1e9},
+        "ModelCheckpoint": {"monitor": "val/lpips"},
+    }
+    callbacks = {
+        name: Component({"_target_": f"pytorch_lightning.callbacks.{name}", **values}, name)
+        for name, values in settings.items()
+    }
+    trainer = replace(CPU, devices=devices, callbacks=callbacks, root_dir=str(tmp_path / "run"))
+    result = phases_of(tiny_edited(), RECIPE, tmp_path, trainer=trainer).run("generator")["phase2"]
+    assert load_curve(result.folder)[-1]["step"] == 4
+    assert [path.name for path in (tmp_path / "run").rglob("*.ckpt")] == ["epoch=0-step=2.ckpt"]
+
+
+def test_the_trainers_arguments_can_choose_when_to_validate(tmp_path):
+    trainer = replace(CPU, arguments={"val_check_interval": 3})
+    result = phases_of(tiny_edited(), RECIPE, tmp_path, trainer=trainer).run("generator")["phase2"]
+    assert [point["step"] for point in load_curve(result.folder) if "val/lpips" in point] == [0, 3, 6, 7]
+
+
+@pytest.mark.parametrize(
+    ("phase", "devices"),
+    [("latent_phase", 1), ("generator_phase", 1), pytest.param("generator_phase", 2, marks=pytest.mark.slow)],
+)
+def test_a_users_trainer_validates_before_and_after_a_fit(tmp_path, phase, devices):
+    phases = phases_of(tiny_edited(), replace(RECIPE, mapper_init="zero"), tmp_path)
+    module, quiet = getattr(phases, phase)(), {"logger": False, "enable_checkpointing": False}
+    strategy = "auto" if devices == 1 else "ddp_spawn"
+    trainer = pl.Trainer(accelerator="cpu", devices=devices, strategy=strategy, max_steps=3, **quiet)
+    [before] = trainer.validate(module, phases.pairs())
+    assert before["val/e_warp"] == pytest.approx(phases.measurements.direct.summary["e_warp"], rel=1e-3)
+    if devices == 1:
+        trainer.fit(module, phases.pairs())
+        random_state = torch.get_rng_state()
+        assert trainer.validate(module, phases.pairs())[0]["val/lpips"] > before["val/lpips"]
+        assert torch.get_rng_state().equal(random_state)
