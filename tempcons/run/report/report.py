@@ -78,6 +78,7 @@ class Run:
     # face metrics by preview video: the source, and the composited video without and with the phases
     full: Mapping[Path, Metrics] = field(default_factory=dict)
     are_faces: bool = True  # the videos show aligned face crops; a user's own codes may show anything
+    are_references: bool = False  # the videos hold reference frames, which aren't neighbours in the clip
 
     @property
     def summaries(self) -> dict[str, dict[str, Any]]:
@@ -123,6 +124,7 @@ def collect_report(config: Config, steps: StepResults, composited: Mapping[Path,
         slice_row=config.metrics.slice_row,
         masks={name: load_masks(phase.folder) for name, phase in steps.phases.items()},
         full=composited,
+        are_references=len(steps.edited.frame_ids) <= last - first,
     )
 
 

@@ -32,6 +32,8 @@ def print_metrics(run: Run) -> None:
     for key, label in COSTS.items():
         _print_change(label, key, result.get(key), direct.get(key))
     _print_line("change of the picture", "lpips", f"{result['lpips']:.3f}")
+    if run.are_references:
+        print("All but flicker_1 compare a few reference frames. phase=both measures neighbouring frames.")
     print()
 
 
