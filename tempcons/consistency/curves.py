@@ -110,6 +110,11 @@ def validation_point(step: float, metrics: Mapping[str, float]) -> dict[str, flo
     return {"step": step} | {prefix + name: value for prefix in ("val/", "estimate/") for name, value in known.items()}
 
 
+def validation_metrics(point: Mapping[str, float]) -> dict[str, float]:
+    """Return the metrics of a :func:`validation_point`."""
+    return {key.removeprefix("val/"): value for key, value in point.items() if key.startswith("val/")}
+
+
 def gradient_norms(terms: Mapping[str, Tensor], weights: Sequence[Tensor]) -> dict[str, float]:
     """Return the Euclidean norm of each scalar term's gradient with respect to all weights. The graph is kept."""
     norms = dict.fromkeys(terms, 0.0)

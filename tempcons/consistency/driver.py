@@ -18,7 +18,13 @@ from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, Positions
 from tempcons.base.runtime.events import CurvePoint, emit
-from tempcons.consistency.curves import CurveRecord, ValidationSchedule, load_curve, validation_point
+from tempcons.consistency.curves import (
+    CurveRecord,
+    ValidationSchedule,
+    load_curve,
+    validation_metrics,
+    validation_point,
+)
 from tempcons.consistency.edited_video import EditedVideo, Rendering
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
@@ -35,7 +41,7 @@ from tempcons.consistency.validation import MONITORED
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.render import render_frames
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.networks.training.callbacks import VALIDATED, EpochRecord, SaveByTime
+from tempcons.networks.training.callbacks import EpochRecord, SaveByTime
 from tempcons.networks.training.fit import LAST_CHECKPOINT, fit
 from tempcons.networks.training.settings import TrainerConfig, steps_for
 
@@ -61,6 +67,7 @@ class Phases:
     records: Path | None = None  # a folder that keeps the curves and masks of each fit; None discards them
     measured: list[int] | None = None  # the positions of the frames that the final table measures; None for all
     _last_points: dict[str, dict[str, float]] = field(default_factory=dict, init=False)  # of each phase's curve
+    _final_phase: str = field(default="phase2", init=False)
     _refined: Tensor | None = field(default=None, init=False)  # the codes at which phase 1's curve ends
 
     def run(self, phase: str = "both") -> dict[str, Rendering]:
@@ -70,6 +77,7 @@ class Phases:
             ConfigError: training diverged.
         """
         results, codes = dict[str, Rendering](), self.video.codes
+        self._final_phase = "phase1" if phase == "latent" else "phase2"
         if phase not in ("direct", "generator"):
             results["phase1"] = self.refine_codes()
             codes = self._refined = results["phase1"].codes
@@ -146,20 +154,22 @@ class Phases:
         report_blur(phase, outcome, self.recipe.min_sharpness)
         if self.log_id is not None and self.validates:
             self._last_points[phase] = load_curve(folder)[-1]
-        if outcome["share"] < 1:
-            self.extend_curve(phase, "after_guard", frames)
+        if self.recipe.min_sharpness:  # also if it changed nothing, so that the curves of all seeds have the same steps
+            self.extend_curve(phase, "after_guard", frames if outcome["share"] < 1 else None)
 
-    def extend_curve(self, phase: str, label: str, frames: Frames) -> None:
+    def extend_curve(self, phase: str, label: str, frames: Frames | None) -> None:
         """Validate a result that was changed after training, as one more step of the curve, with ``val/LABEL`` = 1.
 
         Args:
-            frames: all frames of the video, or only the ``measured`` ones.
+            frames: all frames of the video, or only the ``measured`` ones. None repeats the last values.
         """
         if phase not in self._last_points:
             return
-        metrics = self.measurements.validate(frames)
-        point = self._last_points[phase] = validation_point(self._last_points[phase]["step"] + 1, metrics)
-        emit(CurvePoint(self.log_id, phase, point | {f"val/{label}": 1}))
+        last = self._last_points[phase]
+        metrics = validation_metrics(last) if frames is None else self.measurements.validate(frames)
+        point = self._last_points[phase] = validation_point(last["step"] + 1, metrics)
+        if phase == self._final_phase:  # otherwise the next phase's first point shows these values
+            emit(CurvePoint(self.log_id, phase, point | {f"val/{label}": 1}))
 
     @cached_property
     def measurements(self) -> Measurements:
@@ -227,7 +237,7 @@ class Phases:
     def _known_start(self, codes: Tensor) -> dict[str, float] | None:
         """Return the validation metrics of a phase's input codes, or None if they must be measured."""
         if codes is self._refined and (point := self._last_points.get("phase1")):
-            return {name: point[f"val/{name}"] for name in VALIDATED if f"val/{name}" in point}
+            return validation_metrics(point)
         # The curve starts at the direct edit, even if phase 1's MLP starts at solved residuals.
         return self.measurements.validation.start if self.validates and codes is self.video.codes else None
 

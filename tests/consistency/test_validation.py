@@ -67,18 +67,22 @@ def test_the_curves_lead_from_the_direct_edits_row_to_each_phases_row(tmp_path, 
         before = result
 
 
-def test_the_curve_shows_what_the_guard_undoes_also_from_the_cache(tmp_path, monkeypatch):
-    def undo_half(render, direct, minimum):
-        return render(0.5), sharpness_guard.GuardOutcome(share=0.5, trained=0.8, kept=0.9)
+@pytest.mark.parametrize("share", [0.5, 1.0])
+def test_the_curve_shows_what_the_guard_undoes_also_from_the_cache(tmp_path, monkeypatch, share):
+    def guard(render, direct, minimum):
+        return render(share), sharpness_guard.GuardOutcome(share=share, trained=0.8, kept=0.9)
 
-    monkeypatch.setattr("tempcons.consistency.driver.last_sharp_state", undo_half)
+    monkeypatch.setattr("tempcons.consistency.driver.last_sharp_state", guard)
     for _ in range(2):
         with RunLog([], tmp_path, {}) as log:
-            phases = phases_of(tiny_edited(), RECIPE, tmp_path, metrics_every=1, log_id=log.id)
+            phases = phases_of(
+                tiny_edited(), replace(RECIPE, min_sharpness=0.9), tmp_path, metrics_every=1, log_id=log.id
+            )
             results = phases.run()
         trained, guarded = list(log.points.values())[-2:]
         assert guarded["val/after_guard"] == guarded["step"] - trained["step"] == 1
-        assert validated(guarded) == in_table(phases, results["phase2"].frames) != validated(trained)
+        assert validated(guarded) == in_table(phases, results["phase2"].frames)
+        assert (validated(guarded) == validated(trained)) == (share == 1) and guarded["step"] == 12
         assert validated(log.points["phase2", 0]) == in_table(phases, results["phase1"].frames)
 
 
