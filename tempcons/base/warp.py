@@ -62,7 +62,7 @@ def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tenso
     """
     batch, _, height, width = image.shape
     check_shape(flow, (batch, 2, height, width), "flow")
-    return _sample(image, _positions(flow), padding), in_bounds_mask(flow)
+    return _sample(image, _positions(flow, padding)), in_bounds_mask(flow)
 
 
 @dataclass(frozen=True)
@@ -138,17 +138,20 @@ def motion_boundary(flow: Tensor) -> Tensor:
     return gradient_energy > BOUNDARY_RELATIVE * _squared_length(flow) + BOUNDARY_ABSOLUTE
 
 
-def _positions(flow: Tensor) -> Tensor:
+def _positions(flow: Tensor, padding: Padding = "zeros") -> Tensor:
     """Return p + F(p) as (B, 2, H, W), normalised so that the image's outer edges are at -1 and 1."""
     height, width = flow.shape[-2:]
     scale = flow.new_tensor([2 / width, 2 / height]).view(1, 2, 1, 1)
-    return (pixel_grid(height, width, flow) + flow + 0.5) * scale - 1
+    positions = pixel_grid(height, width, flow) + flow
+    if padding == "border":  # PyTorch's own border padding crashes in the backward pass if a position is NaN
+        positions = positions.clamp(flow.new_zeros(1), flow.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1))
+    return (positions + 0.5) * scale - 1
 
 
-def _sample(image: Tensor, positions: Tensor, padding: Padding = "zeros") -> Tensor:
-    """Sample an image bilinearly at :func:`_positions`."""
+def _sample(image: Tensor, positions: Tensor) -> Tensor:
+    """Sample an image bilinearly at :func:`_positions`, with zeros outside."""
     x, y = positions.to(image.dtype).unbind(1)
-    return remap(image, x, y, padding_mode=padding, align_corners=False, normalized_coordinates=True)
+    return remap(image, x, y, align_corners=False, normalized_coordinates=True)
 
 
 def _squared_length(flow: Tensor) -> Tensor:

@@ -96,3 +96,12 @@ def test_motion_boundary_marks_the_step():
     flow = torch.zeros(1, 2, 4, 6)
     flow[:, 0, :, 3:] = 1
     assert motion_boundary(flow).nonzero()[:, 3].tolist() == [2] * 4
+
+
+@pytest.mark.parametrize("padding", ["zeros", "border"])
+def test_the_flow_of_a_diverged_fit_does_not_crash_the_backward_pass(padding):
+    image = torch.randn(2, 3, 64, 64, requires_grad=True)
+    flow = torch.full((2, 2, 64, 64), torch.nan, requires_grad=True)
+    warped, valid = warp(image, flow, padding)
+    warped.sum().backward()
+    assert not valid.any() and gradient(image).shape == image.shape
