@@ -13,7 +13,7 @@ released_code:
   phase2: {lr: 1.0e-4, epochs: 3}
 tempcons:
   target_anchor: 2.5
-  target_data: 0.4
+  target_data: 0.1
   mapper_init: solved
   lambda_photo: 40.0
   phase1: {steps: "${budget.in.phase1.steps}", patch: "${budget.in.phase1.patch}"}

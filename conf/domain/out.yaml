@@ -15,6 +15,6 @@ tempcons:
   target_anchor: 2.0
   target_data: 0.1
   mapper_init: solved
-  lambda_photo: 80.0
+  lambda_photo: 120.0
   phase1: {steps: "${budget.out.phase1.steps}", patch: "${budget.out.phase1.patch}"}
   phase2: {steps: "${budget.out.phase2.steps}", patch: "${budget.out.phase2.patch}", kernel_lr: 0.018, noise_lr: 0.015}

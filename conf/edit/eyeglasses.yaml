@@ -9,4 +9,4 @@ ffhq: {_target_: tempcons.editing.editors.Mapper, weights: styleclip-eyeglasses,
 recipes:  # glasses need longer steps in phase 1 (Section 4.3)
   paper: {alpha: 0.12}
   released_code: {alpha: 0.05}
-  tempcons: {alpha: 0.12, target_anchor: 4.0, phase1_lr: 10.5}
+  tempcons: {phase1_lr: 10.5}

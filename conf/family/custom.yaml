@@ -13,5 +13,5 @@ recipes:
   tempcons:
     first_layer: 0
     patch: 1.0  # a plain module can only render entire images, so a patch would save nothing
-    target_solver: steady  # least squares would blur an edit that flickers strongly
+    target_solver: steady  # a mean would blur an edit that flickers strongly
     target_data: 0.0

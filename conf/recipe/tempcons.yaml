@@ -1,6 +1,6 @@
 # @package _global_
 # The default recipe (docs/method.md). It adds these to the paper's objective:
-# - a target video, which is solved along the flow;
+# - a target video, which has steady colours and moves as the source does;
 # - pairs of neighbouring frames;
 # - a loss that keeps the detail;
 # - an MLP that reads the motion of the codes;
@@ -8,7 +8,8 @@
 # The values that depend on the domain are in conf/domain.
 # ${oc.select:NAME,VALUE} is the value NAME from the edit's or the family's file. If that file has none, it is VALUE.
 recipe: tempcons
-alpha: ${oc.select:edit.recipes.tempcons.alpha,0.04}
+# The furthest that phase 1 may move a code, in standard deviations of W (consistency/step_size.py).
+alpha: ${oc.select:edit.recipes.tempcons.alpha,0.12}
 lambda_photo: ${domain.tempcons.lambda_photo}
 lambda_eps: 1.0  # the paper's value, 10, also damps the head's motion
 lambda_rf: 0.1
@@ -20,7 +21,7 @@ lambda_m: 0.0
 lambda_target: 200.0
 lambda_sharp: 16.0  # repeating patterns don't count as detail; otherwise the generator would hatch the skin
 min_sharpness: 0.9  # relative to the direct edit; a phase that ends with less is partly undone
-target_solver: ${oc.select:family.recipes.tempcons.target_solver,least_squares}  # or steady
+target_solver: ${oc.select:family.recipes.tempcons.target_solver,registered_mean}  # or steady
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
 pairs: both  # two thirds of the pairs have the anchor, and one third are neighbouring frames
@@ -37,7 +38,6 @@ outside_power: 1.0
 detach_masks: true
 # This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
 # Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
-# A step moves the codes equally far for any alpha.
 mapper: motion
 # With "solved", phase 1 starts at the residuals that ridge regression finds for the target (solved_residuals.py).
 # The ridge grows with lambda_rf / alpha.

@@ -38,9 +38,10 @@ STYLE_CLIPS = {
     "nada_elf": "elf_source",
     "nada_disney_princess": "ravdess_surprised",
 }
-STYLE_METRICS = "e_warp", "lpips", "sharpness", "followed", "blinks"
+STYLE_METRICS = "e_warp", "e_warp_lai2018", "e_long", "lpips", "sharpness", "coarse_detail", "followed", "blinks"
 SWEEPS = "sweeps"  # the folder in output.root
 COLUMNS = "edit domain phase seed settings method e_warp e_warp_2 e_long lpips drift sharpness motion followed blinks"
+COLUMNS += " e_warp_lai2018 coarse_detail code_distance"
 
 
 def sweep_rows(clip: str, labels: Row, sweep: Path) -> Iterator[Row]:

@@ -1,7 +1,7 @@
 """Estimate how much GPU memory the stages of ``family=ffhq`` need.
 
     python -m experiments.paper.memory
-    python -m experiments.paper.memory --trainer 24gb --frames 1000
+    python -m experiments.paper.memory --trainer 24gb
 
 Each stage runs as usual, but on fake tensors, which have shapes and no data, and their peak total size is counted. This
 needs no GPU and takes minutes. CUDA itself and cuDNN's workspace add about 1 GB.
@@ -29,7 +29,6 @@ from torchvision.models import alexnet
 from torchvision.models.optical_flow import raft_large
 
 from tempcons.api import compose
-from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.flow_masks import FlowMaskCallback
 from tempcons.consistency.generator_phase import GeneratorTunePhase
 from tempcons.consistency.latent_phase import LatentMLPPhase
@@ -91,18 +90,18 @@ def without_numbers() -> Iterator[MemoryCounter]:
         yield memory
 
 
-def calculate(config: Config, frames: int) -> dict[str, float]:
-    """Return the peak memory in GB of each stage, for a clip of ``frames`` frames."""
+def calculate(config: Config) -> dict[str, float]:
+    """Return the peak memory in GB of each stage."""
     peaks, lpips = {}, FeatureDistance(alexnet().state_dict())
     with without_numbers() as memory:
-        for stage in run_stages(config, lpips, frames):
+        for stage in run_stages(config, lpips):
             peaks[stage] = memory.peak / 1e9
             gc.collect()
             memory.peak = memory.now
     return peaks
 
 
-def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[str]:
+def run_stages(config: Config, lpips: FeatureDistance) -> Iterator[str]:
     """Run each memory-intensive stage, and yield its name when it is done."""
     family, recipe, full_size = config.family, config.recipe, config.family.size or 1024
     assert family.flow.size and isinstance(config.inversion, PTI)
@@ -142,14 +141,6 @@ def run_stages(config: Config, lpips: FeatureDistance, frames: int) -> Iterator[
     del phase, pairs
     yield "measuring an epoch"
 
-    if recipe.lambda_target:
-        direct = images(frames, size=family.flow.size)
-        source = images(frames, size=family.flow.size)
-        with mock.patch("tempcons.consistency.along_flow.STEPS", 2):  # further steps need no more memory
-            consistent_video(direct, source, 0, flow, recipe.target_anchor, recipe.target_data)
-        del direct, source
-        yield f"target of {frames} frames"
-
     with torch.no_grad():
         generator.synthesis(codes(render_batch(GIGABYTES.get(config.trainer.name, 24) << 30, full_size)))
     yield "rendering"
@@ -181,14 +172,14 @@ def main(arguments: Sequence[str]) -> None:
     """Print a table of peak memory by stage, trainer preset and recipe."""
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--trainer", nargs="+", default=list(GIGABYTES), help="presets of conf/trainer")
-    parser.add_argument("--frames", type=int, default=150)
+    parser.add_argument("--frames", type=int, help="is ignored, as no stage needs more for a longer clip")
     parser.add_argument("--recipe", nargs="+", default=RECIPES)
     options = parser.parse_args(arguments)
     columns = {}
     for trainer in options.trainer:
         for recipe in options.recipe:
             config = compose("family=ffhq", "edit=angry", f"recipe={recipe}", f"trainer={trainer}")
-            columns[f"{trainer}, {recipe}"] = calculate(config, options.frames)
+            columns[f"{trainer}, {recipe}"] = calculate(config)
     print(pd.DataFrame(columns).round(1).to_markdown())
 
 

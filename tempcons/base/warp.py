@@ -12,7 +12,6 @@ kornia makes the grids and samples the images.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Literal
 
 import torch
@@ -63,29 +62,6 @@ def warp(image: Tensor, flow: Tensor, padding: Padding = "zeros") -> tuple[Tenso
     batch, _, height, width = image.shape
     check_shape(flow, (batch, 2, height, width), "flow")
     return _sample(image, _positions(flow, padding)), in_bounds_mask(flow)
-
-
-@dataclass(frozen=True)
-class FixedWarp:
-    """A warp along a fixed flow, precomputed for reuse on many images. See :func:`warp`."""
-
-    positions: Tensor  # (B, 2, H, W) normalised sampling positions
-    valid: Tensor  # (B, 1, H, W) validity mask
-
-    @classmethod
-    def along(cls, flow: Tensor) -> FixedWarp:
-        """Precompute the warp along ``flow`` (B, 2, H, W) in pixels, x first. No gradient reaches the flow."""
-        return cls(_positions(flow.detach()), in_bounds_mask(flow))
-
-    def __call__(self, image: Tensor) -> Tensor:
-        """Warp (B, C, H, W) images of b onto the grid of a (zeros outside). Gradients reach the images.
-
-        Raises:
-            ValueError: the batch size or image size differs from the flow's.
-        """
-        batch, _, height, width = self.positions.shape
-        check_shape(image, (batch, None, height, width), "image")
-        return _sample(image, self.positions)
 
 
 def round_trip_error(flow_ab: Tensor, flow_ba: Tensor) -> Tensor:

@@ -151,9 +151,9 @@ RENAMED = {
     },
     "consistency.patches": {"is_face_step": "is_centre_step"},
     "consistency.target": {
-        "consistent_change": "solve_correction",
-        "small_video": "downscale_video",
-        "with_change": "add_change",
+        "consistent_change": "compat.target.solve_correction",
+        "small_video": "consistency.solved_residuals.downscale_video",
+        "with_change": "compat.target.add_change",
     },
     "editing.config": {"KINDS": "compat.editing.KINDS"},
     "editing.inversion.glasses": {"settle_glasses": "glasses_prior"},

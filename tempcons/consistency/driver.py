@@ -191,7 +191,7 @@ class Phases:
     @cached_property
     def target(self) -> Frames | None:
         """The frames for the target loss; None if the recipe has none, as the paper's."""
-        return target_frames(self.video, self.recipe, self.networks) if self.recipe.lambda_target else None
+        return target_frames(self.video, self.recipe) if self.recipe.lambda_target else None
 
     def solved_residuals(self) -> Tensor | None:
         """Return phase 1's initial changes (T, ...) of the codes, or None if the recipe doesn't solve for them."""

@@ -92,3 +92,9 @@ class EditedVideo(Rendering):
         """The position of the anchor that is nearest to the middle of the clip."""
         middle = (len(self.frame_ids) - 1) / 2
         return min((window.anchor for window in self.windows), key=lambda anchor: abs(anchor - middle))
+
+    def window_shares(self, position: int) -> dict[AnchorWindow, float]:
+        """Return the windows that hold a frame, with weights that cross-fade where they overlap and add up to 1."""
+        holding = (window for window in self.windows if position in window.frames)
+        depths = {window: min(position + 1 - window.frames.start, window.frames.stop - position) for window in holding}
+        return {window: depth / sum(depths.values()) for window, depth in depths.items()}

@@ -9,6 +9,8 @@ from typing import Any
 import torch
 from torch import Tensor, nn
 
+from tempcons.consistency.step_size import CodeUnit
+
 STEP_SIZE = 0.02  # how far a step moves a code at a learning rate of 1, relative to the spread of the clip's codes
 
 
@@ -17,25 +19,26 @@ class FrameMapper(nn.Module):
 
     Args:
         codes: (T, L, D) codes of the clip.
-        alpha: the step size of the code update (Eq. 2). A step moves the codes equally far for any alpha.
+        alpha: the step size of the code update (Eq. 2).
         start: (T, L, D) changes of the codes that the untrained mapper gives; None for none.
+        unit: bounds the residuals (:mod:`.step_size`).
     """
 
-    def __init__(self, codes: Tensor, alpha: float, start: Tensor | None = None) -> None:
+    def __init__(self, codes: Tensor, alpha: float, start: Tensor | None, unit: CodeUnit) -> None:
         super().__init__()
         self.mean = nn.Buffer(codes.mean(0), persistent=False)
         self.centred = nn.Buffer((codes - self.mean).flatten(1), persistent=False)
         self.table = nn.Parameter(torch.zeros_like(codes) if start is None or not alpha else start / alpha)
-        self.unit = codes.var(0).mean().sqrt().item() / (alpha or 1.0)
+        self.unit, self.spread = unit, codes.var(0).mean().sqrt().item() / (alpha or 1.0)
 
     def forward(self, codes: Tensor) -> Tensor:
         with torch.autocast(codes.device.type, enabled=False):
             distances = torch.cdist((codes - self.mean).flatten(1), self.centred)
-        return self.table[distances.argmin(1)]
+        return self.unit.bounded(self.table[distances.argmin(1)])
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
         """Return gradient descent with a fixed step length. Adam's momentum would also move frames outside a batch."""
-        return NormalisedDescent(self.parameters(), {"lr": lr * STEP_SIZE * self.unit})
+        return NormalisedDescent(self.parameters(), {"lr": lr * STEP_SIZE * self.spread})
 
 
 class NormalisedDescent(torch.optim.Optimizer):

@@ -12,6 +12,7 @@ from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
 from tempcons.consistency.patches import TrainingPatch
 from tempcons.consistency.phase import ConsistencyPhase, OptimizerLRScheduler
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.step_size import CodeUnit
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
@@ -121,12 +122,12 @@ class LatentMLPPhase(ConsistencyPhase):
 
 def build_mapper(edited: EditedVideo, recipe: Recipe, start: Tensor | None = None) -> nn.Module:
     """Create the untrained MLP that the recipe selects; see :class:`MotionMapper` for ``start``."""
-    generator = edited.generator
+    generator, unit = edited.generator, CodeUnit.of(edited.generator, edited.codes)
     codes, start = generator.to_rows(edited.codes), None if start is None else generator.to_rows(start)
     if recipe.mapper == "frames":
-        return FrameMapper(codes, recipe.alpha, start)
+        return FrameMapper(codes, recipe.alpha, start, unit)
     if recipe.mapper == "motion":
         rows = generator.motion_rows
-        return MotionMapper(codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start)
+        return MotionMapper(codes, typical_codes(generator), recipe.mapper_init, rows, recipe.alpha, start, unit)
     rows = generator.n_latent - generator.spare_row
     return LevelsMapper(generator.style_dim, rows, init="random" if recipe.mapper_init == "random" else "zero")

@@ -26,6 +26,7 @@ from tempcons.consistency.edited_video import EditedVideo, Rendering, anchor_win
 from tempcons.consistency.mask_images import PairMasks, load_masks
 from tempcons.consistency.metrics.evaluate import ERRORS, VideoMetrics, with_reduction
 from tempcons.consistency.settings import PHASES, RECIPE, build_recipe
+from tempcons.consistency.step_size import code_distance
 from tempcons.errors import ConfigError, check_number, near_names
 from tempcons.networks.device import pick_device
 from tempcons.networks.family import Family, load_family
@@ -123,8 +124,10 @@ class Method:
 
 def _measure(phases: Phases, results: dict[str, Rendering]) -> tuple[dict[str, VideoMetrics], dict[str, float]]:
     """Measure the results as a run does. Return each one's metrics, and all values that could be measured."""
-    measurements, aligned = phases.measurements, phases.video.aligned
+    measurements, video, aligned = phases.measurements, phases.video, phases.video.aligned
     measured = measurements.table({name: result.frames for name, result in results.items()})
+    for name in results.keys() - {"direct"}:
+        measured[name].summary["code_distance"] = code_distance(video.generator, video.codes, results[name].codes)
     source = {} if aligned is None else measurements.absolute(aligned, "source").summary
     rows = with_reduction({name: metrics.summary for name, metrics in measured.items()})
     rows = {"": list(rows.values())[-1]} | {f"{name}/": row for name, row in rows.items()}

@@ -13,6 +13,7 @@ import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.base.frames import evenly_spaced
+from tempcons.consistency.step_size import CodeUnit
 from tempcons.networks.training.preconditioner import Preconditioner
 from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 
@@ -23,7 +24,7 @@ WARM_UP = 8  # steps until the preconditioner has seen enough gradients
 STEP_SIZE = 0.15  # how far one pair moves its residuals at a learning rate of 1, in standard deviations of W
 TUNED_ROWS = 8
 STEP_VALUES = TUNED_ROWS * 512  # STEP_SIZE holds for residuals with this many values; fewer values move further
-TUNED_ALPHA = 0.04  # STEP_SIZE holds at this alpha; any other is compensated, so the codes move equally far
+TUNED_ALPHA = 0.04  # STEP_SIZE holds at this alpha; any other is compensated, and only limits the total distance
 # The units that give the initial residuals: the principal components of their input and output, the number of units
 # for each frame, and the largest number in total.
 START_COMPONENTS, UNITS_PER_FRAME, MAX_START_UNITS = 256, 3, 3072
@@ -40,6 +41,7 @@ class MotionMapper(nn.Module):
         rows: the leading rows of the codes that are trained.
         alpha: the step size of the code update (Eq. 2).
         start: (T, L, D) changes of the codes that the untrained MLP gives; None for none.
+        unit: bounds the residuals (:mod:`.step_size`); None leaves them unbounded.
     """
 
     def __init__(
@@ -50,12 +52,13 @@ class MotionMapper(nn.Module):
         rows: int = TUNED_ROWS,
         alpha: float = TUNED_ALPHA,
         start: Tensor | None = None,
+        unit: CodeUnit | None = None,
     ) -> None:
         super().__init__()
         centred, self.gain = (codes - codes.mean(0)).flatten(1), TUNED_ALPHA / alpha if alpha else 1.0
         singular_values, axes = principal_axes(centred)
         axes = axes[:COMPONENTS].T / singular_values[:COMPONENTS].clamp_min(1e-2).sqrt()  # half whitened
-        self.mean, self.typical = nn.Buffer(codes.mean(0)), typical
+        self.mean, self.typical, self.unit = nn.Buffer(codes.mean(0)), typical, unit
         self.axes = nn.Buffer(axes / (centred @ axes).norm(dim=1).mean().clamp_min(1e-2))
         self.hidden = nn.Parameter(torch.randn(axes.shape[1] + 1, HIDDEN_UNITS))
         self.output = nn.Parameter(
@@ -71,7 +74,9 @@ class MotionMapper(nn.Module):
             whitened_residual = torch.tensordot(F.normalize((scores @ self.hidden).tanh()), self.output, dims=1)
             residual = self.gain * self.preconditioner(whitened_residual) @ self.typical.axes.T
             residual = F.pad(residual, (0, 0, 0, len(self.mean) - residual.shape[1]))
-            return residual if self.start is None else residual + self.start(centred).view_as(residual)
+            if self.start is not None:
+                residual = residual + self.start(centred).view_as(residual)
+            return residual if self.unit is None else self.unit.bounded(residual)
 
     def optimiser(self, lr: float) -> torch.optim.Optimizer:
         """Return plain SGD, because Adam would undo the preconditioning."""

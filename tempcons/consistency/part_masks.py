@@ -39,5 +39,5 @@ class PartMasks(ABC):
         """
 
     @abstractmethod
-    def subject(self, size: int) -> Tensor:
-        """Return (T, 1, S, S), which is 1 where an edit must follow the source's motion: at and between the parts."""
+    def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
+        """Return (B, 1, S, S), which is 0 where something covers the subject. An edit must not follow its motion."""

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from tempcons.base.settings.components import TARGET, Component
+from tempcons.base.settings.old_names import CHOICES
 from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
 from tempcons.errors import ConfigError, check_number
 from tempcons.networks.training.settings import Schedule
@@ -56,7 +57,7 @@ class Recipe:
     """Loss weights (Eq. 3, 5, 8) and training settings for one edit."""
 
     recipe: str  # label for logs and tables; it has no effect on training
-    alpha: float  # step size of the code update (Eq. 2)
+    alpha: float  # step size of the code update (Eq. 2); see :mod:`.step_size`
     lambda_photo: float  # photometric loss (Eq. 1)
     lambda_eps: float  # flow consistency (Eq. 3, 5, 8)
     lambda_rf: float  # size of the residuals (Eq. 4); phase 1
@@ -65,7 +66,7 @@ class Recipe:
     lambda_target: float  # distance to the target video; not in the paper
     lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
     min_sharpness: float = 0.0  # relative to the direct edit; a phase that ends below it is partly undone
-    target_solver: Literal["least_squares", "steady"] = "least_squares"  # see :mod:`tempcons.consistency.target`
+    target_solver: Literal["registered_mean", "steady"] = "registered_mean"  # see :mod:`tempcons.consistency.target`
     target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
     target_data: float  # how strongly the target is tied to the direct edit
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
@@ -121,4 +122,6 @@ RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings
 
 def build_recipe(values: dict[str, Any]) -> Recipe:
     """Build a recipe from a run's settings, ignoring those that don't belong to it."""
+    if successor := CHOICES["target_solver"].get(str(values.get("target_solver"))):  # an old name in a user's file
+        values = values | {"target_solver": successor}
     return build_dataclass(Recipe, {name: values[name] for name in RECIPE if name in values}, "")

@@ -9,13 +9,13 @@ import torch
 from torch import Tensor
 
 from tempcons.base.frames import Frames
+from tempcons.base.warp import downscale
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.part_masks import PartMasks
-from tempcons.consistency.target import downscale_video, window_weights
 
 # The weight of the squared errors at parts that open and close. With less, a mix would average their motion away.
 PART_WEIGHT = 8.0
-RIDGE_SCALE = 0.04  # the ridge is this times lambda_rf / alpha
+RIDGE_SCALE = 0.12  # the ridge is this times lambda_rf / alpha
 MIN_RIDGE = 0.02  # with less, a mix moves a code so far that the image no longer depends linearly on it
 # A mix of frames also averages the subject's position, which would damp its motion. The generator has a warp that can
 # move the subject back, and this number multiplies the displacement that is given to that warp. It is below 1 because
@@ -31,7 +31,7 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
         ridge: the penalty on a mix's squared weights. Its unit is the mean squared difference of neighbouring frames.
     """
     residuals = torch.zeros_like(edited.codes)
-    for window, fade in zip(edited.windows, window_weights(edited), strict=True):
+    for window in edited.windows:
         if len(window.frames) < 2:
             continue
         span = slice(window.frames.start, window.frames.stop)
@@ -46,8 +46,14 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
         codes = edited.codes[span].clone()
         if edited.displacement is not None:  # the last values of a code are the weights of the generator's warp
             codes[:, -1, -edited.displacement.shape[1] :] += RESTORED * edited.displacement[span]
+        fade = torch.tensor([edited.window_shares(position)[window] for position in window.frames])
         residuals[span] += torch.tensordot(fade[:, None] * mix, codes - codes.mean(0), dims=1)
     return residuals
+
+
+def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:
+    """Return a span of frames as (T, 3, S, S) images with a side of at most ``size`` px."""
+    return torch.cat([downscale(frames.images([position]), size) for position in range(span.start, span.stop)])
 
 
 def _pixel_weights(masks: PartMasks | None, frames: range, size: int) -> Tensor:

@@ -8,7 +8,7 @@ flows r_t move as the source does if
 Each flow is between two frames of one video, so a drawing is never matched to a photograph. The errors of the flows
 would add up, so r_t is also pulled towards 0. The generator keeps the warp (:mod:`tempcons.networks.residual_motion`).
 
-The warp covers the face without hands in front of it. It restores quick motion, and fades within about six frames. An
+The warp covers the whole crop, except for hands before the face. It restores quick motion, and fades in six frames. An
 in-domain edit may change the motion on purpose, so its flow is measured on the frames without the edit. The weights of
 the flow fields need a row of the codes that the generator doesn't read, which only the default family has.
 """
@@ -19,7 +19,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
-import cv2
 import numpy as np
 import torch
 from scipy.linalg import solveh_banded
@@ -31,6 +30,8 @@ from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import Rendering
+from tempcons.consistency.fine_flow import fine_flow
+from tempcons.consistency.solver.arrays import blur, luma, resized
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator, require_stylegan
@@ -38,8 +39,8 @@ from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.residual_motion import warp_images
 from tempcons.networks.weights.assets import load_state, save_state
 
-SIZE, GRID = 256, 64  # px at which flow is estimated, and at which it is stored
-FLOW_SIGMA = 1.5  # px at SIZE
+SIZE, GRID = 256, 64  # the largest side in px at which flow is estimated, and the one at which it is stored
+FLOW_SIGMA = 0.8  # px at GRID; a less smooth warp puts kinks into lids and irises
 PULL = 0.03  # weight of r_t^2; a correction fades within about six frames
 REFIT_GAIN = 0.8  # what a second fit finds is partly the flow's noise, and all of it would add jitter
 MAX_PCA_FRAMES = 200
@@ -62,7 +63,7 @@ class SourceMotion:
     """Makes renderings of consecutive frames move as their source does."""
 
     source: Aligned
-    face: np.ndarray  # (T, GRID, GRID) in [0, 1], where they follow it
+    mask: np.ndarray  # (T, GRID, GRID) in [0, 1], where they follow it
     components: int  # flow fields to add, if the codes have room for as many
     cache: Cache
 
@@ -90,10 +91,10 @@ class SourceMotion:
             return None
 
         def make(folder: Path) -> None:
-            fit = fit_motion(rendering.frames, self.source.frames, self.source.scenes, self.face, components)
+            fit = fit_motion(rendering.frames, self.source.frames, self.source.scenes, self.mask, components)
             save_state(folder / MOTION_FILE, dict(zip(("fields", "weights", "displacement"), fit, strict=True)), {})
 
-        depends = {"frames": rendering.frames, "source": self.source, "face": self.face, "fields": components}
+        depends = {"frames": rendering.frames, "source": self.source, "mask": self.mask, "fields": components}
         return self.cache.get("motion", depends, make)
 
     def _warp(self, rendering: AnyRendering, fit: Path, gain: float = 1.0) -> AnyRendering:
@@ -117,18 +118,18 @@ class SourceMotion:
 
 
 def fit_motion(
-    rendered: Frames, source: Frames, scenes: Sequence[range], face: np.ndarray, components: int
+    rendered: Frames, source: Frames, scenes: Sequence[range], mask: np.ndarray, components: int
 ) -> tuple[Tensor, Tensor, Tensor]:
-    """Fit the flows that make square frames move as the source's do, where ``face`` (T, GRID, GRID) is 1.
+    """Fit the flows that make square frames move as the source's do, where ``mask`` (T, GRID, GRID) is 1.
 
     Returns:
         K flow fields (K, 2, GRID, GRID) in fractions of the side; their weights (T, K) for each frame; and how far the
-        source's face has moved in each frame, as such weights (T, K).
+        source has moved in each frame, as such weights (T, K).
     """
 
     def steps(index: int) -> np.ndarray:
-        own, wanted = (_flow_to_next(frames, index) for frames in (rendered, source))
-        return (np.stack([own - wanted, wanted]) * face[index, ..., None] / SIZE).reshape(2, -1)
+        own, wanted = _flows_to_next(rendered, source, index)
+        return (np.stack([own - wanted, wanted]) * mask[index, ..., None]).reshape(2, -1)
 
     flows = np.zeros((len(source), 2, 2 * GRID**2), np.float32)  # at first the right-hand sides of the normal equations
     indices = [index for scene in scenes for index in scene[:-1]]
@@ -150,13 +151,15 @@ def fit_motion(
     return fields.contiguous(), weights.contiguous(), moved.contiguous()
 
 
-def _flow_to_next(frames: Frames, index: int) -> np.ndarray:
-    """Return the flow (GRID, GRID, 2) in px at SIZE."""
-    first, second = (
-        cv2.resize(cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY), (SIZE, SIZE), interpolation=cv2.INTER_AREA)
-        for frame in frames.take([index, index + 1])
+def _flows_to_next(rendered: Frames, source: Frames, index: int) -> list[np.ndarray]:
+    """Return the flows (GRID, GRID, 2) of a rendering and of its source, in fractions of the side.
+
+    The first is refined from the second. So the two are equal where the rendering is flat, and it gets no warp there.
+    """
+    side = min(SIZE, rendered.size[0])
+    (a, b), (source_a, source_b) = (
+        [resized(luma(frame), (side, side)) for frame in frames.take([index, index + 1])]
+        for frames in (rendered, source)
     )
-    network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
-    network.setVariationalRefinementIterations(0)  # it smooths away the small motions of cheeks and lips
-    flow = cv2.GaussianBlur(network.calc(first, second, None), (0, 0), FLOW_SIGMA)  # type: ignore[call-overload]
-    return cv2.resize(flow, (GRID, GRID), interpolation=cv2.INTER_AREA)
+    wanted = fine_flow(source_a, source_b)
+    return [blur(resized(flow, (GRID, GRID)), FLOW_SIGMA) / side for flow in (fine_flow(a, b, wanted), wanted)]

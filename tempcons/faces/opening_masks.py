@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Self
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.base.cache.code_hash import hash_code
@@ -13,7 +14,6 @@ from tempcons.consistency.part_masks import PartMasks
 
 GAP_RAMP = 0.008, 0.02  # change of a gap in face heights: jitter of the mesh below, occlusion above
 MARGIN = 0.03, 0.04  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
-FACE_RADII = 0.27, 0.38  # around eyes and mouth, horizontal and vertical, as fractions of the crop's side
 
 
 @dataclass(frozen=True)
@@ -21,13 +21,16 @@ class OpeningMasks(PartMasks):
     """Ellipses around the eyes and the mouth. The source's mesh tells where one of them has opened or closed."""
 
     openings: Tensor  # (T, 3, 5) from :func:`~tempcons.faces.openings.measure_openings`
+    free: Tensor | None = None  # (T, G, G) is 0 where a hand or an object covers the face; None if nothing does
 
     def cache_key(self) -> dict[str, Any]:
         """Include this file's code, because the phases use it without importing it."""
-        return {"openings": self.openings, "code": hash_code(__name__)}
+        return {"openings": self.openings, "free": self.free, "code": hash_code(__name__)}
 
     def select(self, positions: Positions) -> Self:
-        return replace(self, openings=self.openings[positions])
+        return replace(
+            self, openings=self.openings[positions], free=None if self.free is None else self.free[positions]
+        )
 
     def parts(self, frames: Sequence[int], size: int) -> Tensor:
         return _covering(self.openings[list(frames)], size)
@@ -41,10 +44,10 @@ class OpeningMasks(PartMasks):
         inside = _ellipses(own[..., :2], own[..., 2:4].maximum(other[..., 2:4]), size)
         return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
 
-    def subject(self, size: int) -> Tensor:
-        axis, centres = torch.linspace(0, 1, size), self.openings[..., :2].mean(1)
-        x, y = ((axis - centres[..., None]) / torch.tensor(FACE_RADII)[:, None]).square().unbind(1)
-        return (3 * (1.15 - x[:, None] - y[..., None])).clamp(0, 1)[:, None]
+    def uncovered(self, frames: Sequence[int], size: int) -> Tensor:
+        if self.free is None:
+            return torch.ones(len(frames), 1, size, size)
+        return F.interpolate(self.free[list(frames), None], size, mode="bilinear")
 
 
 def _covering(openings: Tensor, size: int) -> Tensor:

@@ -21,7 +21,7 @@ class PhaseNetworks:
     perceptual: FeatureDistance
     flow: FlowNetwork  # for the losses
     flow_size: int  # side in px at which training computes flow
-    measuring_flow: FlowNetwork  # for the target and the metrics
+    measuring_flow: FlowNetwork  # for the metrics
     second_flow: FlowNetwork | None = None  # for a second column of warping errors
     thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
     device: torch.device  # the device to compute on

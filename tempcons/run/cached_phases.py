@@ -82,11 +82,10 @@ class CachedPhases(Phases):
             return None
 
         def make(folder: Path) -> None:
-            target_frames(self.video, self.recipe, self.networks, folder / "frames.npy")
+            target_frames(self.video, self.recipe, folder / "frames.npy")
 
         depends = {**self._video_key, "weights": [self.recipe.target_anchor, self.recipe.target_data]}
-        depends |= {"solver": self.recipe.target_solver, "flow_size": self.networks.flow_size}
-        folder = self.context.cache.get("target", depends | self.context.family.cache_key("measuring_flow"), make)
+        folder = self.context.cache.get("target", depends | {"solver": self.recipe.target_solver}, make)
         return Frames.open(folder / "frames.npy")
 
     @cached_property

@@ -5,7 +5,7 @@ import torch
 from tiny import gradient
 from torch import Tensor
 
-from tempcons.base.warp import FixedWarp, motion_boundary, round_trip_error, visible_lai, visible_xu, warp
+from tempcons.base.warp import motion_boundary, round_trip_error, visible_lai, visible_xu, warp
 
 
 def constant_flow(x: float, y: float, size: tuple[int, int] = (9, 13)) -> Tensor:
@@ -59,19 +59,9 @@ def test_gradients(padding):
     assert torch.autograd.gradcheck(round_trip_error, (flow, back))
 
 
-def test_fixed_warp_equals_warp():
-    flow, image = 4 * torch.randn(2, 2, 11, 14), torch.randn(2, 3, 11, 14, requires_grad=True)
-    fixed, (warped, valid) = FixedWarp.along(flow), warp(image, flow)
-    assert torch.equal(fixed(image), warped) and torch.equal(fixed.valid, valid)
-    gradients = [torch.autograd.grad(output.square().sum(), image)[0] for output in (warped, fixed(image))]
-    assert torch.equal(*gradients)
-
-
 def test_mismatched_shapes_are_rejected():
     with pytest.raises(ValueError, match="flow must be"):
         warp(torch.zeros(1, 3, 8, 8), torch.zeros(1, 2, 8, 9))
-    with pytest.raises(ValueError, match="image must be"):
-        FixedWarp.along(torch.zeros(2, 2, 8, 8))(torch.zeros(1, 3, 8, 8))
 
 
 def test_round_trip_error():

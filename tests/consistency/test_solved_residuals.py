@@ -46,7 +46,7 @@ def test_the_mapper_starts_at_the_residuals_of_every_frame(alpha):
     assert ((changes - start).norm(dim=(1, 2)) < 0.1 * start.norm(dim=(1, 2))).all()
 
 
-def test_a_step_moves_the_codes_equally_far_for_any_alpha():
+def test_below_its_bound_a_step_moves_the_codes_equally_far_for_any_alpha():
     generator, changes = tiny_generator(), []
     codes = tiny_codes(generator)
     for alpha in (0.01, 0.2):

@@ -1,33 +1,25 @@
 """The target of ``recipe=tempcons``: consistent along the flow, near the direct edit, window by window."""
 
-from dataclasses import replace
+from dataclasses import asdict, replace
 
 import numpy as np
 import pytest
 import torch
+from composed import parsed
 from small_family import phases_of
-from tiny import FRAMES, SIZE, ZeroFlow, tiny_edited, tiny_recipe
+from tiny import FRAMES, SIZE, tiny_edited, tiny_recipe
 
 from tempcons.base.frames import Frames
-from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.metrics.quality import sharpness
+from tempcons.consistency.settings import build_recipe
 from tempcons.consistency.solver.arrays import blur, warp
 from tempcons.consistency.target import RESTORED
 
 
-def test_flicker_is_removed_and_content_is_kept():
-    picture = torch.rand(1, 3, 16, 16) - 0.5
-    flicker = 0.2 * torch.tensor([1.0, -1, 1, -1, 1]).view(-1, 1, 1, 1)
-    video = consistent_video(picture + flicker, picture.expand(5, -1, -1, -1), 2, ZeroFlow(), 1.0, 0.1)
-    assert (video[1:] - video[:-1]).abs().mean() < 0.1 * 0.4
-    assert (video.mean(0) - picture[0]).abs().max() < 0.25
-
-
-def test_changes_in_the_source_are_kept():
-    closed, opened = torch.zeros(2, 3, 16, 16), torch.full((2, 3, 16, 16), 0.5)
-    video = torch.cat([closed, opened])
-    torch.testing.assert_close(consistent_video(video, video, 0, ZeroFlow(), 1.0, 0.1), video, atol=0.01, rtol=0)
+def test_the_released_name_of_the_default_solver_works_as_an_override_and_in_a_file():
+    assert parsed("target_solver=least_squares").recipe == (recipe := parsed().recipe)
+    assert build_recipe(asdict(recipe) | {"target_solver": "least_squares"}) == recipe
 
 
 def test_the_paper_has_no_target(tmp_path):
@@ -69,7 +61,7 @@ def brightness_flicker(video: torch.Tensor) -> float:
     return video.mean((1, 2, 3)).diff().abs().mean().item()
 
 
-@pytest.mark.parametrize("solver", ["least_squares", "steady"])
+@pytest.mark.parametrize("solver", ["registered_mean", "steady"])
 def test_the_target_loses_flicker_and_gets_its_contrast_back(tmp_path, monkeypatch, solver):
     target, direct = solved_target(tmp_path, target_solver=solver, target_data=0.0)
     assert brightness_flicker(target) < 0.3 * brightness_flicker(direct)

@@ -20,11 +20,10 @@ def test_tensors_count_once_and_until_they_are_gone():
         assert memory.now == 0
 
 
-def test_checkpointing_keeps_less_and_only_the_target_grows_with_the_clip(monkeypatch):
+def test_checkpointing_keeps_less(monkeypatch):
     monkeypatch.setitem(SIZES, "stylegan2-ada-ffhq", (128,))
     small = ("family=ffhq", "edit=angry", "recipe=tempcons", "family.size=128", "family.flow={size: 128, updates: 1}")
-    usual = calculate(parsed(*small), 4)
-    less = calculate(parsed(*small, "trainer.checkpointing=true"), 8)
+    usual = calculate(parsed(*small))
+    less = calculate(parsed(*small, "trainer.checkpointing=true"))
     assert less["phase 2"] < usual["phase 2"]
     assert less["measuring an epoch"] == usual["measuring an epoch"]
-    assert less["target of 8 frames"] > usual["target of 4 frames"]

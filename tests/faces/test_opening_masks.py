@@ -1,10 +1,8 @@
 """Where lids or lips open, the phases see an occlusion and not flicker."""
 
-import pytest
 import torch
 from tiny import SIZE, ZeroFlow, tiny_lpips, tiny_recipe
 
-from tempcons.consistency.along_flow import consistent_video
 from tempcons.consistency.flow_masks import FlowMaskCallback, RenderedPair
 from tempcons.faces.opening_masks import OpeningMasks
 
@@ -24,14 +22,6 @@ def test_a_closed_eye_is_invisible_in_both_frames_of_a_pair():
     openings = wink(2).unoccluded([0, 1], [1, 0], SIZE)
     mask = FlowMaskCallback(ZeroFlow(), SIZE, tiny_recipe())(pair, None, openings).mask
     assert mask[LEFT].max() == 0 and mask[RIGHT].min() > 0.9 and mask[..., 16:, :].min() > 0.9
-
-
-def test_the_target_keeps_a_wink_that_hardly_shows_in_dim_footage():
-    direct = torch.zeros(5, 3, SIZE, SIZE)
-    direct[1][LEFT] = direct[1][RIGHT] = 0.3
-    kept, damped = (consistent_video(direct, 0.02 * direct, 2, ZeroFlow(), 7.0, 0.7, lids) for lids in (wink(5), None))
-    assert kept[1][LEFT].mean() == pytest.approx(0.3, abs=0.02) and damped[1][LEFT].mean() < 0.15
-    torch.testing.assert_close(kept[RIGHT], damped[RIGHT])
 
 
 def test_a_closed_eye_is_no_difference_for_the_pixels_around_it():

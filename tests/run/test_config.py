@@ -90,7 +90,7 @@ def test_a_value_on_the_command_line_reaches_the_recipe():
     assert (config.recipe.lambda_r, config.recipe.phase1.lr, config.recipe.alpha) == (50, 0.3, 0.7)
     assert config.compare is not None
     assert (config.compare.lambda_r, config.compare.lambda_m, config.compare.alpha) == (200, 1, 0.04)
-    assert compose("edit=beard", "+alpha.smile=0.7").recipe.alpha == 0.04
+    assert compose("edit=beard", "+alpha.smile=0.7").recipe.alpha == 0.12
     assert parsed("alpha=0.5", "edit=nada_sketch").recipe.alpha == 0.5
 
 
@@ -143,7 +143,7 @@ def test_the_domain_selects_the_inversion_of_the_official_networks():
 def test_composed_settings_are_resolved_for_the_edit():
     glasses, sketch = (parsed(f"edit={e}", "compare=paper").composed for e in ("eyeglasses", "nada_sketch"))
     assert (glasses["alpha"], glasses["phase2"]["steps"], glasses["compare"]["phase1"]["lr"]) == (0.12, 24, 0.05)
-    assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.04, 80, 0.005)
+    assert (sketch["alpha"], sketch["phase2"]["steps"], sketch["compare"]["phase1"]["lr"]) == (0.12, 80, 0.005)
 
 
 def test_settings_are_kept_as_plain_values():

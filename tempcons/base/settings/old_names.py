@@ -45,6 +45,7 @@ CHOICES = {
     "inversion": {"pti_ffhq": "pti", "refined": "encoder"},
     "inversion.pivot": {"refined": "encoder"},
     "phase": {"stitch": "full"},
+    "target_solver": {"least_squares": "registered_mean"},
     "trainer": {"80gb": "24gb", "auto": "default"},
 }
 # On family=mobile, inversion=joint used to be called pti. These of its ``pivotal`` settings are ``noise`` settings now.

@@ -13,6 +13,7 @@ Size = tuple[int, int]  # height, width
 
 MIN_FLOW_PX = 32  # DIS needs several patches along each side; smaller images are enlarged
 INVERSION_STEPS = 2
+FINEST_SIGMA_PX = 0.8
 FILL_WEIGHT = 0.05  # where the nearby weights sum to less than this, :func:`fill` averages over a wider area
 CONTRAST_WINDOW_PX, MIN_CONTRAST = 15, 8.0  # the window and the least contrast of :func:`normalise_contrast`
 
@@ -162,6 +163,12 @@ def structure(image: np.ndarray) -> np.ndarray:
     """Return the edges and the texture (H, W) of an image, without its colours."""
     grey = luma(image)
     return grey - blur(grey, 2)
+
+
+def finest_detail(image: np.ndarray) -> np.ndarray:
+    """Return the detail of an image whose period is below about four pixels."""
+    detail = image - blur(image, FINEST_SIGMA_PX)
+    return detail - blur(detail, FINEST_SIGMA_PX)  # after one pass, much coarser detail would remain
 
 
 def normalise_contrast(frame: np.ndarray) -> np.ndarray:

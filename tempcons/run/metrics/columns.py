@@ -13,8 +13,8 @@ from tempcons.run.metrics.table import COLUMNS
 
 
 def columns_of(rows: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return the standard columns, plus those of kept motion, drift and identity if they were measured."""
-    optional = *KEPT_MOTION, "drift", *IDENTITY
+    """Return the standard columns, plus those of kept motion, the phases' changes and identity, if measured."""
+    optional = *KEPT_MOTION, "code_distance", "drift", *IDENTITY
     has_source = any(row.get("e_warp_lai2018") is not None for row in rows.values())
     standard = [name for name in COLUMNS if has_source or name != "e_warp_lai2018"]
     return [*standard, *(name for name in optional if any(name in row for row in rows.values()))]

@@ -44,6 +44,7 @@ def metric_conditions(edited: EditedVideo, family: Family) -> dict[str, Any]:
         "e_warp_lai2018": f"Lai et al. 2018, along the source's flow; averaged over channels, [0, 1], {source_size} px",
         "long_range": f"the anchor and every {LONG_STEP}th frame",
         **dict.fromkeys(("lpips", "distance"), f"{family.perceptual.name}, to the direct edit"),
+        "code_distance": "how far phase 1 has moved the codes on average, in the unit of alpha",
         "drift": "LPIPS between the generator before and after phase 2, on codes near the clip's",
         "sharpness": "variance of the Laplacian, relative to the direct edit",
         "coarse_detail": "the same after a Gaussian blur of 1.5 px",

@@ -7,6 +7,7 @@ from pathlib import Path
 import numpy as np
 
 from tempcons.base.frames import Frames
+from tempcons.consistency.step_size import code_distance
 from tempcons.editing.inversion.latents import Latents
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
@@ -55,6 +56,8 @@ def evaluate_references(edit: PersonResult, job: Job) -> StepResults:
     metrics = measurements.table(measured)
     if config.renders_every_frame and len(whole.edited.frame_ids) == len(person.geometry):  # not on reference frames
         metrics = with_kept_motion(metrics, measured, geometry, evaluator.neighbours, edited.aligned, context.cache)
+    for name, phase in whole.phases.items():
+        metrics[name].summary["code_distance"] = code_distance(edited.generator, whole.edited.codes, phase.codes)
     if "phase2" in phases:
         metrics["phase2"].summary["drift"] = generator_drift(edited, phases["phase2"], context)
     if job.face_network is not None:

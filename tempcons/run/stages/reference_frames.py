@@ -3,11 +3,12 @@
 from dataclasses import replace
 
 import numpy as np
+import torch
 
 from tempcons.compositing.image_ops import blur
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.replacement.propagation import dense_references
-from tempcons.compositing.replacement.regions import dilated, occlusion_mask, region_mask
+from tempcons.compositing.replacement.regions import dilated, occlusion_mask
 from tempcons.compositing.settings import LayerSpec
 from tempcons.editing.config import EditConfig
 from tempcons.editing.edit import edit
@@ -21,7 +22,7 @@ from tempcons.run.config import Config
 from tempcons.run.person import Person
 
 DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
-FACE_MARGIN, FACE_FEATHER = 0.05, 0.03  # of the region that follows the source, as fractions of the side
+HAND_MARGIN, HAND_FEATHER = 0.05, 0.03  # of the region that doesn't follow the source, as fractions of the side
 
 
 def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:
@@ -72,16 +73,17 @@ def direct_edit(
     openings = measure_openings(references.geometry)
     shows_openings = edited.domain == "out" or is_whole or replaces_face
     edited = replace(edited, domain=config.domain, rarity=opening_rarity(openings))
-    return replace(edited, masks=OpeningMasks(openings)) if shows_openings else edited
+    if not shows_openings:
+        return edited
+    return replace(edited, masks=OpeningMasks(openings, torch.from_numpy(uncovered_masks(references.geometry))))
 
 
 def source_motion(geometry: Geometry, config: Config, context: Context) -> SourceMotion:
-    """Return what gives renderings of all frames the motion of their face."""
+    """Return what gives renderings of all frames the motion of their source."""
+    return SourceMotion(geometry.aligned, uncovered_masks(geometry), config.residual_motion, context.cache)
 
-    def face(index: int) -> np.ndarray:
-        region = dilated(region_mask(geometry, index, GRID, "face"), FACE_MARGIN)
-        occluded = dilated(occlusion_mask(geometry, index, GRID) > 0.5, FACE_MARGIN)  # it must not follow a hand
-        return blur((region & ~occluded).astype(np.float32), FACE_FEATHER * GRID)
 
-    faces = np.stack([face(index) for index in range(len(geometry))])
-    return SourceMotion(geometry.aligned, faces, config.residual_motion, context.cache)
+def uncovered_masks(geometry: Geometry) -> np.ndarray:
+    """Return masks (T, GRID, GRID) that are 0 around a hand or an object before the face, which it must not follow."""
+    covered = (dilated(occlusion_mask(geometry, index, GRID) > 0.5, HAND_MARGIN) for index in range(len(geometry)))
+    return np.stack([blur((~mask).astype(np.float32), HAND_FEATHER * GRID) for mask in covered])

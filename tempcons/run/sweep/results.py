@@ -24,6 +24,7 @@ from tempcons.run.sweep.names import NOT_IN_KEY
 # distance: the key of lpips in stored files and users' scripts. New columns come last, for readers of the CSV.
 METRIC_COLUMNS = ["e_warp", "change", "e_warp_2", "e_long", "distance", "sharpness", "motion", "drift", "lpips"]
 METRIC_COLUMNS += ["followed", "blinks", "e_warp_lai2018", "change_lai2018", "coarse_detail", "coarse_detail_abs"]
+METRIC_COLUMNS += ["code_distance"]
 CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative changes from the direct edit
 # Swept settings that tables average over, or have a column for.
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]

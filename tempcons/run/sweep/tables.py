@@ -21,7 +21,7 @@ DOMAINS = {"1": "out", "2": "in"}
 FORMATS = ("md", "tex", "csv")
 # The metrics that tables show, in their order. A CSV file has all METRIC_COLUMNS.
 SHOWN = ["e_warp", "change", "e_warp_lai2018", "change_lai2018", "lpips", "sharpness", "coarse_detail", "motion"]
-SHOWN += ["drift", "followed", "blinks", "e_long", "e_warp_2"]
+SHOWN += ["drift", "code_distance", "followed", "blinks", "e_long", "e_warp_2"]
 HEADINGS = {"e_warp_lai2018": "E_lai", "change_lai2018": "E_lai change", "coarse_detail": "coarse detail"}
 
 

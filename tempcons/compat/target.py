@@ -1,0 +1,26 @@
+"""The target as a small correction of the direct edit, which is how earlier releases computed it."""
+
+from collections.abc import Iterator
+
+import torch
+import torch.nn.functional as F
+from torch import Tensor
+
+from tempcons.base.frames import Frames
+from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.settings import Recipe
+from tempcons.consistency.solved_residuals import downscale_video
+from tempcons.consistency.target import target_frames
+from tempcons.networks.phase_networks import PhaseNetworks
+
+
+def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Tensor:
+    """Return the target minus the direct edit, as (T, 3, S, S) float16 at the flow's resolution."""
+    videos, span = (target_frames(edited, recipe), edited.frames), slice(0, len(edited.frames))
+    return torch.sub(*(downscale_video(frames, span, networks.flow_size) for frames in videos)).half()
+
+
+def add_change(frames: Frames, change: Tensor) -> Iterator[Tensor]:
+    """Yield each frame (1, 3, H, W) plus its ``change``, which is resized to the frame."""
+    for position, part in enumerate(change.split(1)):
+        yield frames.images([position]) + F.interpolate(part.float(), frames.size, mode="bilinear")

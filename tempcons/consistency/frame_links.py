@@ -1,0 +1,49 @@
+"""How two frames of an edit correspond, and how that differs from their source. Arrays are as in :mod:`.fine_flow`."""
+
+from dataclasses import dataclass
+
+import numpy as np
+
+from tempcons.consistency.fine_flow import coarse_flow, fine_flow
+from tempcons.consistency.solver.arrays import blur, chained, energy, inside, inverted, warp
+
+# The source doesn't flicker. If its frames differ by this intensity, the change is real, as when a mouth opens.
+REAL_CHANGE = 15.0
+FLICKER_TOLERANCE = 2  # without a source, a change of the edit counts as real if it is this many times as large
+ROUND_TRIP_PX = 2.5  # a flow with this forward-backward error, in each coordinate, is wrong
+ERROR_SIGMA_PX = 2.0  # both errors are averaged over this area
+
+
+@dataclass(frozen=True)
+class SourcedFrame:
+    """A frame (h, w, 3) of the edit, and the same frame of its source if there is one."""
+
+    edit: np.ndarray
+    source: np.ndarray | None
+
+
+@dataclass(frozen=True)
+class Link:
+    """Leads from a frame to another one. All arrays lie on the first frame's grid."""
+
+    flow: np.ndarray  # (h, w, 2) the edit's own flow, along which its shapes are registered
+    wobble: np.ndarray  # (h, w, 2) that flow minus the source's
+    trust: np.ndarray  # (h, w) from 0 to 1; low where the flow is wrong, or where the change is real
+
+    @classmethod
+    def between(cls, a: SourcedFrame, b: SourcedFrame) -> "Link":
+        """Estimate the link from a to b. Each flow stays within one video, as a drawing can't be matched to a photo."""
+        guess = coarse_flow(a.edit, b.edit)
+        flow, round_trip = fine_flow(a.edit, b.edit, guess), chained(guess, coarse_flow(b.edit, a.edit))
+        if a.source is None or b.source is None:
+            source_flow, change = flow, (a.edit - warp(b.edit, flow, sharp=True)) / FLICKER_TOLERANCE
+        else:
+            source_flow = fine_flow(a.source, b.source)
+            change = a.source - warp(b.source, source_flow, sharp=True)
+        error = blur(energy(change / REAL_CHANGE) + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
+        return cls(flow, flow - source_flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
+
+    def reversed(self) -> "Link":
+        """Return the link from the other frame to the first."""
+        back = inverted(self.flow)
+        return Link(back, -warp(self.wobble, back), warp(self.trust, back) * inside(back))

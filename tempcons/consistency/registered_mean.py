@@ -1,0 +1,146 @@
+"""The default solver of the target: each frame gets the mean colours and the mean shape of the frames around it.
+
+Colours are averaged along the edit's own flow, so shapes that wobble are registered and don't fade. The wobble against
+the source's flow is averaged separately, and then warped away. Both means are recursive, with one pass in each
+direction of time. Before that, each frame is mixed with its anchor, which removes slow drift.
+
+Images and flows are arrays, as in :mod:`.solver.arrays`. Memory doesn't grow with the number of frames.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import lru_cache
+from itertools import combinations
+
+import cv2
+import numpy as np
+
+from tempcons.base.frames import Frames, reduced_size
+from tempcons.base.runtime.streams import opencv_in_one_thread
+from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.edited_video import EditedVideo
+from tempcons.consistency.frame_links import Link, SourcedFrame
+from tempcons.consistency.solver.arrays import blur, finest_detail, resized, resized_flow, size_of, warp, weighted
+
+SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail
+BLOCK, LOOK_AHEAD = 48, 40  # frames that are solved at once, and further ones at which the backward pass starts
+MAX_MEMORY = 0.93  # with more, the frames beyond LOOK_AHEAD would be missed
+SHAPE_SIGMA_PX = 4.0  # a less smooth warp bends straight lines
+# OpenCV's bicubic filter amplifies coarse detail and its bilinear filter damps it. Either would add up over the frames.
+BILINEAR_SHARE = 0.6
+PART_SPAN = 2  # a part may close too slowly to show between neighbours, so this many frames on either side count
+
+
+@dataclass(frozen=True)
+class Mean:
+    """The weighted mean of some frames, on the grid of one of them."""
+
+    colours: np.ndarray  # (h, w, 3)
+    shape: np.ndarray  # (h, w, 2) the flow from the mean shape to this frame's shape
+    weight: np.ndarray  # (h, w) how many frames it holds
+
+    @classmethod
+    def of(cls, frame: np.ndarray) -> "Mean":
+        """Return the mean of a single frame (h, w, 3)."""
+        return cls(frame, np.zeros((*size_of(frame), 2), np.float32), np.ones(size_of(frame), np.float32))
+
+    def carried(self, link: Link, factor: float) -> "Mean":
+        """Move the mean to the frame at which a link starts, and multiply its weight by the trust and a factor."""
+        soft, sharp = warp(self.colours, link.flow), warp(self.colours, link.flow, sharp=True)
+        colours = cv2.addWeighted(soft, BILINEAR_SHARE, sharp, 1 - BILINEAR_SHARE, 0)
+        weight = factor * link.trust * warp(self.weight, link.flow)
+        return Mean(colours, warp(self.shape, link.flow) - link.wobble, weight)
+
+    def joined(self, other: "Mean | None") -> "Mean":
+        """Return the mean of the frames of both."""
+        if other is None:
+            return self
+        weight = self.weight + other.weight
+        share = other.weight / weight
+        colours = self.colours + weighted(other.colours - self.colours, share)
+        return Mean(colours, self.shape + weighted(other.shape - self.shape, share), weight)
+
+
+@dataclass(frozen=True)
+class LinkedFrame:
+    """A frame that is ready for both passes."""
+
+    colours: np.ndarray  # (h, w, 3) mixed with its anchors
+    to_previous: Link | None  # None for the first frame of a scene
+
+
+class RegisteredMean:
+    """Solves the frames of a direct edit in order. Nothing is mixed across a cut.
+
+    Args:
+        anchor_weight: how much the anchor counts in a frame, relative to the frame itself.
+        data_weight: every other frame counts 1 + this times less, for each link that leads to it.
+    """
+
+    def __init__(self, edited: EditedVideo, anchor_weight: float, data_weight: float) -> None:
+        self.edited, self.size = edited, reduced_size(edited.frames.size, SOLVED_PX)
+        self.memory = min(1 / (1 + data_weight), MAX_MEMORY)
+        self.anchor_weight = anchor_weight * self.memory
+        self.frame = lru_cache(8)(self._read)
+
+    def __iter__(self) -> Iterator[np.ndarray]:
+        """Yield the solved frames (H, W, 3), float32 from about 0 to 255."""
+        means = (mean for scene in self.edited.scenes for mean in self._means(scene))
+        return map(self._corrected, self.edited.frames.stream(), means)
+
+    def _means(self, scene: range) -> Iterator[Mean]:
+        frames, past = list[LinkedFrame](), None
+        for start in range(0, len(scene), BLOCK):
+            missing = scene[start + len(frames) : start + BLOCK + LOOK_AHEAD]
+            with opencv_in_one_thread():  # DIS gives another flow for each number of threads
+                frames += in_threads(lambda position: self._linked(position, scene), missing)
+            for frame, future in zip(frames[:BLOCK], self._futures(frames), strict=True):
+                earlier = past and frame.to_previous and past.carried(frame.to_previous, self.memory)
+                past = Mean.of(frame.colours).joined(earlier)
+                yield past.joined(future)
+            del frames[:BLOCK]
+
+    def _futures(self, frames: Sequence[LinkedFrame]) -> list[Mean | None]:
+        """Return the mean of all later frames, for each of the first BLOCK frames."""
+        futures: list[Mean | None] = [None]
+        for later in frames[:0:-1]:
+            assert later.to_previous is not None
+            future = Mean.of(later.colours).joined(futures[0]).carried(later.to_previous.reversed(), self.memory)
+            futures = [future, *futures[: BLOCK - 1]]
+        return futures
+
+    def _linked(self, position: int, scene: range) -> LinkedFrame:
+        mean = Mean.of(self.frame(position).edit)
+        for window, share in self.edited.window_shares(position).items() if self.anchor_weight else ():
+            anchor, link = Mean.of(self.frame(window.anchor).edit), self._link(position, window.anchor)
+            mean = mean.joined(anchor.carried(link, share * self.anchor_weight))
+        if position == scene.start:
+            return LinkedFrame(mean.colours, None)
+        nearby = range(max(position - PART_SPAN, scene.start), min(position + PART_SPAN, scene.stop))
+        return LinkedFrame(mean.colours, self._link(position, position - 1, nearby))
+
+    def _link(self, position: int, other: int, nearby: Sequence[int] = ()) -> Link:
+        """Link two frames, except at parts that open or close between them, or between any two ``nearby`` frames."""
+        link = Link.between(self.frame(position), self.frame(other))
+        masks, frame_ids, side = self.edited.masks, self.edited.frame_ids, self.size[0]
+        if abs(frame_ids[position] - frame_ids[other]) > 1:  # over a longer time, an edit may move in its own way
+            link = replace(link, wobble=np.zeros_like(link.wobble))
+        if masks is None:
+            return link
+        firsts, seconds = zip(*combinations(nearby or (position, other), 2), strict=True)
+        unoccluded = masks.unoccluded(firsts, seconds, side).amin((0, 1)).numpy()
+        uncovered = masks.uncovered([position, other], side).amin((0, 1)).numpy()
+        return replace(link, wobble=weighted(link.wobble, uncovered), trust=link.trust * unoccluded)
+
+    def _read(self, position: int) -> SourcedFrame:
+        def small(frames: Frames) -> np.ndarray:
+            return resized(frames.take(position), self.size).astype(np.float32)
+
+        source = self.edited.aligned
+        return SourcedFrame(small(self.edited.frames), None if source is None else small(source))
+
+    def _corrected(self, frame: np.ndarray, mean: Mean) -> np.ndarray:
+        """Give a frame (H, W, 3) a mean's colours and shape. It keeps its finest detail, which no mean preserves."""
+        change, size = mean.colours - resized(frame, self.size), size_of(frame)
+        coloured = frame + resized(change - finest_detail(change), size)
+        return warp(coloured, resized_flow(blur(mean.shape, SHAPE_SIGMA_PX), size), sharp=True)
