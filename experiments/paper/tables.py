@@ -31,7 +31,7 @@ DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
     """Add the relative change of each warping error from the direct edit of the same job, as ``COLUMN_change``."""
     direct = rows[rows.method == "direct"].drop_duplicates("job").set_index("job")
-    errors = [name for name in (*FLOWS, "e_long") if name in rows]
+    errors = [name for name in (*FLOWS, "e_warp_lai2018", "e_long") if name in rows]
     return rows.assign(**{f"{name}_change": rows[name] / rows.job.map(direct[name]) - 1 for name in errors})
 
 
@@ -124,8 +124,10 @@ def styles_table(rows: pd.DataFrame) -> str:
         crops[name] = {
             "E_warp, phase 1": f"{100 * stages.e_warp_change['phase1']:+.0f} %",
             "E_warp, both phases": f"{100 * stages.e_warp_change['phase2']:+.0f} %",
+            "E_lai, both phases": f"{100 * stages.e_warp_lai2018_change['phase2']:+.0f} %",
             "LPIPS": f"{stages.lpips['phase2']:.3f}",
             "sharpness": stages.sharpness["phase2"],
+            "coarse detail": stages.coarse_detail["phase2"],
             **{key: " → ".join(map(cell, stages[key].dropna())) or "-" for key in ("followed", "blinks")},
         }
         scores = pd.DataFrame({name: runs[f"delivered_{name}"] for name in (*FLICKER, *OTHERS)})
