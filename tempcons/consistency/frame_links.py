@@ -23,7 +23,7 @@ class SourcedFrame:
 
 
 @dataclass(frozen=True)
-class Link:
+class FrameLink:
     """Leads from a frame to another one. All arrays lie on the first frame's grid."""
 
     flow: np.ndarray  # (h, w, 2) the edit's own flow, along which its shapes are registered
@@ -31,7 +31,7 @@ class Link:
     trust: np.ndarray  # (h, w) from 0 to 1; low where the flow is wrong, or where the change is real
 
     @classmethod
-    def between(cls, a: SourcedFrame, b: SourcedFrame) -> "Link":
+    def between(cls, a: SourcedFrame, b: SourcedFrame) -> "FrameLink":
         """Estimate the link from a to b. Each flow stays within one video, as a drawing can't be matched to a photo."""
         guess = coarse_flow(a.edit, b.edit)
         flow, round_trip = fine_flow(a.edit, b.edit, guess), chained(guess, coarse_flow(b.edit, a.edit))
@@ -43,7 +43,7 @@ class Link:
         error = blur(energy(change / REAL_CHANGE) + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
         return cls(flow, flow - source_flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
 
-    def reversed(self) -> "Link":
+    def reversed(self) -> "FrameLink":
         """Return the link from the other frame to the first."""
         back = inverted(self.flow)
-        return Link(back, -warp(self.wobble, back), warp(self.trust, back) * inside(back))
+        return FrameLink(back, -warp(self.wobble, back), warp(self.trust, back) * inside(back))

@@ -19,7 +19,7 @@ from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import EditedVideo
-from tempcons.consistency.frame_links import Link, SourcedFrame
+from tempcons.consistency.frame_links import FrameLink, SourcedFrame
 from tempcons.consistency.solver.arrays import blur, finest_detail, resized, resized_flow, size_of, warp, weighted
 
 SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail
@@ -44,7 +44,7 @@ class Mean:
         """Return the mean of a single frame (h, w, 3)."""
         return cls(frame, np.zeros((*size_of(frame), 2), np.float32), np.ones(size_of(frame), np.float32))
 
-    def carried(self, link: Link, factor: float) -> "Mean":
+    def carried(self, link: FrameLink, factor: float) -> "Mean":
         """Move the mean to the frame at which a link starts, and multiply its weight by the trust and a factor."""
         soft, sharp = warp(self.colours, link.flow), warp(self.colours, link.flow, sharp=True)
         colours = cv2.addWeighted(soft, BILINEAR_SHARE, sharp, 1 - BILINEAR_SHARE, 0)
@@ -66,7 +66,7 @@ class LinkedFrame:
     """A frame that is ready for both passes."""
 
     colours: np.ndarray  # (h, w, 3) mixed with its anchors
-    to_previous: Link | None  # None for the first frame of a scene
+    to_previous: FrameLink | None  # None for the first frame of a scene
 
 
 class RegisteredMean:
@@ -119,9 +119,9 @@ class RegisteredMean:
         nearby = range(max(position - PART_SPAN, scene.start), min(position + PART_SPAN, scene.stop))
         return LinkedFrame(mean.colours, self._link(position, position - 1, nearby))
 
-    def _link(self, position: int, other: int, nearby: Sequence[int] = ()) -> Link:
+    def _link(self, position: int, other: int, nearby: Sequence[int] = ()) -> FrameLink:
         """Link two frames, except at parts that open or close between them, or between any two ``nearby`` frames."""
-        link = Link.between(self.frame(position), self.frame(other))
+        link = FrameLink.between(self.frame(position), self.frame(other))
         masks, frame_ids, side = self.edited.masks, self.edited.frame_ids, self.size[0]
         if abs(frame_ids[position] - frame_ids[other]) > 1:  # over a longer time, an edit may move in its own way
             link = replace(link, wobble=np.zeros_like(link.wobble))

@@ -30,9 +30,9 @@ def test_settings_are_printed(part, capsys):
 @pytest.mark.parametrize(
     ("settings", "alpha"),
     [
-        (["edit=eyeglasses"], "alpha: 0.12"),
+        (["edit=eyeglasses", "recipe=paper"], "alpha: 0.12"),
         (["edit=smile", "+alpha.smile=0.7"], "alpha: 0.7"),
-        (["edit=direction"], "alpha: 0.04"),  # its file isn't named yet
+        (["edit=direction", "recipe=paper"], "alpha: 0.04"),  # its file isn't named yet
     ],
 )
 def test_printed_settings_are_those_that_count(settings, alpha, capsys):
