@@ -152,6 +152,7 @@ RENAMED = {
     "consistency.patches": {"is_face_step": "is_centre_step"},
     "consistency.target": {
         "consistent_change": "compat.target.solve_correction",
+        "least_squares": "compat.target.least_squares",
         "small_video": "consistency.solved_residuals.downscale_video",
         "with_change": "compat.target.add_change",
     },

@@ -1,7 +1,8 @@
-"""The target as a small correction of the direct edit, which is how earlier releases computed it."""
+"""The functions with which earlier releases computed the target."""
 
 from collections.abc import Iterator
 
+import numpy as np
 import torch
 import torch.nn.functional as F
 from torch import Tensor
@@ -10,8 +11,13 @@ from tempcons.base.frames import Frames
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.settings import Recipe
 from tempcons.consistency.solved_residuals import downscale_video
-from tempcons.consistency.target import target_frames
+from tempcons.consistency.target import averaged, target_frames
 from tempcons.networks.phase_networks import PhaseNetworks
+
+
+def least_squares(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Iterator[np.ndarray]:
+    """Yield the frames (H, W, 3) uint8 of this solver's successor, the registered mean, which needs no networks."""
+    return (frame.round().clip(0, 255).astype(np.uint8) for frame in averaged(edited, recipe))
 
 
 def solve_correction(edited: EditedVideo, recipe: Recipe, networks: PhaseNetworks) -> Tensor:

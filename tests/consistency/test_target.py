@@ -74,3 +74,11 @@ def test_the_target_loses_flicker_and_gets_its_contrast_back(tmp_path, monkeypat
 def test_target_data_ties_the_steady_target_to_the_direct_edit(tmp_path):
     target, direct = solved_target(tmp_path, target_solver="steady", target_data=1.0)
     assert brightness_flicker(target) == pytest.approx(0.5 * brightness_flicker(direct), rel=0.2)
+
+
+def test_the_released_solver_function_gives_steady_frames():
+    with pytest.deprecated_call():
+        from tempcons.consistency.target import least_squares
+    source, edit = map(Frames, drifting_texture())
+    frames = least_squares(replace(tiny_edited(), frames=edit, aligned=source), tiny_recipe(), None)
+    assert brightness_flicker(Frames(np.stack(list(frames))).images()) < 0.3 * brightness_flicker(edit.images())
