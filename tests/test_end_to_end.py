@@ -228,7 +228,7 @@ def test_damaged_cache_files_are_detected_and_recomputed(base):
         ("edit.strength=2", "edit"),
         ("anchor=0", "target"),
         ("target_data=0.5", "target"),
-        ("family.measuring_flow.kind=farneback", "target"),
+        ("family.measuring_flow.kind=farneback", "metrics"),  # validation measures the direct edit first
         ("family.flow.updates=3", "phase1"),
         ("alpha=0.5", "phase1"),
         ("lambda_r=60", "phase2"),

@@ -4,7 +4,7 @@ name: mobile
 generator: mobilestylegan-ffhq
 size: null  # px: 256, 512 or 1024; null: 256 on a CPU, 512 on a GPU
 flow: {_target_: tempcons.networks.weights.flow.pretrained_raft, weights: flow, size: null, updates: 2}
-measuring_flow: {_target_: tempcons.networks.flow.DISFlow}  # the flow of the target and of the metrics
+measuring_flow: {_target_: tempcons.networks.flow.DISFlow}  # the flow of the metrics
 second_flow: null  # {_target_: tempcons.networks.flow.FarnebackFlow} measures along a second flow too
 # With this family, recipe=paper uses these values instead of the paper's (docs/method.md). null restores the paper's.
 calibration:
