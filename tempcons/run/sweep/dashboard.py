@@ -7,7 +7,7 @@ from tempcons.errors import ConfigError
 from tempcons.run.sweep.plot import CURVES, ERRORS, PANELS, STAGES
 
 # Blurring or freezing the video can lower a warping error too, so the errors are plotted against each cost.
-COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed", "code_distance")
+COSTS = ("lpips", "drift", "sharpness", "coarse_detail", "motion", "followed")
 METRICS = (*ERRORS, "e_warp_reduction", "e_warp_lai2018_reduction", *COSTS, "blinks")
 SETTINGS = ("lambda_r", "alpha", "seed")
 BARS = {f"{name} before and after": [f"{stage}/{error}" for stage in STAGES] for error, name in ERRORS.items()} | {
