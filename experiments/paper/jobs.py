@@ -29,6 +29,7 @@ COMPARISONS = {
     "encoder": ("encoder", *OURS_ALONE),
 }
 RECIPES = "tempcons", "paper"
+SEEDS = range(3)
 RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
 TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"
 STYLE_CLIPS = {
@@ -84,6 +85,13 @@ def ablation_jobs(options: Options) -> Iterator[Job]:
     for recipe, phase, edit in product(RECIPES, RESULTS, ONE_EDIT):
         settings = "experiment=table3", f"edit={edit}", f"recipe={recipe}", f"phase={phase}", "metrics.controls=false"
         yield sweep_job(options, f"{edit}-{recipe}-{phase}", ONE_CLIP, settings, recipe=recipe)
+
+
+def paper_setting_jobs(options: Options) -> Iterator[Job]:
+    """Either recipe on frames that were inverted separately."""
+    for recipe, seed in product(RECIPES, SEEDS):
+        settings = "experiment=paper_setting", f"recipe={recipe}", f"seed={seed}"
+        yield sweep_job(options, f"{recipe}-{seed}", ONE_CLIP, settings, recipe=recipe)
 
 
 def trade_off_jobs(options: Options) -> Iterator[Job]:
