@@ -2,7 +2,7 @@
 # Trade E_warp against LPIPS and drift, by the regularisation (lambda_r) and the step size of phase 1 (alpha):
 #   python train.py -m experiment=sweep_lambda_r_alpha
 #   tempcons sweep plot outputs/sweeps/lambda_r_alpha
-# The sweep uses the paper's recipe, because the default recipe's target outweighs L_r (docs/results.md).
+# This sweep uses the paper's recipe. docs/results.md has one of the default recipe.
 defaults:
   - override /recipe: paper
 phase: both

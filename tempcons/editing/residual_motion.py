@@ -8,9 +8,8 @@ flows r_t move as the source does if
 Each flow is between two frames of one video, so a drawing is never matched to a photograph. The errors of the flows
 would add up, so r_t is also pulled towards 0. The generator keeps the warp (:mod:`tempcons.networks.residual_motion`).
 
-The warp covers the whole crop, except for hands before the face. It restores quick motion, and fades in six frames. An
-in-domain edit may change the motion on purpose, so its flow is measured on the frames without the edit. The weights of
-the flow fields need a row of the codes that the generator doesn't read, which only the default family has.
+The warp covers the whole crop, except for hands before the face. It restores quick motion, and fades in eight frames.
+The fields' weights need a row of the codes that the generator doesn't read, which only the default family has.
 """
 
 import copy
@@ -30,8 +29,8 @@ from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import Rendering
-from tempcons.consistency.fine_flow import fine_flow
-from tempcons.consistency.solver.arrays import blur, luma, resized
+from tempcons.consistency.fine_flow import coarse_flow, fine_flow
+from tempcons.consistency.solver.arrays import blur, luma, pixel_grid, resized
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator, require_stylegan
@@ -40,10 +39,13 @@ from tempcons.networks.residual_motion import warp_images
 from tempcons.networks.weights.assets import load_state, save_state
 
 SIZE, GRID = 256, 64  # the largest side in px at which flow is estimated, and the one at which it is stored
-FLOW_SIGMA = 0.8  # px at GRID; a less smooth warp puts kinks into lids and irises
-PULL = 0.03  # weight of r_t^2; a correction fades within about six frames
-REFIT_GAIN = 0.8  # what a second fit finds is partly the flow's noise, and all of it would add jitter
-MAX_PCA_FRAMES = 200
+FLOW_SIGMA = 0.5  # px at GRID; a less smooth warp puts kinks into lids and irises
+BORDER_PX = 3  # at GRID; the warp towards a border fades over this distance, as nothing lies beyond it
+PULL = 0.015  # weight of r_t^2; a correction fades within about eight frames
+# The direct edit's fields must also describe the source's motion, but only roughly. That motion is several times as
+# large as the corrections, so at its full weight it would take most of a long clip's fields.
+SOURCE_WEIGHT = 0.2
+MAX_PCA_FRAMES = 300
 FIELD_SCALE = GRID / 100  # a weight of 1 moves the pixels by about a hundredth of the side
 MOTION_FILE = "motion.safetensors"
 
@@ -74,7 +76,7 @@ class SourceMotion:
         ``edited.unedited``, which is warped too.
         """
         unedited = edited.unedited if edited.domain == "in" else None
-        if (folder := self._fit(unedited or edited)) is None:
+        if (folder := self._fit(unedited or edited, SOURCE_WEIGHT)) is None:
             return edited
         unedited = self._warp(unedited, folder) if unedited else edited.unedited
         displacement = load_state(folder / MOTION_FILE)[0]["displacement"]
@@ -82,24 +84,25 @@ class SourceMotion:
 
     def for_phase(self, result: Rendering) -> Rendering:
         """Return the result of a phase with the motion that it lost, as further flow fields. It keeps its curves."""
-        folder = self._fit(result)
-        return result if folder is None else replace(self._warp(result, folder, REFIT_GAIN), folder=result.folder)
+        folder = self._fit(result, source_weight=0.0)
+        return result if folder is None else replace(self._warp(result, folder), folder=result.folder)
 
-    def _fit(self, rendering: Rendering) -> Path | None:
+    def _fit(self, rendering: Rendering, source_weight: float) -> Path | None:
         components = min(self.components, free_entries(rendering.generator))
         if not components or len(rendering.codes) < 2:
             return None
 
         def make(folder: Path) -> None:
-            fit = fit_motion(rendering.frames, self.source.frames, self.source.scenes, self.mask, components)
+            source = self.source
+            fit = fit_motion(rendering.frames, source.frames, source.scenes, self.mask, components, source_weight)
             save_state(folder / MOTION_FILE, dict(zip(("fields", "weights", "displacement"), fit, strict=True)), {})
 
         depends = {"frames": rendering.frames, "source": self.source, "mask": self.mask, "fields": components}
-        return self.cache.get("motion", depends, make)
+        return self.cache.get("motion", depends | {"source_weight": source_weight}, make)
 
-    def _warp(self, rendering: AnyRendering, fit: Path, gain: float = 1.0) -> AnyRendering:
+    def _warp(self, rendering: AnyRendering, fit: Path) -> AnyRendering:
         motion, frames = load_state(fit / MOTION_FILE)[0], rendering.frames
-        fields, weights = motion["fields"], gain * motion["weights"]
+        fields, weights = motion["fields"], motion["weights"]
 
         def make(folder: Path) -> None:
             images = (warp_images(frames.images([index]), fields, weights[[index]]) for index in range(len(frames)))
@@ -118,48 +121,68 @@ class SourceMotion:
 
 
 def fit_motion(
-    rendered: Frames, source: Frames, scenes: Sequence[range], mask: np.ndarray, components: int
+    rendered: Frames,
+    source: Frames,
+    scenes: Sequence[range],
+    mask: np.ndarray,
+    components: int,
+    source_weight: float = SOURCE_WEIGHT,
 ) -> tuple[Tensor, Tensor, Tensor]:
     """Fit the flows that make square frames move as the source's do, where ``mask`` (T, GRID, GRID) is 1.
+
+    The fields are the principal components of the steps from frame to frame, because what they miss of those shows as
+    flicker. The components of the flows themselves would favour slow drift.
+
+    Args:
+        source_weight: how much the source's own motion counts in the choice of the fields.
 
     Returns:
         K flow fields (K, 2, GRID, GRID) in fractions of the side; their weights (T, K) for each frame; and how far the
         source has moved in each frame, as such weights (T, K).
     """
+    positions = pixel_grid((GRID, GRID))
+    inside = (np.minimum(positions, GRID - 1 - positions) / BORDER_PX).clip(max=1)
 
-    def steps(index: int) -> np.ndarray:
-        own, wanted = _flows_to_next(rendered, source, index)
-        return (np.stack([own - wanted, wanted]) * mask[index, ..., None]).reshape(2, -1)
+    def step_at(index: int) -> Tensor:
+        return torch.from_numpy(_steps_to_next(rendered, source, index) * inside * mask[index, ..., None]).flatten(1)
 
-    flows = np.zeros((len(source), 2, 2 * GRID**2), np.float32)  # at first the right-hand sides of the normal equations
+    steps = torch.zeros(len(source), 2, 2 * GRID**2)
     indices = [index for scene in scenes for index in scene[:-1]]
     with opencv_in_one_thread():  # as in DISFlow
-        for index, step in zip(
-            indices, track(in_threads(steps, indices), "fitting the motion", len(indices)), strict=True
-        ):
-            flows[index] -= step
-            flows[index + 1] += step
-    for scene in (scene for scene in scenes if len(scene) > 1):
-        bands = np.array([[-1], [2 + PULL]], np.float32).repeat(len(scene), 1)
-        bands[1, [0, -1]] -= 1
-        for columns in np.array_split(flows[scene.start : scene.stop].reshape(len(scene), -1), 16, axis=1):
-            columns[:] = solveh_banded(bands, columns)
-    sample = torch.from_numpy(flows[evenly_spaced(len(flows), MAX_PCA_FRAMES)]).flatten(0, 1)
+        found = track(in_threads(step_at, indices), "fitting the motion", len(indices))
+        for index, step in zip(indices, found, strict=True):
+            steps[index] = step
+    wobble, motion = steps[evenly_spaced(len(steps), MAX_PCA_FRAMES)].unbind(1)
+    sample = torch.cat([wobble, source_weight * motion]) if source_weight else wobble
     axes = torch.linalg.svd(sample, full_matrices=False)[2][:components]
-    weights, moved = (torch.from_numpy(flows) @ axes.T / FIELD_SCALE).unbind(1)
+    weights, moved = (_integrated(part, scenes) for part in (steps @ axes.T / FIELD_SCALE).unbind(1))
     fields = FIELD_SCALE * axes.unflatten(1, (GRID, GRID, 2)).permute(0, 3, 1, 2)
-    return fields.contiguous(), weights.contiguous(), moved.contiguous()
+    return fields.contiguous(), weights, moved
 
 
-def _flows_to_next(rendered: Frames, source: Frames, index: int) -> list[np.ndarray]:
-    """Return the flows (GRID, GRID, 2) of a rendering and of its source, in fractions of the side.
+def _integrated(steps: Tensor, scenes: Sequence[range]) -> Tensor:
+    """Return the r (T, K) that minimises |r_t+1 - r_t - steps_t|^2 + PULL |r_t|^2 in each scene."""
+    result = torch.zeros(steps.shape)
+    for scene in (scene for scene in scenes if len(scene) > 1):
+        bands = np.array([[-1], [2 + PULL]]).repeat(len(scene), 1)
+        bands[1, [0, -1]] -= 1
+        right_side = -np.diff(steps[scene.start : scene.stop - 1].numpy(), axis=0, prepend=0, append=0)
+        result[scene.start : scene.stop] = torch.from_numpy(solveh_banded(bands, right_side))
+    return result
 
-    The first is refined from the second. So the two are equal where the rendering is flat, and it gets no warp there.
+
+def _steps_to_next(rendered: Frames, source: Frames, index: int) -> np.ndarray:
+    """Return a rendering's flow minus its source's, and the source's, as (2, GRID, GRID, 2) in fractions of the side.
+
+    The difference is the mean of two estimates, whose errors are unrelated. The fine one follows lips and lids, but
+    also mistakes a changing texture for motion. The coarse one does neither.
     """
     side = min(SIZE, rendered.size[0])
     (a, b), (source_a, source_b) = (
         [resized(luma(frame), (side, side)) for frame in frames.take([index, index + 1])]
         for frames in (rendered, source)
     )
-    wanted = fine_flow(source_a, source_b)
-    return [blur(resized(flow, (GRID, GRID)), FLOW_SIGMA) / side for flow in (fine_flow(a, b, wanted), wanted)]
+    coarse = coarse_flow(source_a, source_b)
+    fine = fine_flow(source_a, source_b, coarse)
+    wobble = (coarse_flow(a, b) - coarse + fine_flow(a, b, fine) - fine) / 2
+    return np.stack([blur(resized(flow, (GRID, GRID)), FLOW_SIGMA) / side for flow in (wobble, fine)])

@@ -48,6 +48,20 @@ def test_frames_of_another_appearance_follow_the_source_where_the_mask_is():
     assert followed(warped, slice(160, 220)) == pytest.approx(0.5, abs=0.05)
 
 
+def test_scarce_fields_go_to_the_wobble_and_not_to_the_sources_larger_motion():
+    source = swaying(1.5 * np.arange(16))
+    wobbling = Frames(np.stack([np.roll(frame, index % 2, axis=0) for index, frame in enumerate(source.array)]))
+    fields, weights, _ = fit_motion(wobbling, source, [range(16)], EVERYWHERE, 1)
+    warped = warp_images(wobbling.images(), fields, weights)
+    assert FarnebackFlow().pair(warped[:-1], warped[1:])[0][:, 1, 60:200, 60:200].abs().mean() < 0.2
+
+
+def test_the_warp_reads_nothing_beyond_the_border():
+    fields, weights, _ = fit_motion(swaying(0 * SWAY), swaying(SWAY), [range(16)], EVERYWHERE, 8)
+    sideways = 256 * torch.tensordot(weights, fields, dims=1)[:, 0].abs()
+    assert sideways[..., [0, -1]].max() < 0.01 and sideways[..., 4].mean() > 1
+
+
 def test_no_motion_is_fitted_across_a_cut():
     still, jumping = swaying([0] * 5), swaying([0, 0, 3, 3, 9])
     fields, weights, _ = fit_motion(still, jumping, [range(2), range(2, 4), range(4, 5)], EVERYWHERE, 8)
