@@ -43,11 +43,14 @@ def pick_device(trainer: TrainerConfig, family: FamilyConfig) -> torch.device:
 
 
 @contextmanager
-def explain_memory(trainer: str) -> Iterator[None]:
+def explain_memory(trainer: str, has_own_codes: bool = False) -> Iterator[None]:
     """Turn a CUDA out-of-memory error into a message that suggests the next smaller ``trainer``."""
     try:
         yield
     except torch.cuda.OutOfMemoryError as error:
+        if has_own_codes:  # the presets are sized for our generators
+            remedy = "set trainer.checkpointing=true, or give the codes of smaller images"
+            raise TempconsError("memory", str(error).splitlines()[0], remedy) from error
         smaller = PRESETS[PRESETS.index(trainer) + 1 :] if trainer in PRESETS else PRESETS[1:]
         hint = f"set {f'trainer={smaller[0]}' if smaller else 'family.flow.size=128'} or anchor_window=60"
         kept = (

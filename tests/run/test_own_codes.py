@@ -114,6 +114,12 @@ def test_spatial_codes_get_their_defaults_unless_one_is_typed(folder, run):
     assert (settings["mapper"], settings["pairs"], settings["phase1"]["steps"]) == ("frames", "both", 3)
 
 
+def test_codes_with_a_batch_axis_get_the_generators_shape_and_are_not_spatial(folder, run):
+    torch.save(torch.randn(FRAMES, 1, 4, 16), folder / "stacked.pt")
+    run("codes=stacked.pt family=decoder phase=direct logger=csv")
+    assert settings_of(folder / "outputs" / "latest")["mapper"] == "motion"
+
+
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [

@@ -71,6 +71,9 @@ def read_file(path: Path) -> Any:
         start = file.read(64)
     if not start or start.lstrip().startswith(b"<"):
         raise WeightsError("weights", "a web page instead of weights" if start else "an empty file", "get it again")
+    if path.suffix == ".npy" and b"'|O'" in start:  # the header names the type of Python's objects
+        remedy = "if you trust it, convert it with torch.save(numpy.load(FILE, allow_pickle=True).tolist(), 'new.pt')"
+        raise WeightsError("weights", "pickled objects, which could run code", remedy)
     if path.suffix == ".npy":  # memory-mapped, so that a corrupt header can't allocate memory
         return torch.from_numpy(np.array(np.load(path, mmap_mode="r", allow_pickle=False)))
     if path.suffix == ".npz":
