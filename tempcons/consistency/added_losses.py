@@ -3,6 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Collection
 
+import torch.nn.functional as F
 from torch import Tensor, nn
 
 from tempcons.consistency.flow_masks import PairFlow, RenderedPair
@@ -16,6 +17,8 @@ GRAIN_WEIGHT = 0.3  # the penalty for added detail, relative to the penalty for 
 # The weight of the L1 distance within parts that open and close, such as eyes and lips. These parts are too small to
 # count in a mean over the image, so without this weight the phases would damp their motion.
 PART_WEIGHT = 16.0
+BLUR_PX = 3  # the pixels' error is blurred, or else a decoder would drop the fine detail that it can't place exactly
+MIN_SQUARED_ERROR = 1e-6  # a square root has no gradient at 0
 
 
 class AddedLoss(nn.Module, ABC):
@@ -33,11 +36,23 @@ class AddedLoss(nn.Module, ABC):
 
 
 class TargetLoss(AddedLoss):
-    """The distance to the target video (:mod:`tempcons.consistency.target`)."""
+    """The distance to the target video (:mod:`tempcons.consistency.target`).
+
+    Args:
+        pixels: the weight of the root mean square error. LPIPS hardly sees smooth blotches, and its gradient is noisy.
+            Codes that can change each place by itself would follow that noise, and keep the blotches.
+    """
+
+    def __init__(self, pixels: float = 0.0) -> None:
+        super().__init__()
+        self.pixels = pixels
 
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
         target = stack_pair(batch["target"])
         distance = pair.distance(target).mean()
+        if self.pixels:
+            squared = F.avg_pool2d(pair.images - target, BLUR_PX, stride=1).square().mean((1, 2, 3))
+            distance = distance + self.pixels * (squared + MIN_SQUARED_ERROR).sqrt().mean()
         if "parts" in batch:
             return distance + PART_WEIGHT * (stack_pair(batch["parts"]) * (pair.images - target).abs()).mean()
         return distance
@@ -56,8 +71,8 @@ def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
     Raises:
         ConfigError: a loss has a wrong target or argument, or names a phase that doesn't exist.
     """
-    ours = {"target": (TargetLoss, recipe.lambda_target), "sharp": (SharpnessLoss, recipe.lambda_sharp)}
-    losses = {name: LossConfig.of(*loss) for name, loss in ours.items()} | recipe.losses
+    target = LossConfig.of(TargetLoss, recipe.lambda_target, pixels=recipe.target_pixels)
+    losses = {"target": target, "sharp": LossConfig.of(SharpnessLoss, recipe.lambda_sharp), **recipe.losses}
     return {name: loss for name, loss in losses.items() if loss and phase in _phases(loss) and loss.weight}
 
 

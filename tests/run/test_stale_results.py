@@ -44,6 +44,7 @@ CHANGES = {
     """,
     f"{INVERSION} inversion.noise.sizes=[]": "inversion.noise.finest_size=16",
     f"{STYLE} phase=latent residual_motion=0": """
+        target_pixels=90
         lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
         rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
         alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero target_anchor=20 target_data=5 anchor=0 anchor_window=2
