@@ -92,7 +92,8 @@ def make_consistent(
 
     Args:
         generator: any differentiable module that maps codes (B, ...) to images (B, 3, H, W) in [-1, 1], or to an object
-            with these as ``sample``. It is copied. Weights that are frozen aren't tuned, unless all are.
+            with these as ``sample``. It is copied, and must give the same image whenever it gets the same code.
+            Weights that are frozen aren't tuned, unless all are.
         codes: one for each frame, such as (T, L, D) or (T, C, h, w). The phases run on a GPU if the codes are on one,
             or with "trainer=default".
         settings: as on the command line: "recipe=paper", "phase=latent", "phase2.steps=200", "logger=csv".
@@ -104,10 +105,13 @@ def make_consistent(
     Raises:
         TempconsError: invalid input or settings, or training diverged.
     """
-    from tempcons.consistency.method import render_images, set_up, unwrapped
+    from tempcons.consistency.method import set_up, unwrapped
+    from tempcons.networks.device import explain_memory
+    from tempcons.networks.render import render_images
 
     method = set_up(generator, codes, settings, source, sample_codes)
-    with method.open_log(new_folder(method.settings["output"]["root"], "consistent")) as run_log:
+    folder = new_folder(method.settings["output"]["root"], "consistent")
+    with explain_memory(method.phases.trainer.name, has_own_codes=True), method.open_log(folder) as run_log:
         outcome = method.run(run_log)
         run_log.log_results(outcome.metrics, {})
     tuned, refined = unwrapped(outcome.last.generator), outcome.last.codes.to(codes.device)
@@ -129,12 +133,13 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     """
     import torch
 
-    from tempcons.consistency.method import render_images
     from tempcons.consistency.result_file import read_result
+    from tempcons.networks.render import render_images
 
-    stored = read_result(folder := Path(folder).expanduser(), generator, layer)
     weights = [*generator.parameters(), *generator.buffers()] if isinstance(generator, torch.nn.Module) else []
-    codes = stored.codes.to(weights[0].device if weights else "cpu")
+    device = weights[0].device if weights else torch.device("cpu")
+    stored = read_result(folder := Path(folder).expanduser(), generator, layer, device)
+    codes = stored.codes.to(device)
     frames, origin = render_images(stored.generator, codes, codes.device), folder.resolve() if stored.metrics else None
     return Consistent(codes, stored.generator, frames, dict(stored.metrics), list(stored.frame_ids), origin)
 

@@ -3,16 +3,21 @@
 import copy
 import json
 import pickle
+import runpy
 import shutil
 
+import numpy as np
 import pytest
 import torch
+from PIL import Image
 from safetensors import safe_open
 from safetensors.torch import load_file, save_file
+from tiny import ROOT
 from tiny_assets import random_weights
 from torch import nn
 
 import tempcons
+from tempcons.base.frames import to_frames
 from tempcons.errors import InputError
 
 
@@ -44,6 +49,15 @@ def test_a_saved_result_has_a_runs_files_and_loads_exactly(saved, tmp_path):
     loaded = tempcons.load(tempcons.load(folder, generator).save(tmp_path), generator)
     assert loaded.codes.equal(result.codes) and loaded.frames.equal(result.frames) and loaded.metrics == result.metrics
     assert not loaded.generator[2].weight.equal(generator[2].weight) and generator[2].weight.equal(before["2.weight"])
+
+
+@pytest.mark.parametrize("name", ["own", pytest.param("run", marks=pytest.mark.slow)])
+def test_a_result_of_an_earlier_release_renders_its_frames(name):
+    if not (folder := ROOT.parent / "shared" / "stored" / "7295b76" / name).is_dir():
+        pytest.skip(f"no {folder}")
+    decoders = runpy.run_path(folder.parents[2] / "data" / "inputs" / "own_data" / "codes" / "decoders.py")
+    result = tempcons.load(folder, decoders["Decoder"]() if name == "own" else None)
+    assert np.abs(to_frames(result.frames)[-1] - np.array(Image.open(folder / "last_frame.png"), int)).max() <= 2
 
 
 def test_a_result_can_be_pickled(saved):

@@ -1,6 +1,5 @@
 """Checks and converts what a user gives the phases, before any work is spent on it."""
 
-import copy
 from collections.abc import Sequence
 from functools import partial
 from itertools import product
@@ -18,7 +17,9 @@ from tempcons.consistency.validation import MONITORED
 from tempcons.errors import ConfigError, InputError
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.image_generator import ImageGenerator, Sampler
-from tempcons.networks.module_generator import MAX_OVERSHOOT, ModuleGenerator
+from tempcons.networks.module_checks import MAX_OVERSHOOT, check_picklable
+from tempcons.networks.module_copy import copy_of
+from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.training.fit import build_trainer, preserve_determinism
 from tempcons.networks.training.settings import TrainerConfig
 from tempcons.networks.weights.settings import FamilyConfig
@@ -68,16 +69,6 @@ def checked_codes(codes: Tensor) -> Tensor:
     return codes.detach().float().cpu().clone()
 
 
-def copy_of(generator: nn.Module) -> nn.Module:
-    """Return a float32 copy of the user's generator on the CPU; InputError if it is no module."""
-    if not isinstance(generator, nn.Module):
-        raise InputError("generator", f"the generator is a {type(generator).__name__}", "wrap it in an nn.Module")
-    # Some modules, such as weight normalisation, keep results of the last forward pass. deepcopy refuses their graph.
-    results = [value for part in generator.modules() for value in vars(part).values() if isinstance(value, Tensor)]
-    module = copy.deepcopy(generator, {id(value): value.detach() for value in results if not value.is_leaf})
-    return module.float().cpu()
-
-
 def adapt_generator(
     generator: nn.Module, codes: Tensor, sample_codes: Sampler | None, device: torch.device
 ) -> ImageGenerator:
@@ -90,6 +81,18 @@ def adapt_generator(
     spread = codes.var(0).mean().sqrt().clamp_min(1e-6)
     sampler = sample_codes or getattr(module, "sample_codes", None) or partial(_sample_near, codes.mean(0), spread)
     return ModuleGenerator(module, codes[0], sampler, device)
+
+
+def check_trainable(generator: ImageGenerator, phase: str, trainer: TrainerConfig) -> None:
+    """Raise ConfigError if a user's module can't be trained as the setting ``phase`` and the trainer ask."""
+    if not isinstance(generator, ModuleGenerator) or phase == "direct":
+        return
+    if phase != "latent" and generator.num_layers and not generator.is_tunable:
+        finding = "no gradient reaches the generator's copy, as it uses none of the tuned weights"
+        remedy = "unfreeze others, call your network as an attribute and not through a lambda, or set phase=latent"
+        raise ConfigError("generator", finding, remedy)
+    if trainer.device_count > 1:
+        check_picklable(generator.module)
 
 
 def _sample_near(mean: Tensor, spread: Tensor, count: int, random: torch.Generator) -> Tensor:

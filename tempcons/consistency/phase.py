@@ -11,7 +11,6 @@ from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, to_frames
-from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.added_losses import AddedLoss, losses_of_phase
 from tempcons.consistency.flow_masks import FlowMaskCallback, PairFlow, RenderedPair
 from tempcons.consistency.pairs import NO_IMAGES, Batch, stack_pair
@@ -34,6 +33,7 @@ class ConsistencyPhase(PartialCheckpointModule):
     """
 
     phase_name: ClassVar[str]  # "phase1" or "phase2"
+    generator: ImageGenerator
     flow_masks: FlowMaskCallback  # set it, or give it to the Trainer as a callback
     loss_terms: dict[str, Tensor]  # the weighted losses of the current step, for the training curve
 
@@ -64,8 +64,8 @@ class ConsistencyPhase(PartialCheckpointModule):
         raise NotImplementedError
 
     def render_each(self, codes: Tensor) -> Tensor:
-        """Like :meth:`render`, with a thread for each frame, which is faster on a CPU."""
-        return torch.cat(list(in_threads(self.render, codes.to(self.device).split(1), self.device)))
+        """Like :meth:`render`, but frame by frame. On a CPU, that allows several threads, which is faster."""
+        return torch.cat(list(self.generator.map_batches(self.render, codes.to(self.device), self.device)))
 
     def next_patch(self, batch: Batch, batch_idx: int) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""
@@ -120,7 +120,7 @@ class ConsistencyPhase(PartialCheckpointModule):
         # The table measures 8-bit frames that were rendered in float32. Training must keep its random numbers.
         gpus = [self.device] if self.device.type == "cuda" else []
         with torch.autocast(self.device.type, enabled=False), torch.random.fork_rng(gpus):
-            frames = np.concatenate(list(in_threads(render, codes.to(self.device).split(1), self.device)))
+            frames = np.concatenate(list(self.generator.map_batches(render, codes.to(self.device), self.device)))
             return pairs.estimate(pairs.evaluator.to(self.device).measure(Frames(frames)))
 
     def build_optimiser(self, network: nn.Module, noises: Sequence[nn.Parameter] = ()) -> OptimizerLRScheduler:

@@ -1,12 +1,15 @@
 """What the method needs of a generator. :mod:`.module_generator` gives that to any module."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
-from typing import Literal, Self
+from collections.abc import Callable, Iterator, Sequence
+from typing import Literal, Self, TypeVar
 
 import torch
 from torch import Tensor, nn
 
+from tempcons.base.runtime.threads import in_threads
+
+Result = TypeVar("Result")
 Noise = Literal["const", "none"] | Sequence[Tensor]
 Sampler = Callable[[int, torch.Generator], Tensor]  # a count n and a random generator to codes (n, L, D)
 
@@ -25,9 +28,10 @@ class ImageGenerator(nn.Module, ABC):
         checkpointing: enables gradient checkpointing, which saves memory and takes a third more time.
         spare_row: whether the network ignores the last row of the codes, which can then drive fitted noise maps.
         frozen: names of the parameters that the user has frozen, and that are therefore never tuned.
+        renders_singly: whether a clip must be rendered one frame at a time, without threads or large batches.
     """
 
-    spare_row = False
+    spare_row = renders_singly = False
     frozen: frozenset[str] = frozenset()
 
     def __init__(self, size: int, n_latent: int, style_dim: int) -> None:
@@ -41,6 +45,14 @@ class ImageGenerator(nn.Module, ABC):
     def forward(self, codes: Tensor) -> Tensor:
         """Render images (B, 3, S, S) from codes, so that it can be called like a user's generator."""
         return self.synthesis(codes)
+
+    def map_batches(
+        self, render: Callable[[Tensor], Result], codes: Tensor, device: torch.device, batch_size: int = 1
+    ) -> Iterator[Result]:
+        """Apply a function that calls this generator to batches of codes (T, ...), in threads if that is safe."""
+        if self.renders_singly:
+            return map(render, codes.split(1))
+        return in_threads(render, codes.split(batch_size), device)
 
     def render_window(self, w: Tensor, rows: slice, columns: slice, *, noise: Noise = "const") -> Tensor:
         """Render a window (B, 3, h, w) of the images of :meth:`synthesis`."""

@@ -1,9 +1,10 @@
 """An adapter that lets the phases train any module that renders images from codes."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
+from typing import Any
 
 import torch
 import torch.nn.functional as F
@@ -12,9 +13,10 @@ from torch.utils.checkpoint import checkpoint, set_checkpoint_early_stop
 
 from tempcons.errors import ConfigError
 from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Noise, Sampler
+from tempcons.networks.module_checks import checked_gradients, checked_size, describe, images_of, one_line
+from tempcons.networks.module_copy import copy_of
 
 MIN_SIZE, SIZE_STEP = 64, 16  # px; LPIPS and the flow need the first, and the grid of patches the second
-MAX_OVERSHOOT = 10.0  # images beyond this are on another scale; StyleGAN's leave [-1, 1] too, but not as far
 MIN_WEIGHT_SCALE = 1e-2  # for tensors that are zero, such as fresh biases
 MAX_ROW = 1024  # phase 1 has matrices of D x D for rows of length D, so a longer row is split into single values
 MAX_SAMPLED_VALUES, MIN_SAMPLES = 1 << 24, 16  # fewer than MEAN_SAMPLES are drawn of large codes
@@ -35,8 +37,10 @@ class ModuleGenerator(ImageGenerator):
         device: where the module is tried, since some run only on CUDA.
 
     Raises:
-        ConfigError: the module or the sampler fails, or gives something else.
+        ConfigError: the module or the sampler fails, or gives something else (:mod:`.module_checks`).
     """
+
+    renders_singly = True  # it may keep state between its layers, and we don't know how much memory an image needs
 
     def __init__(
         self, module: nn.Module, code: Tensor, sampler: Sampler | None = None, device: torch.device = CPU
@@ -46,10 +50,15 @@ class ModuleGenerator(ImageGenerator):
         super().__init__(MIN_SIZE, code.numel() // row, row)
         self.module, self.code_shape = module, tuple(code.shape)
         self.freeze()
-        self.image_size = _probe(module.to(device), code.to(device))
+        self.unfreeze()
+        # Whether phase 2 can change the images.
+        self.is_tunable = checked_gradients(module.to(device), code.to(device))
+        self.requires_grad_(False)
+        self.samples = None if sampler is None else self._draw(sampler, device)
+        other = self.sample_codes(1, torch.Generator().manual_seed(0))[0]
+        self.image_size = checked_size(module.to(device), code.to(device), other.to(device))
         self.zoom = math.ceil(MIN_SIZE / max(self.image_size))
         self.size = SIZE_STEP * math.ceil(self.zoom * max(self.image_size) / SIZE_STEP)
-        self.samples = None if sampler is None else self._draw(sampler, device)
         module.to(CPU)
 
     @classmethod
@@ -60,7 +69,8 @@ class ModuleGenerator(ImageGenerator):
         if len(shape := tuple(getattr(module, "code_shape", ()))) != 2:
             finding = f"family.generator: {type(module).__name__} doesn't tell the shape of its codes"
             raise ConfigError("config", finding, "give it the attribute code_shape = (L, D)")
-        return cls(module.float(), torch.zeros(shape), getattr(module, "sample_codes", None), device)
+        module = copy_of(module)  # phase 2 tunes a copy, so a copy must pass the checks
+        return cls(module, torch.zeros(shape), getattr(module, "sample_codes", None), device)
 
     def synthesis(self, w: Tensor, noise: Noise = "const") -> Tensor:
         # Half precision would round the codes of neighbouring frames to the same values.
@@ -109,9 +119,9 @@ class ModuleGenerator(ImageGenerator):
             except Exception as error:
                 if place == device:
                     hint = "it must accept a count and a torch.Generator"
-                    raise ConfigError("generator", f"sample_codes fails: {_one_line(error)}", hint) from error
+                    raise ConfigError("generator", f"sample_codes fails: {one_line(error)}", hint) from error
         if not isinstance(codes, Tensor) or codes.shape != shape:
-            raise ConfigError("generator", f"sample_codes gave {_describe(codes)}", f"return a tensor of shape {shape}")
+            raise ConfigError("generator", f"sample_codes gave {describe(codes)}", f"return a tensor of shape {shape}")
         return codes.float().cpu()
 
     @property
@@ -134,11 +144,6 @@ def sample_count(generator: ImageGenerator) -> int:
     return max(MIN_SAMPLES, min(MEAN_SAMPLES, MAX_SAMPLED_VALUES // (generator.n_latent * generator.style_dim)))
 
 
-def images_of(output: Tensor) -> Tensor:
-    """Return the images in a module's output, which are its ``sample`` if it has one."""
-    return getattr(output, "sample", output)
-
-
 @contextmanager
 def _checkpointed(module: nn.Module) -> Iterator[None]:
     """Let the blocks of a module keep only their inputs, and compute the rest again in the backward pass."""
@@ -150,8 +155,15 @@ def _checkpointed(module: nn.Module) -> Iterator[None]:
                 restore.callback(attributes.update, forward=forward)
             else:
                 restore.callback(attributes.pop, "forward")
-            attributes["forward"] = partial(checkpoint, forward, use_reentrant=False)
+            attributes["forward"] = partial(_call_checkpointed, forward)
         yield
+
+
+def _call_checkpointed(forward: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
+    """Checkpoint a block, unless it gets a list or a dictionary. That may be a cache, which each call changes."""
+    if any(isinstance(argument, list | dict) for argument in (*args, *kwargs.values())):
+        return forward(*args, **kwargs)
+    return checkpoint(forward, *args, use_reentrant=False, **kwargs)
 
 
 def _blocks(module: nn.Module) -> list[nn.Module]:
@@ -161,29 +173,3 @@ def _blocks(module: nn.Module) -> list[nn.Module]:
         is_list = isinstance(child, nn.ModuleList | nn.ModuleDict)
         blocks += _blocks(child) or ([child] if not is_list and len(list(child.children())) > 1 else [])
     return blocks
-
-
-def _probe(module: nn.Module, code: Tensor) -> tuple[int, int]:
-    """Render one code, and return the height and width of its image."""
-    name, hint = type(module).__name__, "a generator must map codes (B, ...) to images (B, 3, H, W) in [-1, 1]"
-    try:
-        # Nothing is saved for a backward pass, which would take gigabytes for a large image.
-        with torch.enable_grad(), torch.autograd.graph.saved_tensors_hooks(lambda tensor: None, lambda none: none):
-            image = images_of(module(code[None].clone().requires_grad_(True)))
-    except Exception as error:
-        raise ConfigError("generator", f"{name} fails on codes {(1, *code.shape)}: {_one_line(error)}", hint) from error
-    if not isinstance(image, Tensor) or image.ndim != 4 or image.shape[:2] != (1, 3):
-        raise ConfigError("generator", f"{name} gives {_describe(image)} for one code", hint)
-    if not image.requires_grad:
-        raise ConfigError("generator", f"{name} has no gradient for its codes", "remove no_grad() and detach()")
-    if not (largest := image.detach().abs().max().item()) <= MAX_OVERSHOOT:
-        raise ConfigError("generator", f"{name} gives values of up to {largest:.4g}", hint)
-    return image.shape[2], image.shape[3]
-
-
-def _describe(value: object) -> str:
-    return str(tuple(value.shape)) if isinstance(value, Tensor) else f"a {type(value).__name__}"
-
-
-def _one_line(error: Exception) -> str:
-    return " ".join(f"{type(error).__name__}: {error}".split())

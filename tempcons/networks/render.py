@@ -4,11 +4,11 @@ from pathlib import Path
 
 import numpy as np
 import torch
-from torch import Tensor
+from torch import Tensor, nn
 
 from tempcons.base.frames import Frames, store_frames, to_frames
-from tempcons.base.runtime.threads import in_threads
 from tempcons.networks.image_generator import ImageGenerator
+from tempcons.networks.module_checks import images_of
 
 MAX_BATCH_SIZE, BYTES_PER_PX = 32, 2048  # images per GPU batch; twice the memory that a generator needs per pixel
 
@@ -29,7 +29,19 @@ def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, d
     batch_size = 1  # larger batches are no faster on a CPU
     if device.type == "cuda":
         batch_size = render_batch(torch.cuda.get_device_properties(device).total_memory, generator.size)
-    batches = in_threads(synthesise, codes.split(batch_size), device)
+    batches = generator.map_batches(synthesise, codes, device, batch_size)
     frames = store_frames(path, (len(codes), generator.size, generator.size), batches)
     generator.to("cpu")
     return frames
+
+
+@torch.no_grad()
+def render_images(generator: nn.Module, codes: Tensor, device: torch.device) -> Tensor:
+    """Render images (T, 3, H, W) in [-1, 1] on a device, at the generator's own size and without rounding them.
+
+    The images and the generator end on the device of the codes.
+    """
+    generator.to(device)
+    images = [images_of(generator(code.to(device))).clamp(-1, 1).to(codes.device) for code in codes.split(1)]
+    generator.to(codes.device)
+    return torch.cat(images)

@@ -63,6 +63,16 @@ def test_phase_1_corrects_each_place_of_spatial_codes():
     assert result.metrics["e_warp_reduction"] > 50 and result.metrics["sharpness"] >= 0.9
 
 
+def test_phase_1_removes_smooth_blotches_from_a_fine_texture_that_moves():
+    wall = F.interpolate(0.25 * torch.randn(1, 3, 48, 64), (64, 96), mode="bicubic")
+    source = torch.cat([wall[..., 2 * index : 2 * index + 64] for index in range(FRAMES)]).clamp(-1, 1)
+    edit = source + F.interpolate(0.08 * torch.randn(FRAMES, 3, 3, 3), 64, mode="bilinear")
+    settings = "phase=latent", "flow=dis"
+    result = tempcons.make_consistent(nn.PixelShuffle(2), F.pixel_unshuffle(edit, 2), *settings, source=source)
+    before, after = (F.mse_loss(video[1:, ..., :-2], video[:-1, ..., 2:]) for video in (edit, result.frames))
+    assert after < 0.1 * before and result.metrics["sharpness"] >= 0.9
+
+
 @pytest.mark.parametrize("mapper", ["frames", "motion", "levels"])
 @pytest.mark.parametrize("flat", [False, True])
 def test_the_mapper_grows_no_faster_than_the_codes(mapper, flat):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 import inspect
+import re
 import traceback
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
@@ -43,8 +44,8 @@ class Component:
 
     @property
     def target(self) -> str:
-        """The dotted name of the class."""
-        return self.values[TARGET]
+        """The dotted name of the class. Lightning is published under two names, whose classes don't mix."""
+        return re.sub(r"^lightning\.pytorch\.", "pytorch_lightning.", self.values[TARGET])
 
     def locate(self) -> Callable[..., Any]:
         """Import the target."""

@@ -6,7 +6,6 @@ import torch
 from torch import Tensor
 
 from tempcons.base.frames import evenly_spaced
-from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import Rendering
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.context import Context
@@ -31,9 +30,8 @@ def generator_drift(edited: EditedCrops, tuned: Rendering, context: Context) -> 
         def distance(code: Tensor) -> Tensor:
             return family.perceptual(*(generator.synthesis(code, "none").clamp(-1, 1) for generator in generators))
 
-        distances = list(
-            in_threads(distance, nearby_codes(codes, sampled, family.alpha_interp).split(1), family.device)
-        )
+        held_out = nearby_codes(codes, sampled, family.alpha_interp)
+        distances = list(tuned.generator.map_batches(distance, held_out, family.device))
         for generator in generators:
             generator.cpu()
         return {"drift": torch.cat(distances).mean().item()}

@@ -58,7 +58,8 @@ def write_outcome(folder: Path, outcome: Outcome, report: Run) -> dict[str, Path
     result = StoredResult("codes", last.codes, unwrapped(last.generator), frame_ids, outcome.metrics)
     with all_or_nothing(folder):
         write_curves(folder, outcome.curve, outcome.epochs)
-        write_results(folder, [result], unwrapped(direct.generator), outcome.settings["family"]["generator"])
+        published = outcome.settings["family"]["generator"]
+        write_results(folder, [result], unwrapped(direct.generator), published, outcome.family.device)
         return write_report(folder, report)
 
 

@@ -67,10 +67,10 @@ def save_report(
         write_json(job.folder / "manifest.json", manifest)
         return dict(files)
     phase_folders = {name: phase.folder for name, phase in edits[0].references.phases.items()}
-    original = unwrapped(job.context.family.generator)
+    original, device = unwrapped(job.context.family.generator), job.context.family.device
     with all_or_nothing(job.folder):
         job.run_log.log_epochs(phase_folders, job.context.cache.reused)
-        write_results(job.folder, stored_results(report, edits), original, job.config.family.generator)
+        write_results(job.folder, stored_results(report, edits), original, job.config.family.generator, device)
         all_files = write_report(job.folder, report, files)
     job.run_log.log_results(report.logged, all_files)
     return all_files

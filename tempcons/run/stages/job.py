@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from tempcons.base.cache import Cache
+from tempcons.consistency.checks import check_trainable
 from tempcons.editing.prompts import log_prompts
 from tempcons.networks.context import Context
 from tempcons.networks.device import explain_memory
@@ -62,6 +63,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     cache = Cache(Path(config.output.cache), dry_run=config.dry_run)
     source = read_clip(config.clip, cache)
     family = load_family(family_for_styles(config, device), device, config.inversion.encoder)
+    check_trainable(family.generator, config.phase, config.trainer)
     budget = config.composed["budget"].get("name")
     log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
