@@ -86,8 +86,9 @@ class ImageGenerator(nn.Module, ABC):
             parameter.requires_grad_(True)
         for parameter in [] if last is None else self.layer_parameters(last + 1):
             parameter.requires_grad_(False)
-        for name in self.frozen:
-            self.get_parameter(name).requires_grad_(False)
+        for name, parameter in self.named_parameters():
+            if name in self.frozen:
+                parameter.requires_grad_(False)
 
     def freeze(self) -> Self:
         """Freeze all weights. If only some were frozen before, :meth:`unfreeze` will leave those frozen."""

@@ -3,6 +3,7 @@
 import copy
 from typing import Any
 
+import torch
 from torch import Tensor, nn
 from torch.utils._pytree import tree_leaves
 
@@ -27,11 +28,14 @@ def copy_of(generator: nn.Module) -> nn.Module:
     values = tree_leaves([vars(part) for part in generator.modules()])
     copies = {id(value): value.detach() for value in values if isinstance(value, Tensor) and not value.is_leaf}
     try:
-        module = _without_compilation(copy.deepcopy(generator, copies), copies)
+        with torch.no_grad():  # else TorchScript's copied weights would pass their gradients to the original
+            module = copy.deepcopy(generator, copies)
     except (TypeError, RuntimeError) as error:
         finding = f"{type(generator).__name__} can't be copied: {one_line(error)}"
         raise InputError("generator", finding, "pass a module that copy.deepcopy accepts") from error
-    return module.float().cpu()
+    for weight, original in zip(module.parameters(), generator.parameters(), strict=True):
+        weight.requires_grad_(original.requires_grad)
+    return _without_compilation(module, copies).float().cpu()
 
 
 def _without_compilation(module: nn.Module, copies: dict[int, Any]) -> nn.Module:

@@ -121,6 +121,13 @@ def test_a_compiled_module_is_tuned_as_a_copy_and_loads_with_the_plain_one(codes
     assert all(tempcons.load(tmp_path, module).frames.equal(result.frames) for module in (Decoder(), compiled))
 
 
+def test_a_scripted_module_is_tuned_as_a_copy_and_its_frozen_weights_stay(codes):
+    script = torch.jit.script(nn.Conv2d(3, 3, 1))
+    script.bias.requires_grad_(False)
+    tuned = tempcons.make_consistent(script, codes, *SHORT, "phase=generator").generator
+    assert script.weight.grad is None and not tuned.weight.equal(script.weight) and tuned.bias.equal(script.bias)
+
+
 class FixedNoise(Decoder):
     def __init__(self):
         super().__init__()
