@@ -9,6 +9,7 @@ import pandas as pd
 
 from experiments.folders import find_clip
 from tempcons.api import setting
+from tempcons.video.clip import DEMO
 
 Row = dict[str, Any]
 Command = Sequence[str]  # Python's arguments
@@ -35,7 +36,8 @@ class Options:
     def run(self, clip: str, root: Path, *settings: str) -> list[str]:
         """Return the command of a run or sweep on a whole clip. It logs no curves, which would take time."""
         quiet = "logger.wandb=disabled", "metrics.every_epochs=0"
-        return ["train.py", *settings, setting("clip.path", self.clip(clip)), *self.folders(root), *quiet]
+        source = [] if clip == DEMO else [setting("clip.path", self.clip(clip))]
+        return ["train.py", *settings, *source, *self.folders(root), *quiet]
 
 
 @dataclass(frozen=True)

@@ -10,6 +10,7 @@ from experiments.benchmarks.delivered import delivered_scores
 from experiments.folders import ROOT
 from experiments.table import Command, Job, Options, Row
 from tempcons.run.sweep.results import read_metrics
+from tempcons.video.clip import DEMO
 
 CLIPS = "elf_source", "princess_source", "ravdess_surprised"  # of RAVDESS
 EDITS = {
@@ -20,18 +21,22 @@ LEARNED_FROM = {"nada_disney_princess": "princess_source"}  # its examples are a
 OURS_ALONE = "~compare", "baselines=[]"
 # The slower comparisons have one clip, and an edit of each domain with the experiment that has it.
 ONE_CLIP, ONE_EDIT = "ravdess_surprised", {"nada_sketch": "table1", "surprised": "table2"}
-# Their inversion and other settings. `recipe=paper` and Deep Video Prior are slow, so each is a job of its own, which
-# needn't run again when only our recipe changes.
-COMPARISONS = {
-    "tempcons": ("joint", *OURS_ALONE),
-    "paper": ("joint", "baselines=[]"),
-    "dvp": ("joint", "~compare"),
-    "encoder": ("encoder", *OURS_ALONE),
-}
+# `recipe=paper` and Deep Video Prior are slow, so each is a job of its own.
+COMPARISONS = {"tempcons": OURS_ALONE, "paper": ("baselines=[]",), "dvp": ("~compare",)}
 RECIPES = "tempcons", "paper"
 SEEDS = range(3)
 RESULTS = {"latent": "phase1", "generator": "phase2", "both": "phase2"}  # the method that a phase ends with
-TRADE_OFF, SWEEP_EDIT = "lambda_r_alpha", "surprised"
+SKETCH = "edit=nada_sketch", "phase=both"  # the README's first command
+TRADE_OFF, GRID = "lambda_r_alpha", ("lambda_r=20,2000,20000", "alpha=0.01,0.12", "seed=0,1,2")
+# The title and the settings of each change to our recipe.
+PARTS = {
+    "all": ("the whole recipe",),
+    "losses": ("without L_photo and L_eps", "lambda_photo=0", "lambda_eps=0"),
+    "target": ("without the target", "lambda_target=0"),
+    "phase1": ("without phase 1", "phase=generator"),
+    "refit": ("without the second fit of the motion", "refit_motion=false"),
+    "bfloat16": ("in bfloat16", "+callbacks.bfloat16._target_=experiments.paper.bfloat16.InBfloat16"),
+}
 STYLE_CLIPS = {
     "nada_zombie": "speaker",
     "nada_pixar": "slow_blink",
@@ -74,10 +79,10 @@ def edit_jobs(experiment: str, options: Options) -> Iterator[Job]:
 
 def comparison_jobs(options: Options) -> Iterator[Job]:
     """An edit of Tables 1 and 2 with each of the ``COMPARISONS``."""
-    for name, (inversion, *others) in COMPARISONS.items():
+    for name, others in COMPARISONS.items():
         for edit, experiment in ONE_EDIT.items():
-            settings = f"experiment={experiment}", f"edit={edit}", f"inversion={inversion}", *others
-            yield sweep_job(options, f"{edit}-{name}", ONE_CLIP, settings, inversion=inversion)
+            settings = f"experiment={experiment}", f"edit={edit}", *others
+            yield sweep_job(options, f"{edit}-{name}", ONE_CLIP, settings)
 
 
 def ablation_jobs(options: Options) -> Iterator[Job]:
@@ -94,9 +99,16 @@ def paper_setting_jobs(options: Options) -> Iterator[Job]:
         yield sweep_job(options, f"{recipe}-{seed}", ONE_CLIP, settings, recipe=recipe)
 
 
+def part_jobs(options: Options) -> Iterator[Job]:
+    """The sketch on the demo clip, with each of the ``PARTS``."""
+    for seed, (part, (_, *changes)) in product(SEEDS, PARTS.items()):
+        by_name = {setting.partition("=")[0]: setting for setting in (*SKETCH, *changes, f"seed={seed}")}
+        yield sweep_job(options, f"{part}-{seed}", DEMO, list(by_name.values()), part=part)
+
+
 def trade_off_jobs(options: Options) -> Iterator[Job]:
-    """The sweep over lambda_r and alpha, which also writes its plot into the docs."""
-    sweep = sweep_job(options, TRADE_OFF, ONE_CLIP, [f"experiment=sweep_{TRADE_OFF}", f"edit={SWEEP_EDIT}"])
+    """The README's sweep over lambda_r and alpha, which also writes its plot into the docs."""
+    sweep = sweep_job(options, TRADE_OFF, DEMO, [*SKETCH, *GRID])
 
     def commands(folder: Path) -> list[Command]:
         plot = ["-m", "tempcons", "sweep", "plot", str(folder / SWEEPS / TRADE_OFF), "--out", str(ROOT / "docs")]

@@ -8,6 +8,7 @@ import pandas as pd
 from experiments.benchmarks.delivered import FLICKER, OTHERS, delivered_cells
 from experiments.paper import jobs
 from experiments.table import Row, Table, cell, markdown
+from tempcons.errors import InputError
 from tempcons.run.baselines.control_names import SOURCE
 from tempcons.run.sweep.tables import PAPER
 
@@ -23,16 +24,26 @@ METHODS = {
     "phase2": "**tempcons**",
 }
 # Every job of the comparison also measures our recipe and the controls. The table takes only these rows from it.
-SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"], "encoder": ["direct", "phase2"]}
+SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"]}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
+ERRORS = FLOWS | {"e_warp_lai2018": "E_lai", "e_long": "E_long"}
+KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coarse detail"}
 DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
 
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
-    """Add the relative change of each warping error from the direct edit of the same job, as ``COLUMN_change``."""
-    direct = rows[rows.method == "direct"].drop_duplicates("job").set_index("job")
-    errors = [name for name in (*FLOWS, "e_warp_lai2018", "e_long") if name in rows]
-    return rows.assign(**{f"{name}_change": rows[name] / rows.job.map(direct[name]) - 1 for name in errors})
+    """Add each warping error's relative change from the direct edit of the same job and seed, as ``COLUMN_change``."""
+    errors, keys = ([name for name in names if name in rows] for names in (ERRORS, ("job", "seed")))
+    direct = rows[errors].where(rows.method == "direct").groupby([rows[key] for key in keys]).transform("first")
+    return rows.join((rows[errors] / direct - 1).add_suffix("_change"))
+
+
+def with_shared_start(rows: pd.DataFrame) -> pd.DataFrame:
+    """Return :func:`with_changes`; InputError if the runs of one edit and seed started from different direct edits."""
+    if rows[rows.method == "direct"].groupby(["edit", "seed"]).e_warp.nunique().max() > 1:
+        finding = f"the jobs {', '.join(rows.job.unique())} started from different direct edits"
+        raise InputError("figures", finding, "delete their raw file, and measure them on one machine")
+    return with_changes(rows)
 
 
 def spread(values: pd.Series, decimals: int, factor: float = 1.0, sign: str = "") -> str:
@@ -50,12 +61,17 @@ def error_cell(runs: pd.DataFrame, name: str) -> str:
 
 
 def method_cells(runs: pd.DataFrame) -> Row:
-    """Format the runs of one method."""
-    errors = {title: error_cell(runs, name) for name, title in (FLOWS | {"e_long": "E_long"}).items()}
+    """Format the runs of one method, with the columns that were measured."""
+    measured = runs.dropna(axis=1, how="all")
+    errors = {title: error_cell(runs, name) for name, title in ERRORS.items() if name in measured}
     if (runs.method == SOURCE).all():  # the other columns compare it with the edit
         return errors
     distance = "0" if (runs.method == "direct").all() else spread(runs.lpips, 3)
-    return errors | {"LPIPS": distance} | {name: spread(runs[name], 2) for name in ("followed", "sharpness")}
+    return (
+        errors
+        | {"LPIPS": distance}
+        | {title: spread(runs[name], 2) for name, title in KEPT.items() if name in measured}
+    )
 
 
 def methods_of(rows: pd.DataFrame) -> dict[str, Row]:
@@ -86,9 +102,7 @@ def comparison_table(rows: pd.DataFrame) -> str:
     rows, cells = with_changes(rows), dict[str, Row]()
     shown = rows[[method in SHOWN[job.rpartition("-")[2]] for job, method in zip(rows.job, rows.method, strict=True)]]
     for edit, runs in shown.groupby("edit"):
-        for inversion, note in ("joint", ""), ("encoder", ", `inversion=encoder`"):
-            methods = methods_of(runs[runs.inversion == inversion])
-            cells |= {f"`{edit}`{note}: {title}": row for title, row in methods.items()}
+        cells |= {f"`{edit}`: {title}": row for title, row in methods_of(runs).items()}
     return markdown("edit: method", cells)
 
 
@@ -104,15 +118,34 @@ def ablation_table(rows: pd.DataFrame) -> str:
     return markdown("edit, recipe, phase", cells)
 
 
-def trade_off_table(rows: pd.DataFrame) -> str:
-    """Format a row for each job of the sweep."""
-    results = with_changes(rows).query("method == 'phase2'")
+def paper_setting_table(rows: pd.DataFrame) -> str:
+    """Format both recipes and the controls. E_long is left out, because the recipes choose different anchors."""
+    rows = with_shared_start(rows.drop(columns="e_long"))
+    papers = rows.query("recipe == 'paper' and method == 'phase2'").assign(method="recipe_paper")
+    cells = methods_of(pd.concat([rows[rows.recipe == "tempcons"], papers]))
+    published = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change("1", "average", "ours"), strict=True))
+    return markdown(f"{rows.seed.nunique()} seeds", cells | {"published: the paper, all styles": published})
+
+
+def parts_table(rows: pd.DataFrame) -> str:
+    """Format the direct edit, and the result of each change to our recipe."""
+    rows = with_shared_start(rows)
+    groups = {METHODS["direct"]: rows.query("method == 'direct' and part == 'all'")}
+    groups |= {title: rows[(rows.method == "phase2") & (rows.part == part)] for part, (title, *_) in jobs.PARTS.items()}
     cells = {
-        f"`{settings}`": {"E_warp": error_cell(run, "e_warp"), "LPIPS": spread(run.lpips, 3)}
-        | {"drift": spread(run.drift, 3), "followed": spread(run.followed, 2), "sharpness": spread(run.sharpness, 2)}
-        for settings, run in results.groupby("settings", sort=False)
+        title: method_cells(runs) | {"blinks": spread(runs.blinks, 2)} for title, runs in groups.items() if len(runs)
     }
-    return markdown("job", cells)
+    return markdown(f"{rows.seed.nunique()} seeds", cells)
+
+
+def trade_off_table(rows: pd.DataFrame) -> str:
+    """Format a row for each setting of the sweep, over its seeds."""
+    results = with_shared_start(rows).query("method == 'phase2'")
+    cells = {
+        f"`{settings}`": method_cells(runs) | {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
+        for settings, runs in results.groupby(results.settings.str.replace(r" ?seed=\d+", "", regex=True))
+    }
+    return markdown(f"{rows.seed.nunique()} seeds", cells)
 
 
 def styles_table(rows: pd.DataFrame) -> str:
@@ -172,11 +205,8 @@ TABLES = (
     ),
     Table("comparison", jobs.comparison_jobs, comparison_table, command("experiment=table1|table2 edit=EDIT")),
     Table("table3", jobs.ablation_jobs, ablation_table, command("experiment=table3 recipe=tempcons,paper")),
-    Table(
-        "sweep",
-        jobs.trade_off_jobs,
-        trade_off_table,
-        command(f"experiment=sweep_lambda_r_alpha edit={jobs.SWEEP_EDIT}"),
-    ),
+    Table("paper_setting", jobs.paper_setting_jobs, paper_setting_table, command("experiment=paper_setting")),
+    Table("sweep", jobs.trade_off_jobs, trade_off_table, " ".join(["python train.py -m", *jobs.SKETCH, *jobs.GRID])),
+    Table("parts", jobs.part_jobs, parts_table, " ".join(["python train.py -m", *jobs.SKETCH, "seed=0,1,2 SETTINGS"])),
     Table("styles", jobs.style_jobs, styles_table, "python train.py edit=STYLE metrics=all clip.path=CLIP"),
 )

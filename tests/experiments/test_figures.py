@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pandas as pd
 import pytest
+import torch
 
 from experiments.benchmarks.quality import PAIRS, read_pairs
 from experiments.benchmarks.tables import HELD_OUT
@@ -13,7 +14,8 @@ from experiments.figures.measure import Measurement
 from experiments.figures.pages import BLOCK, fill_pages
 from experiments.figures.raw import RAW, measured_commit, read_rows
 from experiments.paper import jobs
-from experiments.paper.tables import error_cell, with_changes
+from experiments.paper.bfloat16 import RoundedProducts
+from experiments.paper.tables import error_cell, with_changes, with_shared_start
 from experiments.table import Job, Options, Table, markdown
 from tempcons.api import compose
 from tempcons.base.settings.hydra_internals import expand_jobs
@@ -71,7 +73,9 @@ def test_a_missing_clip_is_reported_before_any_job_runs(measurement):
     assert not measurement.out.exists()
 
 
-@pytest.mark.parametrize("name", ["table1", "table2", "comparison", "table3", "sweep", "styles"])
+@pytest.mark.parametrize(
+    "name", ["table1", "table2", "comparison", "table3", "paper_setting", "parts", "sweep", "styles"]
+)
 def test_the_methods_jobs_are_accepted_runs_on_whole_clips(name, tmp_path):
     for clip in (*jobs.CLIPS, *jobs.STYLE_CLIPS.values()):
         (tmp_path / f"{clip}.mp4").touch()
@@ -125,9 +129,24 @@ def test_a_method_that_two_jobs_measure_has_one_row_and_each_change_is_from_its_
     methods = {"a-paper": ["direct", "phase2", "recipe_paper"], "a-tempcons": ["direct", "phase2"]}
     errors = [2e-4, 1e-4, 1.8e-4, 1e-4, 6e-5]
     rows = pd.DataFrame([(job, name) for job in methods for name in methods[job]], columns=["job", "method"])
-    rows = rows.assign(edit="a", inversion="joint", lpips=0.1, followed=1.0, sharpness=1.0)
+    rows = rows.assign(edit="a", lpips=0.1, followed=1.0, sharpness=1.0)
     lines = TABLES["comparison"].format(rows.assign(e_warp=errors, e_warp_2=errors, e_long=errors)).splitlines()
     assert [line.split(" | ")[1] for line in lines[2:]] == ["1.00", "-10 %", "-40 %"]
+
+
+def test_each_seed_has_its_own_direct_edit_which_all_its_jobs_must_share():
+    rows = pd.DataFrame({"job": "a", "edit": "e", "seed": [0, 0, 1, 1], "method": 2 * ["direct", "phase2"]})
+    rows = rows.assign(e_warp=[4.0, 2.0, 8.0, 2.0])
+    assert with_shared_start(rows).e_warp_change.tolist() == [0, -0.5, 0, -0.75]
+    with pytest.raises(InputError, match="different direct edits"):
+        with_shared_start(rows.assign(job=list("aabb"), seed=0))
+
+
+def test_emulated_bfloat16_rounds_as_the_real_one_does():
+    images, kernels = torch.randn(1, 8, 16, 16).bfloat16(), torch.randn(4, 8, 3, 3).bfloat16()
+    with RoundedProducts():
+        emulated = torch.conv2d(images, kernels)
+    torch.testing.assert_close(emulated, torch.conv2d(images, kernels), atol=0.1, rtol=0.02)
 
 
 def test_table_3_shows_what_is_not_measured():
