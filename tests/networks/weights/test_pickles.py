@@ -143,7 +143,7 @@ def test_a_tensor_that_repeats_one_number_to_fill_the_memory(tmp_path, proof):
 
 def test_arrays_of_objects_are_not_unpickled(tmp_path, proof):
     np.save(tmp_path / "evil.npy", np.array([Call(os.system, f"touch {proof}")], object), allow_pickle=True)
-    with pytest.raises(WeightsError, match="Python objects"):
+    with pytest.raises(WeightsError, match=r"evil\.npy: pickled objects"):
         load_tensor(tmp_path / "evil.npy")
     assert not proof.exists()
 
