@@ -124,7 +124,7 @@ def paper_setting_table(rows: pd.DataFrame) -> str:
     papers = rows.query("recipe == 'paper' and method == 'phase2'").assign(method="recipe_paper")
     cells = methods_of(pd.concat([rows[rows.recipe == "tempcons"], papers]))
     published = dict(zip((FLOWS["e_warp"], "LPIPS"), published_change("1", "average", "ours"), strict=True))
-    return markdown(f"{rows.seed.nunique()} seeds", cells | {"published: the paper, all styles": published})
+    return markdown(f"seeds: {rows.seed.nunique()}", cells | {"published: the paper, all styles": published})
 
 
 def parts_table(rows: pd.DataFrame) -> str:
@@ -135,7 +135,7 @@ def parts_table(rows: pd.DataFrame) -> str:
     cells = {
         title: method_cells(runs) | {"blinks": spread(runs.blinks, 2)} for title, runs in groups.items() if len(runs)
     }
-    return markdown(f"{rows.seed.nunique()} seeds", cells)
+    return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
 def trade_off_table(rows: pd.DataFrame) -> str:
@@ -145,7 +145,7 @@ def trade_off_table(rows: pd.DataFrame) -> str:
         f"`{settings}`": method_cells(runs) | {name: spread(runs[name], 3) for name in ("code_distance", "drift")}
         for settings, runs in results.groupby(results.settings.str.replace(r" ?seed=\d+", "", regex=True))
     }
-    return markdown(f"{rows.seed.nunique()} seeds", cells)
+    return markdown(f"seeds: {rows.seed.nunique()}", cells)
 
 
 def styles_table(rows: pd.DataFrame) -> str:
