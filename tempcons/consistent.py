@@ -131,13 +131,11 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
     Raises:
         TempconsError: the folder has no such result, its file is damaged or newer, or the generator is another.
     """
-    import torch
 
     from tempcons.consistency.result_file import read_result
-    from tempcons.networks.render import render_images
+    from tempcons.networks.render import device_of, render_images
 
-    weights = [*generator.parameters(), *generator.buffers()] if isinstance(generator, torch.nn.Module) else []
-    device = weights[0].device if weights else torch.device("cpu")
+    device = device_of(generator)
     stored = read_result(folder := Path(folder).expanduser(), generator, layer, device)
     codes = stored.codes.to(device)
     frames, origin = render_images(stored.generator, codes, codes.device), folder.resolve() if stored.metrics else None

@@ -22,7 +22,7 @@ from tempcons.networks.family import load_published
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.module_checks import are_equal
 from tempcons.networks.module_copy import COMPILED_MODULE, copy_of
-from tempcons.networks.render import render_images
+from tempcons.networks.render import device_of, render_images
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.load import load_generator
 from tempcons.networks.weights.settings import SIZES
@@ -32,7 +32,7 @@ FIRST_FILE, HEADER_KEY, WEIGHTS = "result.safetensors", "tempcons", "weights."
 LICENCE = "that of the generator that it was tuned from"
 # The size of an unchanged weight may differ by this fraction, because loading rounds differently on another machine.
 SIZE_TOLERANCE = 1e-3
-RENDERING, RENDERING_PX = "rendering", 32  # the entry with some pixels of the first frame, and their most rows
+RENDERING, RENDERING_PX = "rendering", 32  # the entry with some pixels of the first frame, and its largest side
 
 
 @dataclass(frozen=True)
@@ -128,7 +128,8 @@ def read_result(
 
 def _sampled_pixels(generator: nn.Module, codes: Tensor, device: torch.device) -> Tensor:
     """Render a grid of pixels (3, h, w) of the first frame. Reducing the frame instead would average its noise away."""
-    [image] = render_images(generator, codes[:1], device)
+    code = codes[:1].to(device_of(generator))  # the generator ends on the code's device, and must stay where it is
+    [image] = render_images(generator, code, device).cpu()
     step = math.ceil(max(image.shape[1:]) / RENDERING_PX)
     return image[:, ::step, ::step].half()
 

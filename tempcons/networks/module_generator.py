@@ -49,7 +49,7 @@ class ModuleGenerator(ImageGenerator):
         row = row if row <= MAX_ROW else 1
         super().__init__(MIN_SIZE, code.numel() // row, row)
         self.module, self.code_shape = module, tuple(code.shape)
-        self.freeze()
+        self.freeze()  # this records which weights the user has frozen
         self.unfreeze()
         # Whether phase 2 can change the images.
         self.is_tunable = checked_gradients(module.to(device), code.to(device))

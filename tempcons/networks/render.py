@@ -35,6 +35,12 @@ def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, d
     return frames
 
 
+def device_of(generator: object) -> torch.device:
+    """Return the device of a module's weights; the CPU if it has none, or is no module."""
+    weights = [*generator.parameters(), *generator.buffers()] if isinstance(generator, nn.Module) else []
+    return weights[0].device if weights else torch.device("cpu")
+
+
 @torch.no_grad()
 def render_images(generator: nn.Module, codes: Tensor, device: torch.device) -> Tensor:
     """Render images (T, 3, H, W) in [-1, 1] on a device, at the generator's own size and without rounding them.

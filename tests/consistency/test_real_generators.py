@@ -187,6 +187,13 @@ def test_a_generator_and_its_sampler_run_on_a_gpu(gpu, kind):
     assert result.frames.device == result.codes.device == result.generator.last.weight.device == GPU
 
 
+def test_saving_leaves_a_result_on_its_gpu(gpu, tmp_path):
+    decoder = OnlyOnCuda().to(GPU)
+    result = tempcons.make_consistent(decoder, flickering()[1].to(GPU), *SHORT, "phase=latent")
+    result.save(tmp_path)
+    assert result.generator.last.weight.device == tempcons.load(tmp_path, decoder).frames.device == GPU
+
+
 def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
     latents, options = flickering()[1].to(GPU), {"max_steps": 1, "logger": False, "enable_checkpointing": False}
     phases = tempcons.prepare_phases(Decoder().to(GPU), latents, "flow=dis")
