@@ -20,12 +20,16 @@ def package_header(text: str) -> str:
 
 
 def read_settings(path: Path) -> DictConfig:
-    """Read a YAML file of settings.
+    """Read a YAML file of settings; see :func:`parse_settings`."""
+    return parse_settings(path.read_bytes(), path)
+
+
+def parse_settings(content: bytes, path: Path) -> DictConfig:
+    """Parse the content of a YAML file of settings.
 
     Raises:
         ConfigError: the file can't be parsed. The message names the line.
     """
-    content = path.read_bytes()
     try:
         text = content.decode("utf-8-sig").rstrip()  # so that an unclosed bracket is reported on the last line
         settings = _parse_yaml(text)

@@ -1,5 +1,6 @@
 """The settings in the folder of a run or a sweep, as Hydra saves them."""
 
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -8,10 +9,11 @@ from typing import Any
 import yaml
 from omegaconf import DictConfig, OmegaConf
 
-from tempcons.base.settings.files import read_settings
+from tempcons.base.settings.files import parse_settings
 from tempcons.errors import InputError
 
 SWEEP_FILE = "multirun.yaml"
+WRITING_SECONDS = 10.0  # a file that has been empty for longer was left by a command that was killed
 
 
 @dataclass(frozen=True)
@@ -62,12 +64,28 @@ def load_saved_run(folder: Path) -> SavedRun:
             return SavedRun(values, [*grid, *hydra["overrides"]["task"]], hydra, is_sweep=True)
         if (config := find_saved_config(folder)) is None:
             raise InputError("config", f"{folder} has neither config/overrides.yaml nor {SWEEP_FILE}", remedy)
-        overrides = list(map(str, yaml.safe_load((config / "overrides.yaml").read_bytes())))
+        overrides = list(map(str, yaml.safe_load(read_when_written(config / "overrides.yaml"))))
         hydra = _read(config / "hydra.yaml")["hydra"] if (config / "hydra.yaml").exists() else {}
         return SavedRun(_read(config / "config.yaml"), overrides, hydra, is_sweep=False)
     except (OSError, KeyError, TypeError, yaml.YAMLError) as error:
         raise InputError("config", f"the settings in {folder} are incomplete or damaged", remedy) from error
 
 
+def read_when_written(path: Path) -> bytes:
+    """Read a file that Hydra saves, and wait if another command is just saving it again.
+
+    Each command on a sweep's folder does so, even for jobs that are running or finished. Hydra empties the file before
+    it formats the settings, and before any of our code could lock it.
+    """
+    while not (content := path.read_bytes()) and abs(time.time() - path.stat().st_mtime) < WRITING_SECONDS:
+        time.sleep(0.05)
+    return content
+
+
+def read_saved_settings(path: Path) -> DictConfig:
+    """Read a file of settings that Hydra saves; ConfigError if it can't be parsed."""
+    return parse_settings(read_when_written(path), path)
+
+
 def _read(path: Path) -> Any:
-    return OmegaConf.to_container(read_settings(path))
+    return OmegaConf.to_container(read_saved_settings(path))

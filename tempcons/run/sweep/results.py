@@ -9,12 +9,12 @@ from typing import Any
 
 import pandas as pd
 import yaml
-from omegaconf import DictConfig, OmegaConf
+from omegaconf import DictConfig
 
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.old_names import OUT_OF_DOMAIN_KINDS
-from tempcons.base.settings.saved_run import load_saved_run
+from tempcons.base.settings.saved_run import SWEEP_FILE, load_saved_run, read_saved_settings, read_when_written
 from tempcons.errors import InputError
 from tempcons.networks.training.logger_settings import CURVES_FILE
 from tempcons.run.sweep.job import METRICS, read_status
@@ -46,9 +46,7 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.D
     files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
     # A job that was killed while Hydra wrote its settings leaves an empty file.
     started = {
-        tuple(yaml.safe_load(path.read_text(encoding="utf-8"))): path.parent.parent
-        for path in files
-        if path.stat().st_size
+        tuple(yaml.safe_load(content)): path.parent.parent for path in files if (content := read_when_written(path))
     }
     rows = []
     planned = planned_jobs(folder)
@@ -68,8 +66,8 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.D
 
 def read_command(folder: Path) -> Any:
     """Return the ``hydra`` section of the config of a sweep's latest command; None if there is none."""
-    path = folder / "multirun.yaml"
-    return OmegaConf.load(path).hydra if path.exists() else None
+    path = folder / SWEEP_FILE
+    return read_saved_settings(path).hydra if path.exists() else None
 
 
 def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
@@ -126,7 +124,7 @@ def read_metrics(folder: Path) -> pd.DataFrame:
 
 def job_rows(run: Path, settings: str) -> Iterator[dict[str, Any]]:
     """Yield one row of :func:`read_metrics` for each method in a job's ``metrics.json``."""
-    config: Any = OmegaConf.load(run / "config" / "config.yaml")
+    config = read_saved_settings(run / "config" / "config.yaml")
     job_info = {
         "job": run.name,
         "edit": config.edit.name,

@@ -14,6 +14,7 @@ from tempcons.base.cache import write_json
 from tempcons.commands.sweep import main
 from tempcons.errors import InputError
 from tempcons.run.sweep import results
+from tempcons.run.sweep.names import run_name
 from tempcons.run.sweep.page import pareto_front, write_sweep_page
 from tempcons.run.sweep.plot import plot_settings
 from tempcons.run.sweep.results import count_states, read_jobs, read_metrics
@@ -48,6 +49,18 @@ def test_jobs_have_the_settings_that_differ(folder: Path, capsys: pytest.Capture
     assert count_states(jobs) == "4 done, 1 failed"
     main(["status", str(folder)])
     assert "clip: no such file" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("name", ["overrides", "config", "hydra"])
+def test_readers_wait_for_settings_that_another_command_saves_again(tmp_path, monkeypatch, name):
+    job = write_job(tmp_path / "job", "alpha=0.04")
+    (job / "config" / "hydra.yaml").write_text("hydra: {}", encoding="utf-8")
+    content = (path := job / "config" / f"{name}.yaml").read_bytes()
+    monkeypatch.setattr("time.sleep", lambda seconds: path.write_bytes(content))
+    path.write_bytes(b"")
+    assert run_name(job) == "alpha=0.04"
+    path.write_bytes(b"")
+    assert set(read_metrics(tmp_path).edit) == {"smile"}
 
 
 def test_named_sweep_reports_the_jobs_of_its_latest_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -180,6 +180,7 @@ def test_a_job_killed_before_its_settings_were_written_was_not_started(tmp_path:
     for name, overrides in {"0": "- alpha=0.04\n", "1": ""}.items():
         (tmp_path / name / "config").mkdir(parents=True)
         (tmp_path / name / "config" / "overrides.yaml").write_text(overrides, encoding="utf-8")
+        os.utime(tmp_path / name / "config" / "overrides.yaml", (time.time() - 60,) * 2)
     assert list(read_jobs(tmp_path).index) == ["0"]
 
 
