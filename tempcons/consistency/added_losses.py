@@ -18,7 +18,8 @@ GRAIN_WEIGHT = 0.3  # the penalty for added detail, relative to the penalty for 
 # count in a mean over the image, so without this weight the phases would damp their motion.
 PART_WEIGHT = 16.0
 BLUR_PX = 3  # the pixels' error is blurred, or else a decoder would drop the fine detail that it can't place exactly
-MIN_SQUARED_ERROR = 1e-6  # a square root has no gradient at 0
+# Below this, the pixels' error grows as a square. Its gradient then fades, and the other losses take over.
+MIN_SQUARED_ERROR = 1e-3
 
 
 class AddedLoss(nn.Module, ABC):

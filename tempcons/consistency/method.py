@@ -51,9 +51,9 @@ log = logging.getLogger(__name__)
 DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=both")
 # Spatial codes have too many values for frames to share residuals. Each frame gets its own residual, and so needs its
 # own training steps. Pairs of neighbours give all frames the same number of steps.
-SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 5}
-# They also need the pixels' error to the target (see TargetLoss), which must not outweigh the loss that keeps detail.
-SPATIAL |= {"target_pixels": 16, "lambda_sharp": 48}
+SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 6}
+# They also need the pixels' error to the target (see TargetLoss), which must not outweigh the other losses.
+SPATIAL |= {"target_pixels": 16, "lambda_sharp": 32, "lambda_photo": 80}
 # The settings of a run that the method reads, besides those of the recipe.
 READ = (
     *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),
