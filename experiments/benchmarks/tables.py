@@ -32,6 +32,19 @@ PER_FRAME_EDITS = {
     "colorised_edit": ("colorised_source",),
     "white_balance_edit": ("white_balance_source",),
 }
+# Each scene with the method of its published result, and the scenes that have no original.
+SCENES = {
+    "dance": "TokenFlow",
+    "basket": "TokenFlow",
+    "depthhorse": "DepthCrafter",
+    "goat": "Deep Video Prior",
+    "swan": "Deep Video Prior",
+    "cows": "Lai et al.",
+    "facepixel": "BFVR-STC",
+    "oldfilm": "All-In-One-Deflicker",
+    "timelapse": None,
+}
+WITHOUT_ORIGINAL = "cows", "facepixel", "oldfilm", "timelapse"
 DECODED_EDITS = "colorised_edit", "glasses_pti", "portrait_sde"
 FILTERS = "beard", "glasses", "smile", "lipstick", "hair", "older"
 PAINTED = "hat", "clothes", "restyled"
@@ -139,6 +152,21 @@ def steady_jobs(options: Options) -> Iterator[Job]:
     return (Job(name, partial(commands, name), partial(read, name), is_timed=True) for name in PER_FRAME_EDITS)
 
 
+def scene_jobs(options: Options) -> Iterator[Job]:
+    """Whole scenes, made steady by ``tempcons steady`` and by a published method."""
+
+    def commands(name: str, folder: Path) -> list[Command]:
+        original = [] if name in WITHOUT_ORIGINAL else ["--original", options.clip(f"{name}_source")]
+        published = ["--published", options.clip(f"{name}_peer")] if SCENES[name] else []
+        return [script("scenes", options.clip(f"{name}_edit"), *original, *published, "--csv", folder / CSV)]
+
+    def read(name: str, folder: Path) -> Iterator[Row]:
+        rows = pd.read_csv(folder / CSV, index_col=0).rename({"ours": "tempcons steady", "published": SCENES[name]})
+        return ({"clip, video": f"{name}, {video}", **dict(row)} for video, row in rows.iterrows())
+
+    return (Job(name, partial(commands, name), partial(read, name)) for name in SCENES)
+
+
 def decoder_jobs(options: Options) -> Iterator[Job]:
     """The phases on Stable Diffusion's decoder."""
 
@@ -212,6 +240,7 @@ TABLES = (
     Table("keyframes", partial(keyframe_jobs, "hat", ["all", "hat:44:64"]), partial(as_measured, "clip"), KEYFRAMES),
     Table("restyled", partial(keyframe_jobs, "rainbow", []), partial(as_measured, "clip"), KEYFRAMES),
     Table("steady", steady_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.compare_deflicker"),
+    Table("scenes", scene_jobs, partial(as_measured, "clip, video"), f"python -m {__package__}.scenes"),
     Table("decoder", decoder_jobs, decoder_table, f"python -m {__package__}.decoder SOURCE EDIT"),
     Table("runs", timed_run_jobs, partial(as_measured, "seconds", decimals=0), f"python -m {bench.__name__}"),
     Table(

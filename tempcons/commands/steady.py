@@ -32,6 +32,7 @@ def main(arguments: Sequence[str]) -> None:
     for path in args.videos:
         check_limits(path)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
+    logging.getLogger("tempcons.base.cache").setLevel(logging.WARNING)  # it names the stages by their folders
     keep_freed_memory()
     result = api.steady(*args.videos)
     print(f"video: {result.video}\nreport: {result.report}")

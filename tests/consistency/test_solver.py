@@ -73,6 +73,16 @@ def test_the_frames_do_not_depend_on_where_the_solver_starts(result):
     assert np.array_equal(solved(EDIT, start=11), result[11:])
 
 
+@pytest.mark.parametrize("threads", [1, 5])
+def test_the_frames_do_not_depend_on_the_number_of_threads(result, threads):
+    assert np.array_equal(solved(EDIT, threads=threads), result)
+
+
+def test_the_solver_can_start_between_missed_frames():
+    edit = np.concatenate([EDIT[:3], SOURCE[3:5], EDIT[5:8]])
+    assert np.array_equal(solved(edit, SOURCE[:8], start=4), solved(edit, SOURCE[:8])[4:])
+
+
 def test_only_one_scene_is_in_memory():
     videos = Videos.of(EDIT[:6], SOURCE[:6])
     frames = steady_frames(videos, [survey_scene(videos, range(start, start + 2)) for start in (0, 2, 4)])

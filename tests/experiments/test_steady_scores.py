@@ -5,6 +5,7 @@ import numpy as np
 import pytest
 from per_frame import flickering, panning, with_rims
 
+from experiments.benchmarks.scenes import score_scene
 from experiments.benchmarks.steady_scores import SteadyScorer
 
 
@@ -18,3 +19,9 @@ def test_each_fault_shows_in_its_own_score():
     assert ideal == pytest.approx({"near": 1, "far": 1, "detail": 1, "kept": 1}, abs=0.2)
     assert (unedited["near"], unedited["kept"]) == (1, 0)
     assert scorer.score(np.stack([cv2.GaussianBlur(frame, (0, 0), 1) for frame in truth]))["detail"] < 0.6
+
+
+def test_fast_patches_are_followed():
+    source = panning(10, speed=7)
+    scores = score_scene(source, flickering(source), {"ideal": source, "frozen": source[[0] * 10]})
+    assert scores.moving["ideal"] < 0.01 and scores.moving["frozen"] > 1

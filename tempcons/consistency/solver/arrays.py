@@ -58,8 +58,9 @@ def weighted(image: np.ndarray, weight: np.ndarray) -> np.ndarray:
 
 
 def scaled(image: np.ndarray, gains: np.ndarray) -> np.ndarray:
-    """Multiply the channels of an image of any dtype by gains (C,), giving float32."""
-    return cv2.transform(image.astype(np.float32, copy=False), np.diag(gains))
+    """Multiply the channels of an image of any dtype by gains (C,), giving float32. It may be the image itself."""
+    image = image.astype(np.float32, copy=False)
+    return image if (gains == 1).all() else cv2.transform(image, np.diag(gains))
 
 
 def mean_colour(image: np.ndarray, weight: np.ndarray | None = None) -> np.ndarray:
@@ -106,6 +107,11 @@ def fill(total: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarray:
     if sigma > 2:
         return wider
     return weighted(blur(total, sigma) + FILL_WEIGHT * wider, 1 / (blur(weight, sigma) + FILL_WEIGHT))
+
+
+def mixed(first: np.ndarray, second: np.ndarray, share: np.ndarray) -> np.ndarray:
+    """Mix two images by the second one's share (H, W)."""
+    return cv2.blendLinear(first, second, 1 - share, share)
 
 
 @lru_cache(8)

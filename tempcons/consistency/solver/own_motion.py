@@ -36,6 +36,8 @@ MIN_EDGE = 3.0  # the flow of weaker edges is mostly noise
 # An overlay stands still if it differs by this intensity along the source's flow, while its squared difference in place
 # is less than this fraction of the one along the flow.
 MIN_SLIP, STILL_RATIO = 12.0, 0.1
+STRONG_FLICKER = 4.0, 8.0  # between these intensities, an edit goes from calm to strongly flickering
+MIN_DENSITY = 0.15  # in such an edit, this fraction of a region must move
 LOCAL_PX = 60  # the window of the usual flicker; a caption or a mouth fills less than half of it
 MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (7, 7))
 
@@ -63,6 +65,8 @@ def find_own_motion(
     if scene.has_source:
         structures = {other: structure(scene.additions(other)) for other in frames}
         marked |= _standing(position, frames, structures) | _sliding(scene, frames, structures, flicker)
+    if flicker.max() > STRONG_FLICKER[1]:  # such an edit passes these tests by chance, in small spots
+        marked &= blur(marked.astype(np.float32), REGION_PX) > MIN_DENSITY
     return 1 - below(blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
 
 

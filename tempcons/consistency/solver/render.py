@@ -10,12 +10,15 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.consistency.solver.appearance import Appearance
 from tempcons.consistency.solver.arrays import (
     below,
     blur,
     chained,
     fill,
+    inside,
     luma,
+    mixed,
     resized,
     resized_flow,
     scaled,
@@ -23,8 +26,10 @@ from tempcons.consistency.solver.arrays import (
     warp,
     weighted,
 )
-from tempcons.consistency.solver.references import Correction, Reference
+from tempcons.consistency.solver.correction import Correction
+from tempcons.consistency.solver.references import Reference
 from tempcons.consistency.solver.scene import SceneFrames, detail_difference, gain_between
+from tempcons.consistency.solver.trend import within_noise
 
 ENOUGH_WEIGHT = 1 / 3  # with this much weight, the reference frames replace a frame's own edit altogether
 OWN_SHAPE_SIGMA_PX, OWN_COLOUR_SIGMA_PX = 4.0, 2.0  # how smoothly the own edit is fitted to the reference frames
@@ -34,9 +39,14 @@ OWN_SHAPE_SIGMA_PX, OWN_COLOUR_SIGMA_PX = 4.0, 2.0  # how smoothly the own edit 
 LOCAL_FACTOR, USUAL_FACTOR, MIN_DIFFERENCE = 2.0, 6.0, 4.0
 # Where this fraction of the nearby source shows something new, only MIN_DIFFERENCE is allowed.
 NEARBY_SIGMA_PX, NEARBY_SHARE = 4.0, 0.1
+PATCH_PX = 25  # in an edit that flickers strongly, a square of this side must reach three times that fraction
 # The blur that separates the detail in a cross-fade, and the area over which the detail's contrast is measured.
 DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0
 FINE_SIGMA_PX = 0.7  # the blur that separates the finest detail, in pixels of the large frames
+# Two reference frames conflict where their detail differs by this intensity, and by this many times the usual flicker.
+MIN_CONFLICT, CONFLICT_FACTOR = 25.0, 2.5
+# In a square of this side around a conflict, the weight of the nearer reference frame is multiplied by these odds.
+CONFLICT_PX, CONFLICT_ODDS = 13, 20.0
 TINY = 1e-4
 
 
@@ -60,14 +70,21 @@ class Morph:
 
     image: np.ndarray  # (h, w, C) the mix
     flows: Sequence[np.ndarray]  # to each corrected reference frame
-    detail_weights: Sequence[np.ndarray]  # the weight of each reference frame's detail
+    detail_share: np.ndarray  # how much of the mix's detail is the second reference frame's
+    detail_weight: np.ndarray  # the weight of the mix's detail
     colour_weight: np.ndarray  # the weight of the mix's colours
     usable: np.ndarray  # 0 where the edit has its own motion
     flicker: np.ndarray  # the usual intensity of the flicker
+    unrest: float  # as in Reference
 
 
 def render_frame(
-    scene: SceneFrames, position: int, own: np.ndarray, layers: Sequence[LargeReference], strength: float
+    scene: SceneFrames,
+    appearance: Appearance | None,
+    position: int,
+    own: np.ndarray,
+    layers: Sequence[LargeReference],
+    strength: float,
 ) -> np.ndarray:
     """Return a steady frame (H, W, C).
 
@@ -77,20 +94,27 @@ def render_frame(
         strength: from 0, which gives the own edit, to 1.
     """
     size, morph = size_of(own), _morph(scene, position, [layer.reference for layer in layers])
-    fit, plausible = _fit_own_edit(scene, position, morph)
+    fit, plausible = _fit_own_edit(scene, appearance, position, morph)
+    given = own
     own = scaled(warp(own, resized_flow(strength * fit.shape, size), sharp=True), fit.gain**strength)
     own += resized(strength * fit.offset, size)
     flows = [chained(flow, layer.reference.correction.shape) for layer, flow in zip(layers, morph.flows, strict=True)]
     if strength < 1:  # move the reference frames towards the own edit's shape, or both shapes would show
         flows = [chained((strength - 1) * fit.shape, flow) for flow in flows]
     large = [warp(layer.pixels, resized_flow(f, size), sharp=True) for layer, f in zip(layers, flows, strict=True)]
-    mix = large[0] if len(large) == 1 else _cross_fade(large[0], large[1], _second_share(morph.detail_weights))
-    weight = plausible * blur(np.minimum(np.sum(morph.detail_weights, 0) / ENOUGH_WEIGHT, 1), 1)
+    mix = large[0] if len(large) == 1 else _cross_fade(large[0], large[1], morph.detail_share)
+    weight = plausible * blur(np.minimum(morph.detail_weight / ENOUGH_WEIGHT, 1), 1)
     if strength < 1:  # the own edit's colours have been corrected by that much already
         mix = scaled(mix - resized((1 - strength) * fit.offset, size), fit.gain ** (strength - 1))
-        return _cross_fade(own, mix, strength * weight)
-    weight = resized(weight, size)
-    return cv2.blendLinear(mix, own, weight, 1 - weight)
+        result = _cross_fade(own, mix, strength * weight)
+    else:
+        result = mixed(own, mix, resized(weight, size))
+    noises = [
+        (layer.reference.noise, f)
+        for layer, f in zip(layers, morph.flows, strict=True)
+        if layer.reference.noise is not None
+    ]
+    return within_noise(result, given, float(fit.gain[0] ** strength), noises) if noises else result
 
 
 def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -> Morph:
@@ -105,20 +129,45 @@ def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -
         apart = fill(weighted(apart, both), both, 2) if scene.has_source else apart
         flows = [chained(-progress * apart, flows[0]), chained((1 - progress) * apart, flows[1])]
         shares = [1 - progress, progress]
-    images, usable, flicker = [], [], np.zeros_like(references[0].flicker)
-    for reference, flow, share in zip(references, flows, shares, strict=True):
-        images.append(warp(reference.image, flow, sharp=True))
-        usable.append(share * warp(reference.usable, flow))
-        flicker += share * reference.flicker
-    for_detail = [weight * link.same_detail for weight, link in zip(usable, links, strict=True)]
+    images = [warp(reference.image, flow, sharp=True) for reference, flow in zip(references, flows, strict=True)]
+    flicker = np.sum([share * reference.flicker for reference, share in zip(references, shares, strict=True)], 0)
+    usable = [share * warp(r.usable, flow) for r, flow, share in zip(references, flows, shares, strict=True)]
+    # If the edit flickers strongly, a reference frame's slightly wrong detail is better than a patch of the own edit.
+    unrest = sum(share * reference.unrest for reference, share in zip(references, shares, strict=True))
+    for_detail = [
+        weight * np.maximum(link.same_detail, unrest * link.same_colour) * (1 - reference.grain)
+        for weight, link, reference in zip(usable, links, references, strict=True)
+    ]
     for_colour = [weight * link.same_colour for weight, link in zip(usable, links, strict=True)]
-    second = _second_share(for_colour)
-    image = cv2.blendLinear(images[0], images[-1], 1 - second, second)
-    return Morph(image, flows, for_detail, np.sum(for_colour, 0), np.sum(usable, 0), flicker)
+    odds: np.ndarray | float = 1.0
+    if len(references) == 2:
+        odds = CONFLICT_ODDS ** (_conflict(images, both, flicker) * (1 if progress > 0.5 else -1))
+    return Morph(
+        image=mixed(images[0], images[-1], _second_share(for_colour, odds)),
+        flows=flows,
+        detail_share=_second_share(for_detail, odds),
+        detail_weight=np.sum(for_detail, 0),
+        colour_weight=np.sum(for_colour, 0),
+        usable=np.sum(usable, 0),
+        flicker=flicker,
+        unrest=unrest,
+    )
 
 
-def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Correction, np.ndarray]:
-    """Fit a frame's own edit to the morph. Where that has no weight, the fit continues from the surroundings.
+def _conflict(images: Sequence[np.ndarray], visible: np.ndarray, flicker: np.ndarray) -> np.ndarray:
+    """Return a soft mask (h, w) of where two reference frames show different things, which a mix would both show."""
+    limit = np.maximum(MIN_CONFLICT, CONFLICT_FACTOR * flicker)
+    excess = blur(visible * detail_difference(*images) / limit**2, CONFLICT_PX / 4)
+    return blur(cv2.dilate(1 - below(excess * excess, 1), np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
+
+
+def _fit_own_edit(
+    scene: SceneFrames, appearance: Appearance | None, position: int, morph: Morph
+) -> tuple[Correction, np.ndarray]:
+    """Fit a frame's own edit to the morph.
+
+    Where the morph has no weight, the colours are matched by appearance. In a calm edit, and at the border of a pan,
+    the fit continues from the surroundings instead.
 
     Returns:
         The correction, whose offset is on the morph's grid; and a mask (h, w) of where the morph is plausible.
@@ -134,6 +183,10 @@ def _fit_own_edit(scene: SceneFrames, position: int, morph: Morph) -> tuple[Corr
     # Next to a caption the wobble is wrong, because it tries to match the caption to something else.
     shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), blur(morph.usable, 4) ** 2)
     offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
+    if appearance is not None and morph.unrest:
+        steady = appearance.steady(position, morph.image, known)
+        lost = morph.unrest * (1 - known / ENOUGH_WEIGHT).clip(0) * np.max([inside(flow) for flow in morph.flows], 0)
+        offset = mixed(offset, warp(steady - own, shape), blur(lost, 1))
     return Correction(gain, offset, shape), plausible
 
 
@@ -142,12 +195,16 @@ def _allowed_difference(scene: SceneFrames, position: int, morph: Morph) -> np.n
     allowed = LOCAL_FACTOR**2 * scene.flicker(position) + (USUAL_FACTOR * morph.flicker) ** 2
     if scene.has_source:  # an edited eye may be larger than the source's, so a change beside a blink is real too
         is_new = 1 - morph.colour_weight / (morph.usable + TINY)
-        allowed *= below((scene.reshaped(position) * blur(is_new, NEARBY_SIGMA_PX)) ** 2, NEARBY_SHARE)
+        nearby = scene.reshaped(position) * blur(is_new, NEARBY_SIGMA_PX)
+        if morph.unrest:  # a small patch of such an edit doesn't fit its surroundings, so it needs a clearer reason
+            nearby *= 1 - morph.unrest * below(cv2.dilate(nearby, np.ones((PATCH_PX,) * 2)) ** 2, 3 * NEARBY_SHARE)
+        allowed *= below(nearby**2, NEARBY_SHARE)
     return np.maximum(allowed, MIN_DIFFERENCE**2)
 
 
-def _second_share(weights: Sequence[np.ndarray]) -> np.ndarray:
-    return (weights[-1] + TINY) / (weights[0] + weights[-1] + 2 * TINY)
+def _second_share(weights: Sequence[np.ndarray], odds: np.ndarray | float) -> np.ndarray:
+    second = odds * (weights[-1] + TINY)
+    return second / (weights[0] + TINY + second)
 
 
 def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) -> np.ndarray:

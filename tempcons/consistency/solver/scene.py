@@ -1,14 +1,15 @@
 """The small frames of one scene, and the motion between any two of them."""
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import partial
 from itertools import pairwise
 
 import cv2
 import numpy as np
 
+from tempcons.base.runtime.shared_cache import shared_cache
 from tempcons.consistency.solver.arrays import (
     below,
     blur,
@@ -46,10 +47,10 @@ LIGHT_SIGMA_PX = 6.0  # a difference that is wider than this comes from the ligh
 # The coarse one serves wobbles and colours, which are smooth.
 FINE_FLOW, COARSE_FLOW = 0.7, 0.5
 ADDED_GAIN = 2.0  # amplifies what the tool has added, in the image on which the edit's own flow is estimated
-# :func:`gain_between` ignores a block of this grid if its log brightness changes this much more than the others'.
+# :func:`gain_between` ignores a block of this grid if the log of its colour changes this much more than the others'.
 BLOCKS, UNUSUAL_RATIO = (16, 16), 0.25
-DARK = 8.0  # intensity that is added to both mean colours before they are divided
-FRAMES_KEPT, FLOWS_KEPT, STEPS_KEPT = 24, 160, 96  # cache sizes that keep everything for as long as it is needed
+DARK = 8.0  # the ratio of lower intensities is mostly noise
+FRAMES_KEPT = 24  # for each thread; a reference frame reads fewer
 
 
 @dataclass(frozen=True)
@@ -88,19 +89,22 @@ class SceneFrames:
 
     Args:
         light: (T, C) the intended gain of each frame. The edit is divided by it, so that it doesn't count as flicker.
+        window: how many successive frames are being worked on. Their flows are kept.
+        threads: how many threads do that work.
     """
 
-    def __init__(self, videos: Videos, survey: SceneSurvey, box: Box, light: np.ndarray) -> None:
+    def __init__(
+        self, videos: Videos, survey: SceneSurvey, box: Box, light: np.ndarray, window: int, threads: int
+    ) -> None:
         self.videos, self.survey, self.box, self.light = videos, survey, box, light
         self.good, self.has_source = survey.good, videos.small_source is not None
         self._drawings, self._references = (
             sorted(set(map(self.shown, all_))) for all_ in (self.good, survey.references)
         )
-        cached: Callable = lru_cache(FRAMES_KEPT)
+        self.window, cached = window, partial(shared_cache, size=FRAMES_KEPT * threads)
         self.edit, self.guide, self._tolerance = cached(self._edit), cached(self._guide), cached(self._find_tolerance)
-        self.additions = cached(self._additions)
-        self._flow = lru_cache(FLOWS_KEPT)(self._estimate_flow)
-        self.reshaped, self.step = lru_cache(2)(self._find_reshaped), lru_cache(STEPS_KEPT)(self._step)
+        self.additions, self.reshaped = cached(self._additions), shared_cache(self._find_reshaped, 3 * threads)
+        self._flow, self.step = shared_cache(self._estimate_flow, 3 * window), shared_cache(self._step, 2 * window)
 
     def shown(self, position: int) -> int:
         """Return the frame of the source that a frame of the edit shows: an earlier one if it is held."""
@@ -230,12 +234,14 @@ def detail_difference(image: np.ndarray, other: np.ndarray) -> np.ndarray:
 def gain_between(image: np.ndarray, target: np.ndarray, weight: np.ndarray | None = None) -> np.ndarray:
     """Return the gains (C,) that give an image the mean colour of a target, optionally with weights (h, w).
 
-    Blocks whose brightness changes far more than the others' don't count. They show an object, such as a caption's box.
+    Blocks whose colour changes far more than the others' don't count. They show an object, such as a caption's box.
     """
-    image, target = resized(image, BLOCKS), resized(target, BLOCKS)
-    ratios = np.log((luma(target) + DARK).clip(1) / (luma(image) + DARK).clip(1))
-    usual = below((ratios - np.median(ratios)) ** 2, UNUSUAL_RATIO) + np.float32(1e-3)
+    sampled = 8 * BLOCKS[1], 8 * BLOCKS[0]  # OpenCV averages areas much faster if their sides are whole pixels
+    image, target = (resized(cv2.resize(picture, sampled), BLOCKS) for picture in (image, target))
+    ratios = np.log((target[..., :3] + DARK).clip(1) / (image[..., :3] + DARK).clip(1))
+    is_lit = luma(image) >= min(DARK, luma(image).max())  # no gain changes a black sky or a letterbox bar
+    usual = below(((ratios - np.median(ratios[is_lit], 0)) ** 2).max(2), UNUSUAL_RATIO) + np.float32(1e-3)
     weight = usual if weight is None else usual * resized(weight, BLOCKS)
-    gains = (mean_colour(target, weight) + DARK) / (mean_colour(image, weight) + DARK)
+    gains = np.hypot(mean_colour(target, weight), DARK) / np.hypot(mean_colour(image, weight), DARK)
     gains[3:] = 1  # what is opaque stays opaque
     return gains

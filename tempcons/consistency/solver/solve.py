@@ -3,20 +3,24 @@
 import gc
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
-from functools import lru_cache
+from itertools import islice
 
 import cv2
 import numpy as np
 
-from tempcons.base.runtime.streams import opencv_in_one_thread
-from tempcons.consistency.solver.arrays import estimate_flow, resized, resized_flow, scaled, size_of, warp
+from tempcons.base.runtime.cpu_quota import available_cpus
+from tempcons.base.runtime.streams import in_parallel, opencv_in_one_thread
+from tempcons.consistency.solver.appearance import Appearance
+from tempcons.consistency.solver.arrays import scaled, size_of
 from tempcons.consistency.solver.references import References
 from tempcons.consistency.solver.render import LargeReference, render_frame
+from tempcons.consistency.solver.repair import filled_frame
 from tempcons.consistency.solver.scene import Box, SceneFrames
-from tempcons.consistency.solver.survey import SceneSurvey
+from tempcons.consistency.solver.survey import INTERVAL, SceneSurvey
 from tempcons.consistency.solver.videos import Videos
 
 REACH = 5  # reference frames on either side that are averaged to remove drift
+MAX_THREADS = 8  # each needs memory, and Python's global lock leaves little for more of them to do
 MARGIN_PX = 16  # the margin around the area that the tool has changed
 
 
@@ -27,6 +31,7 @@ def steady_frames(
     light: np.ndarray | None = None,
     start: int = 0,
     reach: int = REACH,
+    threads: int | None = None,
 ) -> Iterator[np.ndarray]:
     """Yield the steady frames (H, W, C) as float32 from 0 to 255.
 
@@ -36,7 +41,9 @@ def steady_frames(
         light: (T, C) gains that describe an intended change of light, which is kept.
         start: the first position. The frames from there on don't depend on it.
         reach: how many reference frames on either side are averaged to remove drift.
+        threads: the default is one for each core. The frames don't depend on it.
     """
+    threads = threads or min(available_cpus(), MAX_THREADS)
     if light is None:
         light = np.ones((len(videos.edit), videos.small_edit[0].shape[2]))
     for survey in surveys:
@@ -44,44 +51,70 @@ def steady_frames(
         if len(survey.scene) == 1:
             yield from (videos.edit[position].astype(np.float32) for position in positions)
         elif positions:
-            solver = SceneSolver(videos, survey, strength, light, reach)
-            for position in positions:
-                with opencv_in_one_thread():  # DIS gives another flow for each number of threads
-                    frame = solver.frame(position)
-                yield frame
-            del solver
+            with opencv_in_one_thread():  # DIS gives another flow for each number of its threads
+                yield from SceneSolver(videos, survey, strength, light, reach, threads).frames(positions.start)
             gc.collect()  # the solver's caches refer back to the solver, and would pile up over the scenes
 
 
 class SceneSolver:
-    """Renders the frames of one scene in order. Only the box that the tool has changed is solved."""
+    """Renders the frames of one scene. Only the box that the tool has changed is solved.
 
-    def __init__(self, videos: Videos, survey: SceneSurvey, strength: float, light: np.ndarray, reach: int) -> None:
+    Both rounds of the reference frames and the rendering form a pipeline, in which each stage has its own threads.
+    """
+
+    def __init__(
+        self, videos: Videos, survey: SceneSurvey, strength: float, light: np.ndarray, reach: int, threads: int
+    ) -> None:
         self.videos, self.survey, self.strength, self.light = videos, survey, strength, light
-        self.scene = SceneFrames(videos, survey, _box_around(survey.changed), light)
-        self.references = References(self.scene, reach)
-        self.layer, self.rendered = lru_cache(2)(self._layer), lru_cache(2)(self._rendered)
-        self.read = dict[int, np.ndarray]()
+        self.threads, window = threads, INTERVAL * (reach + 2 * threads + 3)
+        self.scene = SceneFrames(videos, survey, _box_around(survey.changed), light, window, threads)
+        self.appearance = Appearance(self.scene) if self.scene.has_source and not survey.is_map else None
+        self.references = References(self.scene, self.appearance, reach, threads)
 
-    def frame(self, position: int) -> np.ndarray:
-        """Return a whole frame (H, W, C)."""
-        self._read_around(position)
-        frame, good = self.read[position].astype(np.float32), self.scene.good
-        after = bisect_left(good, position)
-        if good[after : after + 1] == [position]:
-            part = self.rendered(position)
-        else:
-            part = self._filled(position, good[max(after - 1, 0) : after + 1])
+    def frames(self, start: int) -> Iterator[np.ndarray]:
+        """Yield the whole frames (H, W, C) from a position on."""
+        first = max((position for position in self.scene.good if position <= start), default=start)
+        return islice(self._frames(first), start - first, None)
+
+    def _frames(self, start: int) -> Iterator[np.ndarray]:
+        """Like :meth:`frames`, but a missed or broken frame can't be filled from a frame before ``start``."""
+        previous, faulty = dict[int, np.ndarray](), dict[int, np.ndarray]()
+        for position, frame, part in in_parallel(lambda task: self._render(*task), self._tasks(start), self.threads):
+            if part is None:
+                faulty[position] = frame
+                continue
+            for other, its_frame in faulty.items():
+                yield self._pasted(other, its_frame, filled_frame(self.scene, other, previous | {position: part}))
+            previous, faulty = {position: part}, {}
+            yield frame
+        for other, its_frame in faulty.items():
+            yield self._pasted(other, its_frame, filled_frame(self.scene, other, previous))
+
+    def _tasks(self, start: int) -> Iterator[tuple[int, np.ndarray, list[LargeReference]]]:
+        """Yield each position with its edit and the reference frames around it. The edit is read in order."""
+        places = self.survey.references
+        references = self.references.starting_at(max(bisect_right(places, start) - 1, 0))
+        read, layers = dict[int, np.ndarray](), dict[int, LargeReference]()
+        for position in range(start, self.survey.scene.stop):
+            around = places[max(bisect_right(places, position) - 1, 0) : bisect_left(places, position) + 1]
+            needed = range(min(around[0], position), max(around[-1], position) + 1)
+            read = {t: read[t] if t in read else self.videos.edit[t] for t in needed}
+            layers = {t: layers.get(t) or LargeReference.of(next(references), self._own(t, read[t])) for t in around}
+            yield position, read[position], list(layers.values())
+
+    def _render(
+        self, position: int, frame: np.ndarray, layers: Sequence[LargeReference]
+    ) -> tuple[int, np.ndarray, np.ndarray | None]:
+        """Return the position, the steady frame and its solved box. A missed or broken frame is left for later."""
+        if position in self.survey.missed or position in self.survey.broken:
+            return position, frame, None
+        part = render_frame(self.scene, self.appearance, position, self._own(position, frame), layers, self.strength)
+        return position, self._pasted(position, frame, part), part
+
+    def _pasted(self, position: int, frame: np.ndarray, part: np.ndarray) -> np.ndarray:
+        frame = frame.astype(np.float32)
         frame[self._large_box(frame)] = scaled(part, self.light[position])
         return frame.clip(0, 255, out=frame)
-
-    def _read_around(self, position: int) -> None:
-        """Keep the edit's frames from the reference frame before a position to the one after it."""
-        references, scene = self.survey.references, self.survey.scene
-        after = bisect_right(references, position)
-        first = references[after - 1] if after else scene.start
-        last = references[after] if after < len(references) else scene[-1]
-        self.read = {t: self.read[t] if t in self.read else self.videos.edit[t] for t in range(first, last + 1)}
 
     def _large_box(self, frame: np.ndarray) -> Box:
         factors = np.divide(size_of(frame), self.survey.changed.shape)
@@ -91,35 +124,8 @@ class SceneSolver:
         )
         return rows, columns
 
-    def _own(self, position: int) -> np.ndarray:
-        frame = self.read[position]
+    def _own(self, position: int, frame: np.ndarray) -> np.ndarray:
         return scaled(frame[self._large_box(frame)], 1 / self.light[position])
-
-    def _layer(self, index: int) -> LargeReference:
-        reference = self.references[index]
-        return LargeReference.of(reference, self._own(reference.position))
-
-    def _rendered(self, position: int) -> np.ndarray:
-        references = self.survey.references
-        around = {max(bisect_right(references, position) - 1, 0), bisect_left(references, position)}
-        layers = [self.layer(index) for index in sorted(around) if index < len(references)]
-        return render_frame(self.scene, position, self._own(position), layers, self.strength)
-
-    def _filled(self, position: int, neighbours: Sequence[int]) -> np.ndarray:
-        """Interpolate a missed or broken frame from the steady frames on either side of it, or on one."""
-        scene, images = self.scene, [self.rendered(other) for other in neighbours]
-        size, first, last = size_of(images[0]), neighbours[0], neighbours[-1]
-        progress = (position - first) / (last - first) if last > first else 0.0
-        if scene.has_source:
-            flows = [scene.link(position, other).flow for other in neighbours]
-        else:
-            across = estimate_flow(scene.guide(first), scene.guide(last))
-            flows = [-progress * across, (1 - progress) * across][: len(neighbours)]
-        images = [warp(image, resized_flow(flow, size), sharp=True) for image, flow in zip(images, flows, strict=True)]
-        if position in self.survey.missed:  # the frame's source may show what its neighbours lack, such as a blink
-            for image, other, flow in zip(images, neighbours, flows, strict=True):
-                image[..., :3] += resized(scene.guide(position) - warp(scene.guide(other), flow, sharp=True), size)
-        return cv2.addWeighted(images[0], 1 - progress, images[-1], progress, 0)
 
 
 def _box_around(mask: np.ndarray) -> Box:

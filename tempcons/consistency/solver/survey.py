@@ -6,15 +6,21 @@ from itertools import groupby
 
 import cv2
 import numpy as np
+from scipy.ndimage import rank_filter
 
-from tempcons.consistency.solver.arrays import blur, energy, resized, size_of, structure
+from tempcons.base.frames import evenly_spaced
+from tempcons.consistency.solver.arrays import blur, energy, luma, resized, size_of, structure
 from tempcons.consistency.solver.videos import Videos
 
 # Intensities are from 0 to 255.
 INTERVAL, LEEWAY = 8, 2  # the usual number of frames between reference frames, and how far one may be shifted
+LIKENESS_WEIGHT = 30.0  # in a frame's score; an invented hand or seam lowers the likeness by a few hundredths
 THUMBNAIL = (12, 12)
 BLOCK_PX = 9  # the window in which two frames are compared
 NOISE = 5.0  # an encoder alone changes a block by less than this
+# A data map is grey and smooth apart from its outlines: at most this fraction of its pixels has colour or texture.
+# Its structure also has less than this correlation with the source's.
+MAP_TEXTURE, MAP_LIKENESS = 0.03, 0.8
 MAX_MISSED, MAX_MISSED_AT_END = 12, 3  # frames in a row; a longer pause of the edit is taken as intended
 MISSED_RATIO = 0.5  # a frame is missed if the tool changed it by less than this fraction of its neighbours' change
 FULL_RATIO = 0.75  # if the neighbours have less than this fraction of the usual change, the edit has faded out
@@ -37,6 +43,7 @@ class SceneSurvey:
     held: dict[int, int]  # for each frame that repeats a drawing, the frame that first showed it
     references: list[int]
     changed: np.ndarray  # (h, w) bool: where any frame of the edit differs from its source; never empty
+    is_map: bool  # whether the edit holds data such as depth, and is no picture
 
     @property
     def good(self) -> list[int]:
@@ -47,7 +54,7 @@ class SceneSurvey:
 def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     """Read the small frames of a scene once, and survey them."""
     sources = videos.small_source
-    thumbnails, sharpness, changes, held = [], [], [], dict[int, int]()
+    thumbnails, sharpness, likeness, changes, held = [], [], [], [], dict[int, int]()
     changed = np.full(size_of(videos.small_edit[scene.start]), sources is None or videos.is_enlarged)
     structures = deque[list[np.ndarray]](maxlen=2)
     for position in scene:
@@ -56,6 +63,7 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
         thumbnails.append([resized(frame, THUMBNAIL)[..., :3] for frame in frames])
         structures.append([structure(frame) for frame in frames])
         sharpness.append(structures[-1][0].std() / (structures[-1][-1].std() + 1 if len(frames) == 2 else 1))
+        likeness.append(_likeness(structures[-1][0], structures[-1][-1]))
         if sources is not None:
             change = change_from_source(*frames)
             changes.append(float(change.max()))
@@ -65,11 +73,14 @@ def survey_scene(videos: Videos, scene: range) -> SceneSurvey:
     distances = _distances_from_neighbours(np.array(thumbnails))
     missed = _missed(np.array(changes)) if changes else np.zeros(len(scene), bool)
     broken = _broken(distances) & ~missed
-    scores = _reference_scores(distances, np.array(sharpness))
-    references = choose_references(scores, np.flatnonzero(~missed & ~broken))
+    scores = _reference_scores(distances, np.array(sharpness), np.array(likeness))
+    good = np.flatnonzero(~missed & ~broken)
+    if is_map := all(_is_map(videos, scene[good[index]]) for index in evenly_spaced(len(good), 3)):
+        scores[good[[0, -1]]] = np.inf  # a trend would stop at the first and the last reference frame
+    references = choose_references(scores, good)
     missed_at, broken_at = ((scene.start + np.flatnonzero(mask)).tolist() for mask in (missed, broken))
     changed |= not changed.any()  # the change may be too fine to show in the small frames
-    return SceneSurvey(scene, missed_at, broken_at, held, [scene[index] for index in references], changed)
+    return SceneSurvey(scene, missed_at, broken_at, held, [scene[index] for index in references], changed, is_map)
 
 
 def change_from_source(edit: np.ndarray, source: np.ndarray) -> np.ndarray:
@@ -82,6 +93,25 @@ def change_from_source(edit: np.ndarray, source: np.ndarray) -> np.ndarray:
 
 def _in_blocks(difference: np.ndarray) -> np.ndarray:
     return np.sqrt(cv2.blur(energy(difference), (BLOCK_PX, BLOCK_PX)).clip(0))
+
+
+def _is_map(videos: Videos, position: int) -> bool:
+    """Whether a frame looks like a data map, and not like a drawing or a film in black and white."""
+    frame = videos.small_edit[position].astype(np.float32)
+    if frame.shape[2] == 4 or (np.ptp(frame, axis=2) > NOISE).mean() > MAP_TEXTURE:
+        return False
+    grey = cv2.convertScaleAbs(blur(luma(frame), 0.7))
+    if (cv2.absdiff(grey, cv2.medianBlur(grey, 5)) > NOISE).mean() > MAP_TEXTURE:
+        return False
+    sources = videos.small_source
+    return (
+        sources is None or _likeness(structure(frame), structure(sources[position].astype(np.float32))) < MAP_LIKENESS
+    )
+
+
+def _likeness(first: np.ndarray, second: np.ndarray) -> float:
+    """Return the correlation of two images' structures."""
+    return float((first * second).mean() / (first.std() * second.std() + 1e-3))
 
 
 def _is_held(before: list[np.ndarray], after: list[np.ndarray]) -> bool:
@@ -126,9 +156,14 @@ def _broken(distances: np.ndarray) -> np.ndarray:
     return mostly | (in_part & (np.array(run_lengths) < OVERLAY_FRAMES))
 
 
-def _reference_scores(distances: np.ndarray, sharpness: np.ndarray) -> np.ndarray:
-    """Score the frames (T,): a sharp one, which is close to its neighbours in both videos, scores high."""
-    return 4 * np.log(sharpness + 1e-3) - np.log((distances**2).mean((1, 2)) + 1) / 2
+def _reference_scores(distances: np.ndarray, sharpness: np.ndarray, likeness: np.ndarray) -> np.ndarray:
+    """Score the frames (T,): a sharp one, which is close to its neighbours in both videos, scores high.
+
+    So does one whose edges are like the source's, because other edges are often invented. A single frame gains nothing
+    by being more like the source than all of its neighbours, because the tool may have left it half edited.
+    """
+    likeness = np.minimum(likeness, rank_filter(likeness, -2, 2 * NEIGHBOURS + 1, mode="mirror"))
+    return 4 * np.log(sharpness + 1e-3) + LIKENESS_WEIGHT * likeness - np.log((distances**2).mean((1, 2)) + 1) / 2
 
 
 def choose_references(scores: np.ndarray, candidates: np.ndarray) -> list[int]:

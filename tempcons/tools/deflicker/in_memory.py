@@ -1,6 +1,7 @@
 """Remove the flicker from frames in arrays or tensors, and return them in the same form."""
 
-from dataclasses import dataclass
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
 from os import PathLike
 from typing import Any
 
@@ -11,12 +12,19 @@ from PIL import Image
 from tempcons.consistency.solver.arrays import size_of
 from tempcons.consistency.solver.videos import LazyFrames, Videos, working_size
 from tempcons.errors import InputError
+from tempcons.tools.deflicker.data_maps import (
+    FalseColours,
+    ValueRange,
+    find_false_colours,
+    find_value_range,
+    shows_original,
+)
 from tempcons.tools.deflicker.placement import find_placement
 from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
 
 CHANNELS = (1, 3, 4)
 OVERSHOOT = 0.2  # networks exceed their range a little; values that exceed it by more belong to a wider one
-REMEDY = "give (T, H, W, C) or (T, C, H, W) with two frames or more, and 1, 3 or 4 channels"
+REMEDY = "give (T, H, W), (T, H, W, C) or (T, C, H, W) with two frames or more, and 1, 3 or 4 channels"
 
 
 @dataclass(frozen=True)
@@ -24,9 +32,9 @@ class ArrayVideo:
     """A caller's video, whose frames are read as (H, W, 3 or 4) float32 from 0 to 255."""
 
     values: np.ndarray  # (T, H, W, C) in the caller's range
-    channels_first: bool  # whether the caller has (T, C, H, W)
-    black: float
-    white: float
+    shape: tuple[int, ...]  # the caller's, which may also be (T, C, H, W) or (T, H, W)
+    scale: ValueRange
+    false_colours: FalseColours | None = None
 
     @classmethod
     def of(cls, video: Any, name: str) -> "ArrayVideo":
@@ -43,31 +51,48 @@ class ArrayVideo:
             )
         except ValueError as error:
             raise InputError("steady", f"the {name} has no frames of one size", REMEDY) from error
+        shape = values.shape
+        if len(shape) == 3 and shape[2] not in CHANNELS:  # otherwise it is a single picture
+            values = values[..., None]
         is_video = values.ndim == 4 and len(values) > 1 and values.size and values.dtype.kind in "uif"
         if not is_video or not {values.shape[1], values.shape[3]} & set(CHANNELS):
-            raise InputError("steady", f"the {name} is {values.dtype} of shape {values.shape}", REMEDY)
+            raise InputError("steady", f"the {name} is {values.dtype} of shape {shape}", REMEDY)
         low, high = float(values.min()), float(values.max())
         if not np.isfinite([low, high]).all():
             raise InputError("steady", f"the {name} has values that are NaN or infinite", "check the model's output")
-        black, white = _value_range(values.dtype, low, high)
-        if low < black - OVERSHOOT * (white - black) or high > white + OVERSHOOT * (white - black):
-            finding = f"the {name} has values from {low:.3g} to {high:.3g}"
-            raise InputError("steady", finding, "scale them to [0, 1], [-1, 1] or [0, 255]")
-        channels_first = values.shape[3] not in CHANNELS
-        return cls(values.transpose(0, 2, 3, 1) if channels_first else values, channels_first, black, white)
+        values = values if values.shape[3] in CHANNELS else values.transpose(0, 2, 3, 1)
+        return cls(values, shape, _value_range(values.dtype, low, high))
+
+    def decoded(self) -> "ArrayVideo":
+        """Return a data map so that it is read as grey levels (:mod:`.data_maps`), and any other video as it is."""
+        if self.values.dtype != np.uint8 and (scale := find_value_range(self.values)):
+            return replace(self, scale=scale)
+        return replace(self, false_colours=find_false_colours(self)) if self.values.shape[3] == 3 else self
 
     def __len__(self) -> int:
         return len(self.values)
 
     def __getitem__(self, position: int, /) -> np.ndarray:
-        frame = np.array(self.values[position], np.float32, order="C")
-        frame = ((frame - self.black) * (255 / (self.white - self.black))).clip(0, 255)
+        frame = np.ascontiguousarray(self.scale.levels(self.values[position]))
+        if self.false_colours:
+            return self.false_colours.levels(frame).astype(np.float32)
         return cv2.cvtColor(frame, cv2.COLOR_GRAY2RGB) if frame.shape[2] == 1 else frame
 
-    def to_own_range(self, frame: np.ndarray) -> np.ndarray:
-        """Convert a frame as it is read back to the caller's channels, range and dtype."""
-        values = self.black + frame[..., : self.values.shape[3]] * ((self.white - self.black) / 255)
-        return (values if self.values.dtype.kind == "f" else np.rint(values)).astype(self.values.dtype)
+    def in_own_form(self, frames: Iterable[np.ndarray]) -> np.ndarray:
+        """Convert changed frames, as they are read, back to the caller's shape, range and dtype."""
+        result = np.empty(self.values.shape, self.values.dtype)
+        for position, frame in enumerate(frames):
+            given, change = self.values[position], frame - self[position]
+            if self.false_colours:
+                colours = self.scale.levels(given)
+                change = self.false_colours.restore(colours, change) - colours
+            values = self.scale.restore(given, change[..., : given.shape[2]])
+            result[position] = values if result.dtype.kind == "f" else np.rint(values)
+        return (
+            result
+            if result.shape == self.shape
+            else np.ascontiguousarray(result.transpose(0, 3, 1, 2)).reshape(self.shape)
+        )
 
 
 def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
@@ -77,9 +102,11 @@ def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
         InputError: an argument is no video, or their numbers of frames differ.
     """
     edit = ArrayVideo.of(edited, "edit")
+    source = None if original is None else ArrayVideo.of(original, "original")
+    if source is None or not shows_original(edit[0], source[0]):
+        edit = edit.decoded()
     videos, small_original = Videos.of(edit), None
-    if original is not None:
-        source = ArrayVideo.of(original, "original")
+    if source is not None:
         if len(source) != len(edit):
             finding = f"the original has {len(source)} frames, and the edit {len(edit)}"
             raise InputError("steady", finding, "give the frames that correspond, or only the edit")
@@ -90,20 +117,21 @@ def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
         small_original = rgb_frames(small)
     plan = make_plan(videos, rgb_frames(videos.small_edit), small_original)
     log_repairs(plan.repairs, np.arange(len(edit)))
-    result = np.stack([edit.to_own_range(frame) for frame in plan.frames(videos, strength)])
-    result = np.ascontiguousarray(result.transpose(0, 3, 1, 2)) if edit.channels_first else result
+    result = edit.in_own_form(plan.frames(videos, strength))
     if isinstance(edited, list | tuple):
         return [_like(frame, given) for frame, given in zip(result, edited, strict=True)]
     return _like(result, edited)
 
 
-def _value_range(dtype: np.dtype, low: float, high: float) -> tuple[float, float]:
-    """Return the values of black and white."""
-    if dtype == np.uint16:
-        return 0, 65535
-    if dtype.kind != "f" or high > 1 + 5 * OVERSHOOT:
-        return 0, 255
-    return (-1, 1) if low < -OVERSHOOT else (0, 1)
+def _value_range(dtype: np.dtype, low: float, high: float) -> ValueRange:
+    """Return the usual range of a picture with these extremes, widened so that it holds them; or else just them."""
+    usual = [(0, 65535)] if dtype == np.uint16 else [(0, 1), (-1, 1), (0, 255)] if dtype.kind == "f" else [(0, 255)]
+    for black, white in usual:
+        spare = OVERSHOOT * (white - black)
+        is_far_too_dark = white == 255 and dtype.kind == "f" and high < spare
+        if black - spare <= low and high <= white + spare and not is_far_too_dark:
+            return ValueRange(min(black, low), max(white, high))
+    return ValueRange(low, high if high > low else low + 1)
 
 
 def _to_array(values: Any) -> np.ndarray:

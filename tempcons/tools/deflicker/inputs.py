@@ -94,6 +94,8 @@ def pair_frames(edit: Clip, small_edit: Frames, source: Clip) -> Original:
     placement = find_placement(edit.frames, source.frames)
     if not has_same_shape(edit.frames.size, source.frames.size):
         log.info("steady: %s has another shape than its original: %s", edit.source.name, placement.describe())
+    elif placement != OriginalPlacement():
+        log.info("steady: %s shows a crop to %.0f %% of its original", edit.source.name, 100 / placement.height)
     size = small_edit.size
 
     def decode(first: int) -> Iterator[np.ndarray]:

@@ -75,6 +75,16 @@ class Brightness:
                     fades.append(fade)
         return fades
 
+    def dims_everything(self, fade: range) -> bool:
+        """Whether a fade narrows the range of the intensities, or leaves nothing but an overlay such as a logo.
+
+        A depth map gets darker too when something near enters, but only because each frame is scaled to the full range.
+        """
+        ends = [fade[0], fade[-1]]
+        narrow, wide = sorted(np.ptp(self._picture(index) @ LUMA) for index in ends)
+        is_blank = min(*self.luma[ends], *(255 - self.luma[ends])) < MIN_CHANGE
+        return bool(is_blank or narrow < (1 - DEPTH_ALONE) * wide)
+
     def _light(self, frames: range) -> np.ndarray:
         """Return the light (N,) of frames relative to the first one's. New content doesn't count."""
         means = np.array([self._means_along_flow(index) for index in frames[1:]]) + 1
@@ -111,7 +121,8 @@ class Lighting:
             if self.original is None:
                 self.fades += self.edit.fades(scene, DEPTH_ALONE)
             else:
-                self.fades += self.edit.fades(scene, DEPTH_AGAINST_ORIGINAL) + self.original.fades(scene, 0.0)
+                self.fades += filter(self.edit.dims_everything, self.edit.fades(scene, DEPTH_AGAINST_ORIGINAL))
+                self.fades += self.original.fades(scene, 0.0)
                 boundaries.update(self.original.flashes(scene))
         self.segments = split_at(len(edit), boundaries.union(*(fade[1:] for fade in self.fades)))
 

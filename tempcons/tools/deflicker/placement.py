@@ -1,6 +1,6 @@
 """Find where an edit shows its original. Tools crop, pad or stretch frames to the sizes that their networks take."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 import cv2
@@ -11,6 +11,8 @@ from tempcons.consistency.solver.arrays import Size, normalise_contrast, resized
 
 SAMPLES, SEARCH_PX = 3, 384  # frames that are compared, and the longer side at which they are
 MIN_SIMILARITY = 0.15  # a crop or a padding must reach this correlation, or else the edit counts as stretched
+# Below this correlation, crops along both sides are tried: first these zooms, and then finer steps around the best.
+CLEAR_SIMILARITY, ZOOMS, FINE_ZOOMS = 0.5, np.geomspace(1.03, 2, 20), np.linspace(0.984, 1.016, 9)
 TILE_TOLERANCE = 0.02  # how far the edit's side may be from a multiple of the original's to hold several views
 
 
@@ -58,14 +60,21 @@ def has_same_shape(size: Size, other: Size) -> bool:
 
 def find_placement(edit: Frames, original: Frames) -> OriginalPlacement:
     """Try the usual scales, and return the placement at which the frames are most alike."""
-    if has_same_shape(edit.size, original.size):
-        return OriginalPlacement()
     size = reduced_size(edit.size, SEARCH_PX)
     positions = evenly_spaced(len(edit), SAMPLES) if len(edit) == len(original) else [0]
     pairs = [(normalise_contrast(resized(edit.take(t), size)) - 128, original.take(t)) for t in positions]
-    similarity, placement = max(
-        (_best_shift(pairs, extent) for extent in _extents(edit.size, original.size)), key=lambda found: found[0]
-    )
+
+    def best(extents: Iterable[tuple[float, float]]) -> tuple[float, OriginalPlacement]:
+        return max((_best_shift(pairs, extent) for extent in extents), key=lambda found: found[0])
+
+    is_same = has_same_shape(edit.size, original.size)
+    similarity, placement = best([(1.0, 1.0)] if is_same else _extents(edit.size, original.size))
+    if similarity < CLEAR_SIMILARITY and len(edit) == len(original):  # other frames may differ by the camera's zoom
+        ratios = np.divide(edit.size, original.size)
+        _, rough = best(tuple((zoom * ratios.max() / ratios).tolist()) for zoom in ZOOMS)
+        zoomed, crop = best((zoom * rough.height, zoom * rough.width) for zoom in FINE_ZOOMS.tolist())
+        if zoomed > max(CLEAR_SIMILARITY, 2 * similarity):
+            return crop
     return placement if similarity >= MIN_SIMILARITY else OriginalPlacement()
 
 

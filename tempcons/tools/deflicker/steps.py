@@ -3,6 +3,7 @@
 A transparent edit is solved composited on grey, with its alpha as a fourth channel.
 """
 
+import logging
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import islice
@@ -15,8 +16,10 @@ import numpy as np
 from tempcons.base.cache import Cache, hash_file
 from tempcons.base.frames import Frames, StreamedFrames, write_frames
 from tempcons.base.runtime.progress import track
+from tempcons.base.runtime.stage_log import logged_stage
 from tempcons.consistency.solver.arrays import Size, resized
 from tempcons.consistency.solver.videos import FrameSequence, LazyFrames, Videos, working_size
+from tempcons.tools.deflicker.data_maps import MapClip
 from tempcons.tools.deflicker.inputs import Original, open_clips, pair_frames, video_settings
 from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
 from tempcons.tools.deflicker.settings import SteadySettings
@@ -26,6 +29,8 @@ from tempcons.video.encode import VideoSettings
 from tempcons.video.images import image_paths
 from tempcons.video.signatures import split_at
 from tempcons.video.transparency import composite_on_grey
+
+log = logging.getLogger(__name__)
 
 COMMENT = "Edited video, made steady with tempcons"
 CHUNK_FRAMES = 32  # a stopped run loses at most this many frames
@@ -70,6 +75,7 @@ class DeflickerResult:
     edit: Clip  # the input, with its flicker
     original: Original | None
     small: Videos  # what the solver read
+    data_map: MapClip | None  # if the edit is one, ``frames`` and ``edit`` hold its grey levels
 
     def stream(self) -> Iterator[np.ndarray]:
         """Yield the frames (H, W, 3) in order, without their alpha."""
@@ -84,16 +90,20 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
         KeyboardInterrupt: the run was stopped; the next one resumes after the last finished chunk.
     """
     edit, source = open_clips(edited, original, settings.clip)
+    if data_map := MapClip.find(edit, source):
+        log.info("steady: %s is read as a data map, %s", edit.source.name, data_map.coding.describe())
+        edit = data_map.as_levels()
     cache, count, size = Cache(settings.cache), len(edit.frames), working_size(edit.frames.size)
 
     def store_small(stage: str, key: Any, frames: Iterable[np.ndarray], has_alpha: bool) -> Stored:
         def write(folder: Path) -> None:
             Stored.write(folder, track(frames, f"reading the {stage}", count), count, size, has_alpha)
 
-        folder = cache.get(f"steady_{stage}", {stage: key, "size": size}, write)
+        with logged_stage(f"read the {stage}"):
+            folder = cache.get(f"steady_{stage}", {stage: key, "size": size}, write)
         return Stored.open(folder, has_alpha)
 
-    large, keys = _with_alpha(edit), {"edit": _content(edit)}
+    large, keys = _with_alpha(edit), {"edit": [*_content(edit), data_map and data_map.coding]}
     small_edit = store_small("edit", keys["edit"], (resized(large[t], size) for t in range(count)), edit.has_alpha)
     small_colours = rgb_frames(small_edit) if edit.has_alpha else small_edit.file
     paired, small_original, videos = None, None, Videos(large, small_edit, None)
@@ -113,7 +123,8 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
         _write_chunks(folder, track(frames, "removing the flicker", count - start), range(start, count), edit)
         return {"cuts": [scene.start for scene in plan.scenes], "repairs": plan.repairs}
 
-    folder = cache.get("steady_frames", {**keys, "strength": settings.strength}, solve, resumable=True)
+    with logged_stage("remove the flicker"):
+        folder = cache.get("steady_frames", {**keys, "strength": settings.strength}, solve, resumable=True)
     info = cache.info(folder)
     log_repairs(info["repairs"], edit.frame_ids)
 
@@ -121,7 +132,9 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
         index = position % CHUNK_FRAMES
         return Stored.open(folder / str(position - index), edit.has_alpha)[index]
 
-    return DeflickerResult(LazyFrames(count, solved), split_at(count, info["cuts"]), written, edit, paired, videos)
+    return DeflickerResult(
+        LazyFrames(count, solved), split_at(count, info["cuts"]), written, edit, paired, videos, data_map
+    )
 
 
 def _content(clip: Clip) -> list[Any]:

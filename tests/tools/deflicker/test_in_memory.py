@@ -63,7 +63,6 @@ def test_strength_is_the_only_setting(expected):
         ([EDITED[0]], r"uint8 of shape \(64, 112, 3\)"),
         ([[EDITED[0], EDITED[1, :9]]], "no frames of one size"),
         ([EDITED * np.nan], "NaN or infinite"),
-        ([EDITED * 40.0], r"scale them to \[0, 1\]"),
         ([ORIGINAL[:3], EDITED], "the original has 3 frames, and the edit 4"),
         (["original.mp4", EDITED], "the original is a file"),
     ],

@@ -42,6 +42,7 @@ def test_the_command(tmp_path, output):
     ended = subprocess.run(command, capture_output=True, encoding="utf-8", check=True)
     imported = {line.rpartition("|")[2].strip() for line in ended.stderr.splitlines()}
     assert "cv2" in imported and "torch" not in imported
+    assert "read the edit: done" in ended.stderr and "steady_edit" not in ended.stderr
     folder = (tmp_path / "out" / "latest").resolve()
     assert f"video: {folder}/steady.mp4" in ended.stdout
     video = probe(folder / "steady.mp4")
@@ -106,16 +107,17 @@ def test_a_folder_that_begins_before_its_original_is_refused(tmp_path, output):
 
 def test_stopped_run_resumes(tmp_path, output, monkeypatch):
     edited, rendered = encode(tmp_path / "edited.mp4", EDITED), []
-    frame = SceneSolver.frame
+    frames = SceneSolver.frames
 
-    def interrupt_once(solver: SceneSolver, position: int) -> np.ndarray:
-        if len(rendered) == 6:
-            rendered.append(-1)
-            raise KeyboardInterrupt
-        rendered.append(position)
-        return frame(solver, position)
+    def interrupt_once(solver: SceneSolver, start: int):
+        for position, frame in enumerate(frames(solver, start), start):
+            if len(rendered) == 6:
+                rendered.append(-1)
+                raise KeyboardInterrupt
+            rendered.append(position)
+            yield frame
 
-    monkeypatch.setattr(SceneSolver, "frame", interrupt_once)
+    monkeypatch.setattr(SceneSolver, "frames", interrupt_once)
     monkeypatch.setattr("tempcons.tools.deflicker.steps.CHUNK_FRAMES", 4)
     with pytest.raises(KeyboardInterrupt):
         tempcons.steady(edited, *output)
@@ -143,7 +145,7 @@ def test_each_strength_has_its_own_result(tmp_path, output):
 
 
 def test_a_result_that_is_less_steady_gives_a_warning(tmp_path, output, monkeypatch, caplog):
-    monkeypatch.setattr(SceneSolver, "frame", lambda _, position: EDITED[position].astype(np.float32))
+    monkeypatch.setattr(SceneSolver, "frames", lambda _, start: EDITED[start:].astype(np.float32))
     tempcons.steady(encode(tmp_path / "edited.mp4", ORIGINAL), *output)
     assert "the result is less steady than the edit" in caplog.text
 
@@ -163,6 +165,13 @@ def test_equally_long_videos_correspond_even_if_they_look_unlike(tmp_path, outpu
     video = tempcons.steady(original, write_images(depth, tmp_path / "depth"), *output).video
     assert "their frames are paired one to one" in caplog.text
     assert probe(video).timestamps_s == pytest.approx(np.arange(TOTAL) / 30, abs=1e-3)
+
+
+def test_a_central_crop_with_a_colour_cast_is_found(tmp_path, output, caplog):
+    caplog.set_level("INFO")
+    edited = write_images((EDITED[:, 7:65, 13:115] * (1, 0.8, 0.6)).astype(np.uint8), tmp_path / "edited")
+    tempcons.steady(write_images(ORIGINAL, tmp_path / "original"), edited, *output)
+    assert "shows a crop to 81 % of its original" in caplog.text and "hardly resembles" not in caplog.text
 
 
 def test_wrong_arguments_are_one_error(tmp_path):
