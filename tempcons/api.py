@@ -97,9 +97,9 @@ def steady(video: Video, /, *arguments: Any) -> Video: ...
 def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
     """Remove the flicker from any tool's edit, as ``tempcons steady ORIGINAL EDITED`` does.
 
-    The videos may also be in memory: arrays or tensors (T, H, W, C) or (T, C, H, W), or lists of their frames. These
-    are uint8, or floats in [0, 1] or [-1, 1]. They need the same number of frames, and take only the setting
-    "strength".
+    The videos may also be in memory: arrays or tensors (T, H, W, C), (T, C, H, W) or (T, H, W), or lists of their
+    frames. Pictures are uint8, or floats in [0, 1] or [-1, 1]. Data such as depth may have any unit. The videos need
+    the same number of frames, and take only the setting "strength".
 
     Args:
         arguments: the original and the edited video, or only the edited one. Either may be a folder of images. Settings

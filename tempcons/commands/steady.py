@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from tempcons import api
 from tempcons.base.runtime.allocator import keep_freed_memory
-from tempcons.video.source_checks import check_limits
+from tempcons.video.source_checks import check_limits, refuse_arrays
 
 STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
 
@@ -30,6 +30,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edit, or only the edit")
     args = parser.parse_args(arguments)
     for path in args.videos:
+        refuse_arrays(path)
         check_limits(path)
     logging.basicConfig(level=logging.INFO, format="%(message)s")
     logging.getLogger("tempcons.base.cache").setLevel(logging.WARNING)  # it names the stages by their folders

@@ -4,6 +4,7 @@ import logging
 import os
 from pathlib import Path
 
+from tempcons.errors import InputError
 from tempcons.video.animation import is_animation
 from tempcons.video.display import VideoInfo
 from tempcons.video.image_file import image_size
@@ -46,3 +47,12 @@ def warn_about_conversions(video: VideoInfo) -> None:
         )
     if video.is_spherical:
         log.warning("clip: %s is 360-degree video; the result lacks that flag, so players show it flat", name)
+
+
+def refuse_arrays(name: str) -> None:
+    """Raise InputError if ``tempcons steady`` is given files of floats. Converting them to a video would round them."""
+    path = Path(os.path.expanduser(name))
+    suffixes = {file.suffix.lower() for file in (path.glob("[!.]*") if os.path.isdir(path) else [path])}
+    if suffixes and suffixes <= {".npy", ".npz", ".pt", ".safetensors", ".exr", ".pfm"}:
+        remedy = "load them in Python, and call tempcons.steady(original, edit) on the arrays"
+        raise InputError("steady", f"{path}: {min(suffixes)} files aren't read", remedy)

@@ -8,5 +8,12 @@ Read it in this order:
 4. ``own_motion``: finds where the edit moves on purpose, or is unchanged, so that no reference frame applies.
 5. ``render``: renders each frame from the reference frames on either side of it.
 
-``arrays`` has the warps and filters. This folder may import ``base``.
+Four cases need more than that:
+
+- ``appearance``: matches colours where the flow fails.
+- ``trend``: keeps the real changes of a data map.
+- ``grain``: finds film grain, which must stay alive.
+- ``repair``: fills missed and broken frames.
+
+``arrays`` and ``guided_filter`` have the warps and filters. This folder may import ``base``.
 """

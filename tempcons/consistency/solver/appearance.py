@@ -19,12 +19,11 @@ from tempcons.consistency.solver.scene import SceneFrames
 
 COLOURS, PALETTE_FRAMES = 24, 16  # the size of the palette, and the number of frames that it is chosen from
 CELLS = 48  # along the longer side
-SIGMA_INTENSITY, SIGMA_CELLS = 18.0, 1.2  # the blur of the grid along its colours and its places
+SIGMA_INTENSITY, SIGMA_CELLS = 18.0, 0.9  # the blur of the grid along its colours and its places
 WIDE_CELLS = 7.0  # the blur of its places for what moves fast
 REACH_FRAMES = 16  # a frame's weight falls to 0 at this distance
 MIN_AREA = 0.01  # the fraction of a frame that a colour must cover for its flicker to count
 FAINT = 4.0  # a wrong change of this intensity doesn't show
-MIN_KNOWN = 0.5  # a cell of which a smaller fraction is known hardly spreads its values
 
 
 class Appearance:
@@ -62,12 +61,12 @@ class Appearance:
         for other in good[bisect_left(good, position - REACH_FRAMES + 1) : bisect_left(good, position + REACH_FRAMES)]:
             around += (REACH_FRAMES - abs(other - position)) * self._grid(other)
         mean = _means(grid)
-        found, doubt = self._splat(position, target - own, known), MIN_KNOWN * grid[-1]
+        found = self._splat(position, target - own, known)
         # What moves fast is in other cells in most of the frames, so it is compared over a wider area.
         wide_own, wide_around = (self.wide[0] @ values @ self.wide[1] for values in (grid, around))
         stays = np.minimum(around[-1] / grid[-1] * (grid[-1].sum() / around[-1].sum()), 1)
         change = stays * (_means(around) - mean) + (1 - stays) * (_means(wide_around) - _means(wide_own))
-        change = (found[:-1] + doubt * change) / (found[-1] + doubt)
+        change = (found[:-1] + grid[-1] * change) / (found[-1] + grid[-1])
         offset = _without_new_hues(self._slice(position, change), self._slice(position, mean + change) - own)
         # The edit's outlines may differ from the source's, where the offset would leave a fringe.
         return own + guided_filter(offset, own)

@@ -12,7 +12,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
-from tempcons.consistency.solver.arrays import below, energy, mixed, resized
+from tempcons.consistency.solver.arrays import below, energy, resized, weighted
 from tempcons.consistency.solver.survey import NOISE, THUMBNAIL
 from tempcons.consistency.solver.videos import FrameSequence, LazyFrames
 from tempcons.tools.deflicker.lighting import LUMA
@@ -85,7 +85,7 @@ class FalseColours:
         before = self.levels(frame)[..., 0]
         after, rest = np.rint(before + change[..., 0]).astype(int), frame - self.colours.take(before, 0)
         is_overlay = 1 - below(energy(rest), 3 * MAX_DISTANCE)  # such as a caption
-        return mixed(self.colours.take(after, 0, mode="clip"), frame.astype(np.float32), is_overlay)
+        return (self.colours.take(after, 0, mode="clip") + weighted(rest, is_overlay)).clip(0, 255)
 
 
 def find_false_colours(video: FrameSequence) -> FalseColours | None:

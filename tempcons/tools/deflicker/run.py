@@ -1,7 +1,6 @@
 """Deflicker a video that any tool has edited; write the result and a report that compares it with its inputs."""
 
 import logging
-import os
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -11,22 +10,20 @@ import numpy as np
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import all_or_nothing, check_folder
 from tempcons.base.runtime.progress import track
-from tempcons.errors import InputError
 from tempcons.run.metrics.table import print_table
 from tempcons.tools.deflicker.report import COLUMNS, TITLES, write_report
 from tempcons.tools.deflicker.settings import SteadySettings
 from tempcons.tools.deflicker.steps import DeflickerResult, remove_flicker
 from tempcons.video.clip import ClipConfig, find_source
 from tempcons.video.depth import restore_depth
-from tempcons.video.images import image_paths
 from tempcons.video.labels import with_label
 from tempcons.video.output import RenderConfig, choose_format
+from tempcons.video.source_checks import refuse_arrays
 from tempcons.video.transparency import change_layers, remove_grey
 from tempcons.video.write import write_video
 
 log = logging.getLogger(__name__)
 
-ARRAY_SUFFIXES = {".npy", ".npz", ".pt", ".safetensors", ".exr", ".pfm"}
 TOLERANCE = 1.05  # a result whose warping error is within this factor of the edit's counts as equally steady
 
 
@@ -38,7 +35,7 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
         KeyboardInterrupt: the run was stopped; the same call resumes it.
     """
     for path in filter(None, (original, edited)):
-        _refuse_arrays(Path(path).expanduser())
+        refuse_arrays(path)
         find_source(ClipConfig(path))
     for output in (folder.parent, settings.cache):
         check_folder(output)
@@ -52,14 +49,6 @@ def run(edited: str, original: str | None, folder: Path, settings: SteadySetting
     if before is not None and after is not None and after > TOLERANCE * before:
         log.warning("steady: the result is less steady than the edit; keep the edit, or try a lower strength")
     return video, {name: value for name, value in metrics["steady"].items() if value is not None}
-
-
-def _refuse_arrays(path: Path) -> None:
-    """Raise InputError for a file of floats, or a folder of them. Converting them to a video would round them."""
-    suffixes = {file.suffix.lower() for file in (path.glob("*") if os.path.isdir(path) else [path])}
-    if (found := suffixes & ARRAY_SUFFIXES) and not (os.path.isdir(path) and image_paths(path)):
-        remedy = "load them in Python, and call tempcons.steady(original, edit) on the arrays"
-        raise InputError("steady", f"{path}: {min(found)} files aren't read", remedy)
 
 
 def _write_videos(folder: Path, result: DeflickerResult, render: RenderConfig) -> Path:

@@ -7,6 +7,7 @@ from per_frame import flickering, panning
 from PIL import Image
 
 import tempcons
+from tempcons.commands.steady import main
 from tempcons.errors import InputError
 from tempcons.tools.deflicker.data_maps import FalseColours, find_false_colours
 from tempcons.video.read import probe, read_pyav
@@ -93,5 +94,6 @@ def test_a_picture_has_no_false_colours(tint):
 @pytest.mark.parametrize(("name", "is_folder"), [("depth.npz", False), ("01.exr", True)])
 def test_files_of_floats_are_referred_to_python(tmp_path, name, is_folder):
     (tmp_path / name).write_bytes(b"floats")
-    with pytest.raises(InputError, match=r"call tempcons\.steady\(original, edit\) on the arrays"):
-        tempcons.steady(tmp_path if is_folder else tmp_path / name)
+    for call in tempcons.steady, lambda path: main([str(path)]):
+        with pytest.raises(InputError, match=r"call tempcons\.steady\(original, edit\) on the arrays"):
+            call(tmp_path if is_folder else tmp_path / name)
