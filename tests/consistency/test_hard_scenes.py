@@ -6,8 +6,8 @@ import pytest
 from per_frame import flickering, panning
 
 import tempcons
+from tempcons.consistency.solver.morph import morph_references
 from tempcons.consistency.solver.references import Reference
-from tempcons.consistency.solver.render import _morph
 from tempcons.consistency.solver.scene import SceneFrames
 from tempcons.consistency.solver.survey import survey_scene
 from tempcons.consistency.solver.videos import Videos
@@ -30,6 +30,13 @@ def test_what_the_flow_loses_gets_steady_colours_and_no_fringe():
     assert np.abs(result - background)[(outside > 0) & (source[..., 0] == 250)].mean() < 8
 
 
+def test_a_caption_is_not_matched_by_appearance():
+    source, edit = STILL.copy(), STILL.copy()
+    source[:, :24, :40], edit[:, :24, :40] = (250, 20, 20), np.random.default_rng(0).integers(90, 200, (TOTAL, 1, 1, 3))
+    edit[5:11, 44:60, 64:104] = 0
+    assert np.abs(tempcons.steady(source, edit) - edit.astype(int))[:, 46:58, 66:102].mean((1, 2, 3)).max() < 10
+
+
 def test_a_rare_colour_is_not_mixed_into_the_common_one():
     truth = (STILL * (0.6, 1, 0.6)).astype(np.uint8)
     edit = truth.copy()
@@ -47,7 +54,7 @@ def test_two_versions_of_a_thing_are_never_shown_together():
         Reference(t, None, scene.edit(t), usable=1 - zeros, flicker=zeros, unrest=0, grain=zeros, noise=None)
         for t in (0, 8)
     ]
-    shares = np.array([_morph(scene, t, ends).detail_share for t in range(1, 8)])
+    shares = np.array([morph_references(scene, t, ends).detail_share for t in range(1, 8)])
     assert shares[:, 32, 56] == pytest.approx([0, 0, 0, 0, 1, 1, 1], abs=0.1)
     assert shares[:, 32, 5] == pytest.approx(np.arange(1, 8) / 8, abs=0.02)  # elsewhere, they are cross-faded
 

@@ -4,9 +4,9 @@ Read it in this order:
 
 1. ``solve``: the entry point, which takes the ``videos``.
 2. ``survey``: finds missed, broken and held frames, and chooses the reference frames.
-3. ``references``: gives each reference frame the mean shape and colours of its neighbours, near and far.
+3. ``references``: gives each reference frame the ``average`` shape and colours of its neighbours, near and far.
 4. ``own_motion``: finds where the edit moves on purpose, or is unchanged, so that no reference frame applies.
-5. ``render``: renders each frame from the reference frames on either side of it.
+5. ``render``: renders each frame from a ``morph`` of the reference frames on either side of it.
 
 Four cases need more than that:
 

@@ -13,15 +13,17 @@ from PIL import Image
 
 from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.shared_cache import shared_cache
-from tempcons.consistency.solver.arrays import pixel_grid, size_of
+from tempcons.consistency.solver.arrays import below, pixel_grid, size_of
 from tempcons.consistency.solver.guided_filter import guided_filter
 from tempcons.consistency.solver.scene import SceneFrames
 
 COLOURS, PALETTE_FRAMES = 24, 16  # the size of the palette, and the number of frames that it is chosen from
 CELLS = 48  # along the longer side
 SIGMA_INTENSITY, SIGMA_CELLS = 18.0, 0.9  # the blur of the grid along its colours and its places
-WIDE_CELLS = 7.0  # the blur of its places for what moves fast
+# A colour moves fast if it is in a cell for less than this fraction of the time. Its places get this wider blur.
+MIN_STAY, WIDE_CELLS = 0.4, 7.0
 REACH_FRAMES = 16  # a frame's weight falls to 0 at this distance
+MAX_STEPS = 5.0  # a change of more than this many usual steps is no flicker, but something like a caption
 MIN_AREA = 0.01  # the fraction of a frame that a colour must cover for its flicker to count
 FAINT = 4.0  # a wrong change of this intensity doesn't show
 
@@ -64,8 +66,9 @@ class Appearance:
         found = self._splat(position, target - own, known)
         # What moves fast is in other cells in most of the frames, so it is compared over a wider area.
         wide_own, wide_around = (self.wide[0] @ values @ self.wide[1] for values in (grid, around))
-        stays = np.minimum(around[-1] / grid[-1] * (grid[-1].sum() / around[-1].sum()), 1)
+        stays = np.minimum(around[-1] / grid[-1] * (grid[-1].sum() / around[-1].sum()) / MIN_STAY, 1)
         change = stays * (_means(around) - mean) + (1 - stays) * (_means(wide_around) - _means(wide_own))
+        change *= below((change**2).mean(0) / self._usual_steps(position), MAX_STEPS)
         change = (found[:-1] + grid[-1] * change) / (found[-1] + grid[-1])
         offset = _without_new_hues(self._slice(position, change), self._slice(position, mean + change) - own)
         # The edit's outlines may differ from the source's, where the offset would leave a fringe.
@@ -80,6 +83,13 @@ class Appearance:
         flicker = np.median(np.diff(colours, 2, axis=1).std(0), 0) / 6**0.5
         areas = np.bincount(self._labels(positions[0]).ravel(), minlength=len(flicker)) / np.prod(self.size)
         return float(flicker[areas > MIN_AREA].max())
+
+    def _usual_steps(self, position: int) -> np.ndarray:
+        """Return the median squared step (colours, rows, columns) of each cell, in the frames around a position."""
+        index = bisect_left(self.scene.good, position)
+        means = [_means(self._grid(other)) for other in self.scene.good[max(index - 3, 0) : index + 4]]
+        steps = np.sort((np.diff(means, axis=0) ** 2).mean(1), 0)
+        return steps[len(steps) // 2] + 1
 
     def _find_labels(self, position: int) -> np.ndarray:
         """Return the index (h, w) of the palette's nearest colour for each pixel of the source."""

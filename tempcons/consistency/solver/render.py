@@ -27,6 +27,7 @@ from tempcons.consistency.solver.arrays import (
     weighted,
 )
 from tempcons.consistency.solver.correction import Correction
+from tempcons.consistency.solver.morph import TINY, Morph, morph_references
 from tempcons.consistency.solver.references import Reference
 from tempcons.consistency.solver.scene import SceneFrames, detail_difference, gain_between
 from tempcons.consistency.solver.trend import within_noise
@@ -43,11 +44,6 @@ PATCH_PX = 25  # in an edit that flickers strongly, a square of this side must r
 # The blur that separates the detail in a cross-fade, and the area over which the detail's contrast is measured.
 DETAIL_SIGMA_PX, CONTRAST_SIGMA_PX = 1.5, 4.0
 FINE_SIGMA_PX = 0.7  # the blur that separates the finest detail, in pixels of the large frames
-# Two reference frames conflict where their detail differs by this intensity, and by this many times the usual flicker.
-MIN_CONFLICT, CONFLICT_FACTOR = 25.0, 2.5
-# In a square of this side around a conflict, the weight of the nearer reference frame is multiplied by these odds.
-CONFLICT_PX, CONFLICT_ODDS = 13, 20.0
-TINY = 1e-4
 
 
 @dataclass(frozen=True)
@@ -62,20 +58,6 @@ class LargeReference:
         """Correct the colours of a reference frame's pixels."""
         correction = reference.correction
         return cls(reference, scaled(frame, correction.gain) + resized(correction.offset, size_of(frame)))
-
-
-@dataclass(frozen=True)
-class Morph:
-    """The reference frames, warped onto a small frame and mixed. The weights are (h, w), from 0 to 1."""
-
-    image: np.ndarray  # (h, w, C) the mix
-    flows: Sequence[np.ndarray]  # to each corrected reference frame
-    detail_share: np.ndarray  # how much of the mix's detail is the second reference frame's
-    detail_weight: np.ndarray  # the weight of the mix's detail
-    colour_weight: np.ndarray  # the weight of the mix's colours
-    usable: np.ndarray  # 0 where the edit has its own motion
-    flicker: np.ndarray  # the usual intensity of the flicker
-    unrest: float  # as in Reference
 
 
 def render_frame(
@@ -93,7 +75,8 @@ def render_frame(
         layers: the reference frames before and after it, or only one.
         strength: from 0, which gives the own edit, to 1.
     """
-    size, morph = size_of(own), _morph(scene, position, [layer.reference for layer in layers])
+    references = [layer.reference for layer in layers]
+    size, morph = size_of(own), morph_references(scene, position, references)
     fit, plausible = _fit_own_edit(scene, appearance, position, morph)
     given = own
     own = scaled(warp(own, resized_flow(strength * fit.shape, size), sharp=True), fit.gain**strength)
@@ -109,56 +92,8 @@ def render_frame(
         result = _cross_fade(own, mix, strength * weight)
     else:
         result = mixed(own, mix, resized(weight, size))
-    noises = [
-        (layer.reference.noise, f)
-        for layer, f in zip(layers, morph.flows, strict=True)
-        if layer.reference.noise is not None
-    ]
+    noises = [(r.noise, flow) for r, flow in zip(references, morph.flows, strict=True) if r.noise]
     return within_noise(result, given, float(fit.gain[0] ** strength), noises) if noises else result
-
-
-def _morph(scene: SceneFrames, position: int, references: Sequence[Reference]) -> Morph:
-    """Warp the reference frames onto a frame, and weight them by their distance in time."""
-    links = [scene.link(position, reference.position) for reference in references]
-    flows, shares = [link.flow for link in links], [1.0]
-    if len(references) == 2:  # warp both to an intermediate shape, or each shape would appear twice
-        now, first, last = (scene.shown(t) for t in (position, references[0].position, references[1].position))
-        progress = (now - first) / max(last - first, 1)
-        apart = scene.wobble(position, *(warp(luma(r.image), f) for r, f in zip(references, flows, strict=True)))
-        both = links[0].same_colour * links[1].same_colour
-        apart = fill(weighted(apart, both), both, 2) if scene.has_source else apart
-        flows = [chained(-progress * apart, flows[0]), chained((1 - progress) * apart, flows[1])]
-        shares = [1 - progress, progress]
-    images = [warp(reference.image, flow, sharp=True) for reference, flow in zip(references, flows, strict=True)]
-    flicker = np.sum([share * reference.flicker for reference, share in zip(references, shares, strict=True)], 0)
-    usable = [share * warp(r.usable, flow) for r, flow, share in zip(references, flows, shares, strict=True)]
-    # If the edit flickers strongly, a reference frame's slightly wrong detail is better than a patch of the own edit.
-    unrest = sum(share * reference.unrest for reference, share in zip(references, shares, strict=True))
-    for_detail = [
-        weight * np.maximum(link.same_detail, unrest * link.same_colour) * (1 - reference.grain)
-        for weight, link, reference in zip(usable, links, references, strict=True)
-    ]
-    for_colour = [weight * link.same_colour for weight, link in zip(usable, links, strict=True)]
-    odds: np.ndarray | float = 1.0
-    if len(references) == 2:
-        odds = CONFLICT_ODDS ** (_conflict(images, both, flicker) * (1 if progress > 0.5 else -1))
-    return Morph(
-        image=mixed(images[0], images[-1], _second_share(for_colour, odds)),
-        flows=flows,
-        detail_share=_second_share(for_detail, odds),
-        detail_weight=np.sum(for_detail, 0),
-        colour_weight=np.sum(for_colour, 0),
-        usable=np.sum(usable, 0),
-        flicker=flicker,
-        unrest=unrest,
-    )
-
-
-def _conflict(images: Sequence[np.ndarray], visible: np.ndarray, flicker: np.ndarray) -> np.ndarray:
-    """Return a soft mask (h, w) of where two reference frames show different things, which a mix would both show."""
-    limit = np.maximum(MIN_CONFLICT, CONFLICT_FACTOR * flicker)
-    excess = blur(visible * detail_difference(*images) / limit**2, CONFLICT_PX / 4)
-    return blur(cv2.dilate(1 - below(excess * excess, 1), np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
 
 
 def _fit_own_edit(
@@ -200,11 +135,6 @@ def _allowed_difference(scene: SceneFrames, position: int, morph: Morph) -> np.n
             nearby *= 1 - morph.unrest * below(cv2.dilate(nearby, np.ones((PATCH_PX,) * 2)) ** 2, 3 * NEARBY_SHARE)
         allowed *= below(nearby**2, NEARBY_SHARE)
     return np.maximum(allowed, MIN_DIFFERENCE**2)
-
-
-def _second_share(weights: Sequence[np.ndarray], odds: np.ndarray | float) -> np.ndarray:
-    second = odds * (weights[-1] + TINY)
-    return second / (weights[0] + TINY + second)
 
 
 def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) -> np.ndarray:
