@@ -28,7 +28,7 @@ SHOWN = {"tempcons": list(METHODS), "paper": ["recipe_paper"], "dvp": ["dvp"]}
 FLOWS = {"e_warp": "E_warp, DIS", "e_warp_2": "E_warp, Farneback"}
 ERRORS = FLOWS | {"e_warp_lai2018": "E_lai", "e_long": "E_long"}
 KEPT = {"followed": "followed", "sharpness": "sharpness", "coarse_detail": "coarse detail"}
-DOMAINS = {"1": "styles (out-of-domain)", "2": "edits of the codes (in-domain)"}
+DOMAINS = {"1": "styles", "2": "edits of the codes"}
 
 
 def with_changes(rows: pd.DataFrame) -> pd.DataFrame:
@@ -170,21 +170,21 @@ def styles_table(rows: pd.DataFrame) -> str:
 
 def headline(table1: pd.DataFrame, table2: pd.DataFrame) -> str:
     """Format the README's summary of Tables 1 and 2."""
-    cells = {}
-    for (number, title), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
+    cells = dict[str, Row]()
+    for (number, domain), rows in zip(DOMAINS.items(), (table1, table2), strict=True):
         if rows.empty:
             continue
-        means = with_changes(rows).groupby("method")[["e_warp_change", "e_warp_2_change", "lpips"]].mean()
-        ours, control = means.loc["phase2"], means.e_warp_2_change["smoothed_codes"]
+        means = with_changes(rows).groupby("method").mean(numeric_only=True)
+        for method in "phase2", "smoothed_codes", "flow_warped_mean":
+            cells[f"{domain}, {METHODS[method]}"] = {
+                "E_warp": f"{100 * means.e_warp_change[method]:+.0f} %",
+                "E_lai": f"{100 * means.e_warp_lai2018_change[method]:+.0f} %",
+                "LPIPS": f"{means.lpips[method]:.3f}",
+                **{title: means[name][method] for name, title in KEPT.items()},
+            }
         change, distance = published_change(number, "average", "ours")
-        cells[title] = {
-            "E_warp, our flow": f"{100 * ours.e_warp_change:+.0f} %",
-            "E_warp, independent flow": f"{100 * ours.e_warp_2_change:+.0f} %",
-            "E_warp of a simple baseline, independent flow": f"{100 * control:+.0f} %",
-            "LPIPS": f"{ours.lpips:.3f}",
-            "the paper's E_warp and LPIPS": f"{change}, {distance}",
-        }
-    return markdown("kind of edit", cells)
+        cells[f"{domain}, published in the paper"] = {"E_warp": change, "LPIPS": distance}
+    return markdown("kind of edit, method", cells)
 
 
 def command(*settings: str) -> str:
