@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor, nn
@@ -11,7 +11,6 @@ from torch import Tensor, nn
 from tempcons.base.cache import component_key
 from tempcons.base.settings.components import Component
 from tempcons.errors import ConfigError
-from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.flow import FlowNetwork
 from tempcons.networks.generator import FaceGenerator, require_stylegan
 from tempcons.networks.image_generator import ImageGenerator, Sampler
@@ -30,6 +29,9 @@ from tempcons.networks.weights.load import (
     load_state_dict,
 )
 from tempcons.networks.weights.settings import ENCODERS, LPIPS, MOBILE, FamilyConfig, FlowConfig
+
+if TYPE_CHECKING:  # a user's own generator needs no encoder
+    from tempcons.networks.face_encoder import FaceEncoder
 
 ENCODER = "encoder"  # the bundled encoder
 ENCODER_ASSETS = ("directions", "glasses")  # assets that an inversion with the bundled encoder also reads
@@ -170,8 +172,10 @@ def file_hashes(records: Records) -> list[str]:
     return [record["sha256"] for record in records]
 
 
-def load_own_encoder() -> tuple[FaceEncoder, Records]:
+def load_own_encoder() -> tuple["FaceEncoder", Records]:
     """Load the bundled encoder, and return it with its manifest record."""
+    from tempcons.networks.face_encoder import FaceEncoder
+
     file = load_asset(ENCODER, "encoder")
     network = FaceEncoder(**file.config)
     network.load_state_dict(file.tensors)

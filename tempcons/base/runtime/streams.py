@@ -1,11 +1,12 @@
 """Run the stages of a frame stream concurrently, each in its own thread. This module doesn't import PyTorch."""
 
 from collections import deque
-from collections.abc import Callable, Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager
+from functools import cache, lru_cache, partial
 from threading import Lock
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import cv2
 
@@ -39,6 +40,26 @@ def in_parallel(function: Callable[[Item], Result], items: Iterable[Item], threa
             yield pending.popleft().result()
     finally:
         pool.shutdown(cancel_futures=True)
+
+
+def shared_cache(function: Callable[..., Result], size: int) -> Callable[..., Result]:
+    """Remember a function's most recent ``size`` results.
+
+    Unlike with ``lru_cache``, a thread waits for a result that another thread is computing, and doesn't repeat it.
+    """
+    table_lock = Lock()
+
+    @lru_cache(size)
+    def entry(*arguments: Hashable) -> tuple[Any, Callable[[], Result]]:
+        return Lock(), cache(partial(function, *arguments))
+
+    def cached(*arguments: Hashable) -> Result:
+        with table_lock:
+            lock, result = entry(*arguments)
+        with lock:
+            return result()
+
+    return cached
 
 
 @contextmanager

@@ -12,7 +12,7 @@ import numpy as np
 from PIL import Image
 
 from tempcons.base.frames import evenly_spaced, reduced_size
-from tempcons.base.runtime.shared_cache import shared_cache
+from tempcons.base.runtime.streams import shared_cache
 from tempcons.consistency.solver.arrays import below, pixel_grid, size_of
 from tempcons.consistency.solver.guided_filter import guided_filter
 from tempcons.consistency.solver.scene import SceneFrames

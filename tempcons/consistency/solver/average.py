@@ -1,6 +1,7 @@
 """The mean shape and the most common colours of registered frames."""
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 import cv2
 import numpy as np
@@ -9,6 +10,7 @@ from tempcons.consistency.solver.appearance import FAINT
 from tempcons.consistency.solver.arrays import (
     below,
     blur,
+    chained,
     energy,
     fill,
     halved,
@@ -17,9 +19,9 @@ from tempcons.consistency.solver.arrays import (
     resized,
     scaled,
     size_of,
+    warp,
     weighted,
 )
-from tempcons.consistency.solver.correction import Correction
 from tempcons.consistency.solver.guided_filter import guided_filter
 from tempcons.consistency.solver.scene import Registered, detail_difference
 
@@ -29,6 +31,24 @@ SHAPE_SIGMA_PX = 4.0  # a less smooth mean shape makes lips wavy
 OTHER_DETAIL, OTHER_BRIGHTNESS = 10.0, 35.0
 USUAL_FLICKER = 3.5  # both limits grow in proportion if the edit flickers by more than this intensity
 OTHER_VERSION = 20.0  # colours that differ by more than this intensity vote against each other
+
+
+@dataclass(frozen=True)
+class Correction:
+    """What makes a small frame the mean of its neighbours: first its colours are changed, then its shape."""
+
+    gain: np.ndarray  # (C,)
+    offset: np.ndarray  # (h, w, C) added after the gain
+    shape: np.ndarray  # (h, w, 2) the flow from the corrected frame to the edit's
+
+    def apply(self, image: np.ndarray) -> np.ndarray:
+        """Correct a small frame (h, w, C)."""
+        return warp(scaled(image, self.gain) + self.offset, self.shape, sharp=True)
+
+    def then(self, second: "Correction") -> "Correction":
+        """Combine this correction with one that follows it."""
+        offset = scaled(self.offset, second.gain) + warp(second.offset, -self.shape)
+        return Correction(self.gain * second.gain, offset, chained(second.shape, self.shape))
 
 
 def average(

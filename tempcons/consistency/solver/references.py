@@ -19,8 +19,7 @@ from tempcons.consistency.solver.arrays import (
     warp,
     weighted,
 )
-from tempcons.consistency.solver.average import average
-from tempcons.consistency.solver.correction import Correction
+from tempcons.consistency.solver.average import Correction, average
 from tempcons.consistency.solver.grain import find_grain
 from tempcons.consistency.solver.own_motion import STRONG_FLICKER, find_own_motion
 from tempcons.consistency.solver.scene import Registered, SceneFrames

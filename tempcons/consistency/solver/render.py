@@ -26,7 +26,7 @@ from tempcons.consistency.solver.arrays import (
     warp,
     weighted,
 )
-from tempcons.consistency.solver.correction import Correction
+from tempcons.consistency.solver.average import Correction
 from tempcons.consistency.solver.morph import TINY, Morph, morph_references
 from tempcons.consistency.solver.references import Reference
 from tempcons.consistency.solver.scene import SceneFrames, detail_difference, gain_between

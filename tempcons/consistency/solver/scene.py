@@ -9,7 +9,7 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.base.runtime.shared_cache import shared_cache
+from tempcons.base.runtime.streams import shared_cache
 from tempcons.consistency.solver.arrays import (
     below,
     blur,

@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.consistency.solver.arrays import below, blur, fill, luma, resized, scaled, size_of, warp, weighted
-from tempcons.consistency.solver.correction import Correction
+from tempcons.consistency.solver.average import Correction
 from tempcons.consistency.solver.scene import Registered
 
 SIGMA_PX = 2.0  # the area over which trends and noise are measured

@@ -20,21 +20,21 @@ from safetensors.torch import load_file
 from torch import Tensor, nn
 
 from tempcons.errors import WeightsError
-from tempcons.networks.clip import TextImageModel, require_package
-from tempcons.networks.encoders import ITERATIONS, E4EEncoder, PretrainedEncoder, ReStyleEncoder
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
-from tempcons.networks.latent_transformer import LatentTransformerNetwork
 from tempcons.networks.mapper import LevelsMapper
-from tempcons.networks.stylegan2 import Generator
 from tempcons.networks.weights import layouts
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.layouts import Checkpoint, State, count_layers, generator_settings, recognise
-from tempcons.networks.weights.openvino import generator_from_package
 from tempcons.networks.weights.pickles import as_tensor, read_pickle
 
-if TYPE_CHECKING:  # torchvision takes seconds to load
+if TYPE_CHECKING:  # each loader imports its own network, so that a caller loads only those that it uses
     from torchvision.models.optical_flow import RAFT
+
+    from tempcons.networks.clip import TextImageModel
+    from tempcons.networks.encoders import PretrainedEncoder
+    from tempcons.networks.latent_transformer import LatentTransformerNetwork
+    from tempcons.networks.stylegan2 import Generator
 
 MAX_NPZ_BYTES = 2 << 30  # unpacked; the largest supported network has about half of that
 
@@ -121,6 +121,8 @@ def load_into(network: Network, state: State) -> Network:
 
 def build_generator(contents: Checkpoint) -> Generator:
     """Build the generator that a checkpoint contains."""
+    from tempcons.networks.stylegan2 import Generator
+
     clamp = contents.options.get("synthesis_kwargs", {}).get("conv_clamp")
     return load_into(Generator(**generator_settings(contents.generator), conv_clamp=clamp), contents.generator)
 
@@ -137,6 +139,8 @@ def load_generator(path: Path, size: int | None = None) -> LoadedGenerator:
 
 def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:
     """Load MobileStyleGAN for ``size`` px from the wheel of the package ``random-face``."""
+    from tempcons.networks.weights.openvino import generator_from_package
+
     with explain_read_errors(path):
         generator = generator_from_package(path, size)
     head = load_asset("head", "head")
@@ -146,6 +150,8 @@ def load_mobile_generator(path: Path, size: int) -> LoadedGenerator:
 
 def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
     """Load e4e, ReStyle-pSp or ReStyle-e4e, for a generator of ``size`` px."""
+    from tempcons.networks.encoders import ITERATIONS, E4EEncoder, PretrainedEncoder, ReStyleEncoder
+
     with open_checkpoint(path, layouts.E4E, layouts.RESTYLE_PSP, layouts.RESTYLE_E4E, size=size) as contents:
         if contents.latent_avg is None:
             raise WeightsError("weights", "no latent_avg, which the encoder's codes are relative to")
@@ -178,6 +184,8 @@ def load_raft(path: Path) -> RAFT:
 
 def load_latent_transformer(path: Path) -> LatentTransformerNetwork:
     """Load one attribute's latent transformer."""
+    from tempcons.networks.latent_transformer import LatentTransformerNetwork
+
     with open_checkpoint(path, layouts.TRANSFORMER) as contents:
         rows, dim = count_layers(contents.state, r"dense\."), len(contents.state["dense.0.weight"])
         return load_into(LatentTransformerNetwork(rows, dim), contents.state)
@@ -185,6 +193,8 @@ def load_latent_transformer(path: Path) -> LatentTransformerNetwork:
 
 def load_clip(path: Path) -> TextImageModel:
     """Load OpenAI's CLIP, ViT-B/32 or ViT-B/16, and the prompts for ImageNet's classes, which StyleGAN-NADA uses."""
+    from tempcons.networks.clip import TextImageModel, require_package
+
     with explain_read_errors(path):
         require_package()
         import open_clip
