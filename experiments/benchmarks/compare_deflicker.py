@@ -23,9 +23,9 @@ from experiments.benchmarks.steady_scores import SteadyScorer
 from experiments.folders import ROOT
 from experiments.table import markdown
 from tempcons.api import compose, setting
+from tempcons.base.arrays import resized
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.settings.cli import report_errors
-from tempcons.consistency.solver.arrays import resized
 from tempcons.networks.family import load_lpips
 from tempcons.run.baselines.dvp import DeepVideoPrior, fit_video_prior
 from tempcons.run.baselines.methods import DeepVideoPriorBaseline

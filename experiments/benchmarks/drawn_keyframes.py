@@ -11,8 +11,9 @@ import cv2
 import numpy as np
 from PIL import Image
 
+from tempcons.base.arrays import blur, pixel_grid
 from tempcons.base.settings.cli import report_errors
-from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.errors import InputError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

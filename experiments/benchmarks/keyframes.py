@@ -33,8 +33,9 @@ import pandas as pd
 from PIL import Image
 
 import tempcons
+from tempcons.base.arrays import blur, pixel_grid, sample
 from tempcons.base.settings.cli import report_errors
-from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, pixel_grid, sample
+from tempcons.compositing.image_ops import LOG_OFFSET, gray
 from tempcons.compositing.keyframe_flow import dense_flow, structure
 from tempcons.errors import InputError
 from tempcons.faces import mesh

@@ -20,9 +20,10 @@ import tempcons
 from experiments.benchmarks.compare_deflicker import read_frames
 from experiments.benchmarks.steady_scores import SteadyScorer
 from tempcons.api import setting
+from tempcons.base.arrays import resized
 from tempcons.base.frames import reduced_size
 from tempcons.base.settings.cli import report_errors
-from tempcons.consistency.solver.arrays import normalise_contrast, resized
+from tempcons.consistency.solver.pixels import normalise_contrast
 
 SIDE_PX, PATCH_PX, SEARCH_PX = 128, 4, 10  # the frames' longer side, a patch's side, and how far it may move
 MAX_MISMATCH, MIN_CHANGE = 10.0, 25.0  # a fast patch differs by these intensities from its match, and from its place

@@ -8,8 +8,9 @@ of the edit's change to the source that remains.
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import chained, fast_blur, inside, luma, resized, warp
 from tempcons.base.frames import reduced_size
-from tempcons.consistency.solver.arrays import blur, chained, energy, inside, luma, resized, warp
+from tempcons.consistency.solver.pixels import energy
 
 GAPS = {"near": 1, "far": 8}
 SIDE_PX = 256  # the longer side at which the errors and the change are measured
@@ -48,7 +49,7 @@ class SteadyScorer:
         return errors
 
     def _change(self, video: np.ndarray) -> np.ndarray:
-        return np.stack([blur(change, CHANGE_SIGMA_PX) for change in self._small(video) - self.source])
+        return np.stack([fast_blur(change, CHANGE_SIGMA_PX) for change in self._small(video) - self.source])
 
 
 def _flow_and_mask(first: np.ndarray, second: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
@@ -61,5 +62,5 @@ def _flow_and_mask(first: np.ndarray, second: np.ndarray) -> tuple[np.ndarray, n
 
 
 def _detail(video: np.ndarray) -> float:
-    blurred = (blur(luma(frame).astype(np.float32), DETAIL_SIGMA_PX) for frame in video)
+    blurred = (fast_blur(luma(frame).astype(np.float32), DETAIL_SIGMA_PX) for frame in video)
     return float(np.median([cv2.Laplacian(frame, cv2.CV_32F).var() for frame in blurred]))

@@ -15,7 +15,8 @@ from PIL import Image
 import tempcons
 from experiments.benchmarks.drawn_keyframes import draw_hat
 from experiments.figures.demo_animation import COLUMNS, FRAME_MS, GAP_PX, TILE_PX, read_tiles
-from tempcons.compositing.image_ops import blur, gray, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.networks.weights import registry
 from tempcons.tools.filters.settings import ApplySettings
 from tempcons.tools.keyframes.footage import Footage

@@ -14,7 +14,8 @@ from PIL import Image
 import tempcons
 from experiments.figures.demo_animation import FRAME_MS, FRAMES, GAP_PX, read_tiles
 from experiments.figures.demo_hat import draw_ink_wash
-from tempcons.compositing.image_ops import blur, gray
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import gray
 from tempcons.networks.weights import registry
 from tempcons.video.encode import VideoSettings
 from tempcons.video.read import probe, read_pyav

@@ -17,12 +17,13 @@ import torch
 
 from experiments.weights.generated_faces import LICENCE
 from experiments.weights.generated_views import People, View
+from tempcons.base.arrays import blur
 from tempcons.base.runtime.allocator import keep_freed_memory
 from tempcons.compositing.effect_settings.colours import parse_colour
 from tempcons.compositing.effect_settings.table import effect_table
 from tempcons.compositing.filter import Filter
 from tempcons.compositing.filter_file import SUFFIX, save_filter
-from tempcons.compositing.image_ops import blur, disc, gray, ramp
+from tempcons.compositing.image_ops import disc, gray, ramp
 from tempcons.compositing.layers.accessory import Glasses
 from tempcons.compositing.layers.ageing import Ageing
 from tempcons.compositing.layers.displacement import Displacement, fit_displacement

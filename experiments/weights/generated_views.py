@@ -9,7 +9,7 @@ import torch
 from torch import Tensor
 
 from experiments.weights.generated_faces import load_base
-from tempcons.compositing.image_ops import blur, resized
+from tempcons.base.arrays import blur, resized_square
 from tempcons.compositing.layers.surface import CHART, DARK, chart_points
 from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import MASK_PX, Masks
@@ -90,7 +90,7 @@ class People:
             return cv2.remap(picture, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE).clip(0)
 
         quad = head_quad(points)
-        masks = Masks(*cv2.split(parse(load_parser(), resized(head_crop(image, quad), MASK_PX))))
+        masks = Masks(*cv2.split(parse(load_parser(), resized_square(head_crop(image, quad), MASK_PX))))
         skin = unwrap(visible_skin(masks), map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
         projected, frontal = (
             signed_areas(append_rings(mesh_points), template.triangles) for mesh_points in (points, template.shape)
@@ -103,6 +103,11 @@ class People:
 
 def _image_and_mesh(rendered: Tensor) -> tuple[np.ndarray, np.ndarray]:
     """Convert the generator's output (1, 3, S, S) to a uint8 image (IMAGE_PX, IMAGE_PX, 3) and its mesh (468, 3)."""
-    pixels = resized(127.5 * (rendered[0].permute(1, 2, 0).numpy() + 1), IMAGE_PX).clip(0, 255).round().astype(np.uint8)
+    pixels = (
+        resized_square(127.5 * (rendered[0].permute(1, 2, 0).numpy() + 1), IMAGE_PX)
+        .clip(0, 255)
+        .round()
+        .astype(np.uint8)
+    )
     points = find_mesh(RgbBuffer(pixels), IMAGE_PX * LANDMARKS).measurement.points
     return pixels, points

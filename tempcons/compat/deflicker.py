@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import sample as look_up
+from tempcons.base.arrays import sample as look_up
 
 __all__ = ["fine", "look_up"]
 

@@ -5,6 +5,7 @@ from functools import reduce
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames
 
 GRID = 256  # px; structure is measured at this size, and lengths below are in its pixels
@@ -17,30 +18,12 @@ LOG_OFFSET = 20.0  # intensity added before taking a logarithm, because dark are
 
 def load_crop(frames: Frames, index: int, size: int) -> np.ndarray:
     """Read one frame as (size, size, 3) float32."""
-    return resized(frames.take(index).astype(np.float32), size)
+    return resized_square(frames.take(index).astype(np.float32), size)
 
 
 def gray_crop(frames: Frames, index: int) -> np.ndarray:
     """Read one aligned frame as (GRID, GRID) uint8, for estimating optical flow."""
     return cv2.cvtColor(load_crop(frames, index, GRID).astype(np.uint8), cv2.COLOR_RGB2GRAY)
-
-
-def resized(image: np.ndarray, size: int) -> np.ndarray:
-    """Resize an image (N, N, C) to (size, size, C)."""
-    method = cv2.INTER_AREA if size < len(image) else cv2.INTER_CUBIC
-    return cv2.resize(image, (size, size), interpolation=method).reshape(size, size, -1)
-
-
-def pixel_grid(size: tuple[int, ...]) -> np.ndarray:
-    """Return the coordinates x and y (H, W, 2) float32 of the pixels of an image of size (H, W, ...)."""
-    grid = np.empty((*size[:2], 2), np.float32)
-    grid[..., 0], grid[..., 1] = np.arange(size[1], dtype=np.float32), np.arange(size[0], dtype=np.float32)[:, None]
-    return grid
-
-
-def sample(image: np.ndarray, field: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
-    """Sample an image with up to four channels at float32 positions (H, W, 2); its border is replicated."""
-    return cv2.remap(image, field, None, method, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
 
 
 def gray(image: np.ndarray) -> np.ndarray:
@@ -51,27 +34,6 @@ def gray(image: np.ndarray) -> np.ndarray:
 def weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
     """Average the pixels of (H, W, C) with weights (H, W), giving (C,)."""
     return np.average(image.reshape(weights.size, -1), 0, weights.ravel())
-
-
-def blur(image: np.ndarray, sigma: float) -> np.ndarray:
-    """Apply a Gaussian blur; wide blurs are computed at a lower resolution."""
-    if sigma <= 8:
-        return cv2.GaussianBlur(image, (0, 0), sigma)
-    return coarse_blur(image, sigma)
-
-
-def coarse_blur(image: np.ndarray, sigma: float) -> np.ndarray:
-    """Apply a Gaussian blur at a quarter of the resolution. It is fast, but never narrower than about 2 px."""
-    small = image
-    for _ in range(2):  # averaging 2 x 2 pixels twice is much faster than 4 x 4 once
-        small = cv2.resize(small, (-(-small.shape[1] // 2), -(-small.shape[0] // 2)))
-    return cv2.resize(cv2.GaussianBlur(small, (0, 0), sigma / 4), image.shape[1::-1])
-
-
-def masked_blur(image: np.ndarray, weight: np.ndarray, sigma: float) -> np.ndarray:
-    """Return the local mean of an image (H, W) or (H, W, 3) with weights (H, W); far from them, the plain mean."""
-    weights = weight + np.float32(1e-4) if image.ndim == 2 else cv2.merge([weight + np.float32(1e-4)] * 3)
-    return blur(image * weights, sigma) / blur(weights, sigma)
 
 
 def high_pass(image: np.ndarray) -> np.ndarray:

@@ -11,7 +11,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, pixel_grid, sample
+from tempcons.base.arrays import blur, dis_flow, pixel_grid, sample, warp
+from tempcons.compositing.image_ops import gray
 
 # The forward-backward check of the paper's Eq. 9, in px squared; see ``warp.visible_xu``.
 ROUND_TRIP_RELATIVE, ROUND_TRIP_ABSOLUTE = 0.01, 0.5
@@ -45,13 +46,10 @@ def structure(image: np.ndarray, sigma: float = 3.0) -> np.ndarray:
 
 def dense_flow(start: np.ndarray, end: np.ndarray, finest_level: int = 0) -> np.ndarray:
     """Estimate the flow (H, W, 2) between images (H, W) in [-1, 1] by dense inverse search (Kroeger et al. 2016)."""
-    search = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_FAST)
-    search.setFinestScale(finest_level)
-    search.setVariationalRefinementIterations(1)
     bottom, right = (max(0, max(48, max(start.shape) // 2) - side) for side in start.shape)  # its pyramid needs room
     padded = (cv2.copyMakeBorder(image, 0, bottom, 0, right, cv2.BORDER_CONSTANT) for image in (start, end))
-    images = (cv2.convertScaleAbs(image, alpha=127, beta=128) for image in padded)
-    return search.calc(*images, None)[: len(start), : start.shape[1]]  # type: ignore[call-overload]
+    first, second = (cv2.convertScaleAbs(image, alpha=127, beta=128) for image in padded)
+    return dis_flow(first, second, "fast", finest_level)[: len(start), : start.shape[1]]
 
 
 def correspond(frame: np.ndarray, source: np.ndarray, finest_level: int = 0) -> Correspondence:
@@ -114,7 +112,7 @@ def blend_films(films: Sequence[np.ndarray], weights: Sequence[np.ndarray | floa
         flow = blur(dense_flow(shapes[first], shapes[second]) - dense_flow(shapes[second], shapes[first]), 2) / 2
         offsets[first] -= fractions[second].mean() * flow
         offsets[second] += fractions[first].mean() * flow
-    blended, grid = np.zeros_like(films[0]), pixel_grid(films[0].shape)
+    blended = np.zeros_like(films[0])
     for film, offset, fraction in zip(films, offsets * (max(size) / max(small)), fractions, strict=True):
-        blended += fraction[..., None] * sample(film, grid + cv2.resize(offset, size), cv2.INTER_CUBIC)
+        blended += fraction[..., None] * warp(film, cv2.resize(offset, size), sharp=True)
     return blended

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import sample
 from tempcons.faces.crop import crop_to_source
 from tempcons.video.buffer import FrameBuffer
 
@@ -103,7 +104,7 @@ class Viewport:
         """
         x, y = self.upsample_maps(offsets)
         x, y = x + np.arange(self.size[1], dtype=np.float32), y + np.arange(self.size[0], dtype=np.float32)[:, None]
-        warped = cv2.remap(image, x, y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+        warped = sample(image, (x, y))
         fraction = offsets - np.floor(offsets)
         half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))
         laplacian = cv2.Laplacian(cv2.cvtColor(warped, cv2.COLOR_RGBA2GRAY), cv2.CV_32F)

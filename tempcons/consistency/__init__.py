@@ -10,7 +10,7 @@ Read it in this order:
 
 ``recipe=tempcons`` adds ``target``, ``added_losses``, ``motion_mapper``, ``frame_mapper``, ``solved_residuals``,
 ``step_size``, ``sharpness_guard``, ``patches`` and ``part_masks`` to the paper. ``curves``, ``validation`` and
-``mask_images`` record a training. ``registered_mean`` (with ``frame_links`` and ``fine_flow``) and ``solver`` remove
+``mask_images`` record a training. ``registered_mean`` (with ``frame_links``) and ``solver`` remove
 flicker without a generator: both can solve the target, and the second also serves ``tempcons steady``.
 
 This folder may import ``networks`` and ``base``. It knows nothing of faces, video files, editing or a run.

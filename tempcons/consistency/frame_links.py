@@ -1,11 +1,11 @@
-"""How two frames of an edit correspond, and how that differs from their source. Arrays are as in :mod:`.fine_flow`."""
+"""How two frames of an edit correspond, and how that differs from their source."""
 
 from dataclasses import dataclass
 
 import numpy as np
 
-from tempcons.consistency.fine_flow import coarse_flow, fine_flow
-from tempcons.consistency.solver.arrays import blur, chained, energy, inside, inverted, warp
+from tempcons.base.arrays import chained, coarse_flow, fast_blur, fine_flow, inside, inverted, warp
+from tempcons.consistency.solver.pixels import energy
 
 # The source doesn't flicker. If its frames differ by this intensity, the change is real, as when a mouth opens.
 REAL_CHANGE = 15.0
@@ -40,7 +40,7 @@ class FrameLink:
         else:
             source_flow = fine_flow(a.source, b.source)
             change = a.source - warp(b.source, source_flow, sharp=True)
-        error = blur(energy(change / REAL_CHANGE) + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
+        error = fast_blur(energy(change / REAL_CHANGE) + energy(round_trip / ROUND_TRIP_PX), ERROR_SIGMA_PX)
         return cls(flow, flow - source_flow, np.exp(-error.clip(max=16)) * inside(flow))  # tiny numbers are slow
 
     def reversed(self) -> "FrameLink":

@@ -4,7 +4,7 @@ Colours are averaged along the edit's own flow, so shapes that wobble are regist
 the source's flow is averaged separately, and then warped away. Both means are recursive, with one pass in each
 direction of time. Before that, each frame is mixed with its anchor, which removes slow drift.
 
-Images and flows are arrays, as in :mod:`.solver.arrays`. Memory doesn't grow with the number of frames.
+Images and flows are arrays, as in :mod:`tempcons.base.arrays`. Memory doesn't grow with the number of frames.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,12 +15,13 @@ from itertools import combinations
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import fast_blur, resized, resized_flow, size_of, warp
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.frame_links import FrameLink, SourcedFrame
-from tempcons.consistency.solver.arrays import blur, finest_detail, resized, resized_flow, size_of, warp, weighted
+from tempcons.consistency.solver.pixels import finest_detail, weighted
 
 SOLVED_PX = 256  # larger frames are reduced to this longer side, and keep their own finer detail
 BLOCK, LOOK_AHEAD = 48, 40  # frames that are solved at once, and further ones at which the backward pass starts
@@ -143,4 +144,4 @@ class RegisteredMean:
         """Give a frame (H, W, 3) a mean's colours and shape. It keeps its finest detail, which no mean preserves."""
         change, size = mean.colours - resized(frame, self.size), size_of(frame)
         coloured = frame + resized(change - finest_detail(change), size)
-        return warp(coloured, resized_flow(blur(mean.shape, SHAPE_SIGMA_PX), size), sharp=True)
+        return warp(coloured, resized_flow(fast_blur(mean.shape, SHAPE_SIGMA_PX), size), sharp=True)

@@ -11,12 +11,13 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import fast_blur, luma
 from tempcons.base.frames import Frames, store_frames
 from tempcons.base.runtime.progress import track
 from tempcons.consistency.edited_video import EditedVideo
 from tempcons.consistency.registered_mean import RegisteredMean
 from tempcons.consistency.settings import Recipe
-from tempcons.consistency.solver.arrays import blur, finest_detail, luma
+from tempcons.consistency.solver.pixels import finest_detail
 from tempcons.consistency.solver.solve import steady_frames
 from tempcons.consistency.solver.survey import survey_scene
 from tempcons.consistency.solver.videos import LazyFrames, Videos
@@ -56,7 +57,7 @@ def with_contrast(frame: np.ndarray, direct: np.ndarray, share: float) -> np.nda
     detail = finest_detail(grey := luma(pixels))
     own, added, wanted = (cv2.Laplacian(image, -1) for image in (grey, detail, luma(direct.astype(np.float32))))
     # The local mean of (own + gain * added)^2 should grow by a share of what is lost. That is quadratic in the gain.
-    a, b, lost = (blur(term, CONTRAST_SIGMA_PX) for term in (added**2 + FLAT, own * added, wanted**2 - own**2))
+    a, b, lost = (fast_blur(term, CONTRAST_SIGMA_PX) for term in (added**2 + FLAT, own * added, wanted**2 - own**2))
     gain = ((np.sqrt(b**2 + a * share * lost.clip(0)) - np.abs(b)) / a).clip(0, MAX_GAIN)
     return (pixels + (gain * detail)[..., None]).round().clip(0, 255).astype(np.uint8)
 

@@ -23,14 +23,13 @@ import torch
 from scipy.linalg import solveh_banded
 from torch import Tensor
 
+from tempcons.base.arrays import coarse_flow, fast_blur, fine_flow, luma, pixel_grid, resized
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames, evenly_spaced, write_frames
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.edited_video import Rendering
-from tempcons.consistency.fine_flow import coarse_flow, fine_flow
-from tempcons.consistency.solver.arrays import blur, luma, pixel_grid, resized
 from tempcons.faces.aligned import Aligned
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.networks.generator import FaceGenerator, require_stylegan
@@ -185,4 +184,4 @@ def _steps_to_next(rendered: Frames, source: Frames, index: int) -> np.ndarray:
     coarse = coarse_flow(source_a, source_b)
     fine = fine_flow(source_a, source_b, coarse)
     wobble = (coarse_flow(a, b) - coarse + fine_flow(a, b, fine) - fine) / 2
-    return np.stack([blur(resized(flow, (GRID, GRID)), FLOW_SIGMA) / side for flow in (wobble, fine)])
+    return np.stack([fast_blur(resized(flow, (GRID, GRID)), FLOW_SIGMA) / side for flow in (wobble, fine)])

@@ -9,6 +9,8 @@ The centre of crop pixel (u, v) of S lies at c + (2(u + 1/2)/S - 1) x + (2(v + 1
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import shrunk
+
 MAX_SAMPLES = 8  # per crop pixel and axis
 CENTRE_BELOW_EYES = 0.1  # offset of the crop's centre, in eye-to-mouth distances
 
@@ -164,7 +166,7 @@ def _sample_blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: flo
     before, after = np.ceil([radius - quad.min(0), quad.max(0) + radius - sides]).clip(0).astype(int)
     after += -(before + sides + after) % step  # pad to a multiple of the downscaling factor
     padded = cv2.copyMakeBorder(image, before[1], after[1], before[0], after[0], cv2.BORDER_REFLECT_101)
-    small = cv2.resize(padded, None, fx=1 / step, fy=1 / step, interpolation=cv2.INTER_AREA)
+    small = shrunk(padded, 1 / step)
     small = cv2.GaussianBlur(small, (0, 0), blur_px / step)
     matrix = crop_to_source((quad + before + 0.5) / step - 0.5, size)
     return cv2.warpAffine(small, matrix, (size, size), flags=cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP)

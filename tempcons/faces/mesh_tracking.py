@@ -13,6 +13,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import sample
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, crop_to_source, side_px, source_to_crop, transform
 from tempcons.faces.template import load_template
@@ -117,7 +118,7 @@ def correct_yaw(measurement: Measurement, head_mask: np.ndarray) -> Measurement:
     angles, axis = np.linspace(0, max_angle, 12), -side * pose.rotation[:, 1]
     rotated = np.stack([far_side @ cv2.Rodrigues(angle * axis)[0].T + pivot for angle in angles])
     positions = transform(source_to_crop(head_quad(points), len(head_mask)), rotated[..., :2]).astype(np.float32)
-    outside = (1 - 2 * cv2.remap(head_mask, *cv2.split(positions), cv2.INTER_LINEAR)).clip(0).mean(1)  # type: ignore[call-overload]
+    outside = (1 - 2 * sample(head_mask, positions, padding="zeros")).clip(0).mean(1)
     costs = outside + YAW_COST * angles
     angle = np.average(angles, weights=np.exp((costs.min() - costs) / YAW_TEMPERATURE))
     return measurement._replace(points=(points - pivot) @ cv2.Rodrigues(angle * axis)[0].T + pivot)

@@ -13,6 +13,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
+from tempcons.base.arrays import dis_flow
 from tempcons.base.frames import to_frames
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.errors import check_images
@@ -61,9 +62,8 @@ class DISFlow(OpenCVFlow):
     def estimate(self, a: np.ndarray, b: np.ndarray) -> np.ndarray:
         height, width = a.shape
         upscaled_size = (width * self.upscale, height * self.upscale)
-        network = cv2.DISOpticalFlow.create(cv2.DISOPTICAL_FLOW_PRESET_MEDIUM)
         with opencv_in_one_thread():  # DIS splits the image into one stripe per thread, which changes the result
-            flow = network.calc(cv2.resize(a, upscaled_size), cv2.resize(b, upscaled_size), None)  # type: ignore[call-overload]
+            flow = dis_flow(cv2.resize(a, upscaled_size), cv2.resize(b, upscaled_size))
         return cv2.resize(flow, (width, height), interpolation=cv2.INTER_AREA) / self.upscale
 
 

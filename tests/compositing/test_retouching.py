@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 from flat_face import CHEEK, CHIN, DARK_SKIN, LIGHT_SKIN, LOWER_LIP, SIZE, face, near, noisy, painted
 
-from tempcons.compositing.image_ops import blur
+from tempcons.base.arrays import blur
 from tempcons.compositing.layers.lipstick import Lipstick
 from tempcons.compositing.layers.smooth_skin import BROWS, SmoothSkin
 from tempcons.compositing.stack import decode_layer, encode_layer

@@ -9,10 +9,10 @@ import pytest
 import torch
 from tiny import tiny_edited
 
+from tempcons.base.arrays import fine_flow
 from tempcons.base.frames import Frames, to_images
 from tempcons.consistency import registered_mean
 from tempcons.consistency.edited_video import anchor_windows
-from tempcons.consistency.fine_flow import fine_flow
 from tempcons.consistency.metrics.quality import coarse_detail
 from tempcons.consistency.registered_mean import RegisteredMean
 from tempcons.faces.opening_masks import OpeningMasks

@@ -7,7 +7,8 @@ import numpy as np
 import pytest
 from per_frame import error, flickering, panning, sharpness, with_rims
 
-from tempcons.consistency.solver.arrays import chained, estimate_flow, fill, inverted, warp, weighted
+from tempcons.base.arrays import chained, estimate_flow, inverted, warp
+from tempcons.consistency.solver.pixels import fill, weighted
 from tempcons.consistency.solver.solve import SceneSolver, steady_frames
 from tempcons.consistency.solver.survey import choose_references, survey_scene
 from tempcons.consistency.solver.videos import Videos, working_size

@@ -9,11 +9,11 @@ from composed import parsed
 from small_family import phases_of
 from tiny import FRAMES, SIZE, tiny_edited, tiny_recipe
 
+from tempcons.base.arrays import fast_blur, warp
 from tempcons.base.frames import Frames
 from tempcons.consistency.edited_video import AnchorWindow
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.consistency.settings import build_recipe
-from tempcons.consistency.solver.arrays import blur, warp
 from tempcons.consistency.target import RESTORED
 
 
@@ -44,7 +44,7 @@ def test_scenes_are_solved_separately(tmp_path):
 
 def drifting_texture() -> tuple[np.ndarray, np.ndarray]:
     """A source whose texture moves by fractions of a pixel, and an edit of it that flickers in brightness."""
-    texture = 128 + 50 * blur(np.random.default_rng(0).normal(size=(SIZE, SIZE, 3)).astype(np.float32), 0.6)
+    texture = 128 + 50 * fast_blur(np.random.default_rng(0).normal(size=(SIZE, SIZE, 3)).astype(np.float32), 0.6)
     shifts = (np.full((SIZE, SIZE, 2), 0.4 * index, np.float32) for index in range(FRAMES))
     source = np.stack([warp(texture, shift, sharp=True) for shift in shifts])
     edit = source + 8 * np.resize([1, -1], FRAMES)[:, None, None, None]

@@ -21,7 +21,8 @@ from experiments.weights.parser.labels import (
     skin_likeness,
 )
 from experiments.weights.parser.teacher import Teacher, spread_points
-from tempcons.compositing.image_ops import disc, resized
+from tempcons.base.arrays import resized_square
+from tempcons.compositing.image_ops import disc
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.hands import finger_width, hand_mask
 from tempcons.faces.masks.parsing import WideMasks, load_parser, parse
@@ -59,9 +60,11 @@ def label_frames(data: Path, portraits: Path, hair: Path, split: str) -> Labelle
             for kind in ("hands", "objects", "headwear")
         }
         points = (points - [left, top, 0]) * zoom
-        masks = _label(teacher, hair_network, resized(square, TEACHER_PX), points, boxes, entry.get("hair", True))
-        stored = np.dstack([resized(255 * mask, STORED_PX) for mask in masks]).astype(np.uint8)
-        rows.append((resized(square, STORED_PX), points * STORED_PX / TEACHER_PX, stored))
+        masks = _label(
+            teacher, hair_network, resized_square(square, TEACHER_PX), points, boxes, entry.get("hair", True)
+        )
+        stored = np.dstack([resized_square(255 * mask, STORED_PX) for mask in masks]).astype(np.uint8)
+        rows.append((resized_square(square, STORED_PX), points * STORED_PX / TEACHER_PX, stored))
     return LabelledFrames(*map(np.stack, zip(*rows, strict=True)))
 
 
@@ -73,7 +76,7 @@ def _read_pictures(data: Path, portraits: Path, split: str) -> Iterator[tuple[di
             clip = probe(next(data.rglob(f"{entry['name']}.mp4")))
             yield from ((entry, frame) for frame in read_pyav(clip, entry["frames"]))
         else:
-            yield entry, resized(images[numbers.index(entry["name"])].permute(1, 2, 0).numpy(), STORED_PX)
+            yield entry, resized_square(images[numbers.index(entry["name"])].permute(1, 2, 0).numpy(), STORED_PX)
 
 
 def _label(
@@ -89,7 +92,7 @@ def _label(
     outline, cheeks = silhouette(points, shape), fill_polygon(points[CHEEKS_AND_NOSE], shape) > 0.5
     image **= min(float(np.log(FACE_BRIGHTNESS) / np.log(image[cheeks].mean())), 1)
     teacher.set_image(image)
-    small, nothing = resized(image, MASK_PX), np.zeros(shape, np.float32)
+    small, nothing = resized_square(image, MASK_PX), np.zeros(shape, np.float32)
     rough = WideMasks(
         *(cv2.resize(mask, shape) for mask in cv2.split(parse(load_parser(len(WideMasks._fields)), 255 * small)))
     )

@@ -13,7 +13,8 @@ import torch
 from scipy.special import expit, logit
 
 from experiments.weights.classifier import in_batches, read_faces
-from tempcons.compositing.image_ops import blur, disc, is_monochrome, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import disc, is_monochrome, ramp
 from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features

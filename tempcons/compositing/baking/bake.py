@@ -10,8 +10,9 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, sample
 from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
-from tempcons.compositing.image_ops import blur, gray, is_monochrome, ramp
+from tempcons.compositing.image_ops import gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
 from tempcons.compositing.layers.surface import (
     CHART,
@@ -113,7 +114,7 @@ def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
 def _unwrap(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Resample an image onto the UV chart, given its mesh (468, 3)."""
     coordinates = _chart_raster().interpolate(append_rings(points)[:, :2])
-    return cv2.remap(image, coordinates, None, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)  # type: ignore[call-overload]
+    return sample(image, coordinates, cv2.INTER_CUBIC)
 
 
 def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geometry, index: int) -> UnwrappedView:

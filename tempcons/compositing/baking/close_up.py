@@ -13,8 +13,9 @@ import cv2
 import numpy as np
 import torch
 
+from tempcons.base.arrays import blur
 from tempcons.base.runtime.allocator import release_freed_memory
-from tempcons.compositing.image_ops import blur, load_crop
+from tempcons.compositing.image_ops import load_crop
 from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.regions import SNAP_RADIUS, Region, region_mask
 from tempcons.consistency.edited_video import Rendering

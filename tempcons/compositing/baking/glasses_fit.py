@@ -7,12 +7,12 @@ all views and both halves. The rim's shape is fitted to that map by least square
 import logging
 from dataclasses import replace
 
-import cv2
 import numpy as np
 from scipy.optimize import OptimizeResult, least_squares
 from scipy.special import expit
 
-from tempcons.compositing.image_ops import LOG_OFFSET, blur, gray, is_monochrome
+from tempcons.base.arrays import blur, sample
+from tempcons.compositing.image_ops import LOG_OFFSET, gray, is_monochrome
 from tempcons.compositing.layers.accessory import Glasses, fit_to_head, glasses_pose, scene_colours
 from tempcons.compositing.layers.glasses_model import GlassesModel, LensShape
 from tempcons.compositing.reference_frames import FRONTAL_SINE, ReferenceFrames, frame_quality
@@ -64,15 +64,10 @@ def _sample_fronts(references: ReferenceFrames, index: int, model: GlassesModel,
     geometry, size = references.geometry, references.size
     pose, to_crop = glasses_pose(geometry.head(index), nose), source_to_crop(geometry.aligned.quads[index], size)
     halves = [transform(to_crop, pose.to_image(model.on_front(np.dstack([x, Y])))[..., :2]) for x in (X, -X)]
-    coordinates = [cv2.split(half.astype(np.float32)) for half in halves]
     half_weight = float(expit(-10 * pose.view[0]))  # the generator renders the far lens of a turned face poorly
     images = (render(index, size) for render in (references.before, references.after))
-    return [
-        np.average(
-            [cv2.remap(image, x, y, cv2.INTER_LINEAR) for x, y in coordinates], 0, [half_weight, 1 - half_weight]
-        )
-        for image in images
-    ]
+    sampled = ([sample(image, half.astype(np.float32), padding="zeros") for half in halves] for image in images)
+    return [np.average(pair, 0, [half_weight, 1 - half_weight]) for pair in sampled]
 
 
 def fit_lens(darkening: np.ndarray) -> tuple[LensShape, float, float]:

@@ -11,7 +11,8 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, is_monochrome, ramp
+from tempcons.base.arrays import blur, coarse_blur
+from tempcons.compositing.image_ops import is_monochrome, ramp
 from tempcons.compositing.layer import COLOUR, Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.glasses_model import MIRROR, GlassesModel, LensShape
 from tempcons.compositing.viewport import EXPOSURE_S, MIN_SOFTNESS_PX, Viewport, camera_blur, estimate_softness

@@ -8,8 +8,9 @@ from functools import cache
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.compositing.effect_settings.table import BUNDLED
-from tempcons.compositing.image_ops import blur, gray, ramp, resized
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Order
 from tempcons.compositing.layers.hair_colour import HairColour
 from tempcons.compositing.layers.smooth_skin import BROWS
@@ -86,4 +87,4 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
 def _neck_texture(size: int) -> np.ndarray:
     """Return the relative change of brightness (size, size); the file's mid-grey is none."""
     texture = np.asarray(cv2.imdecode(np.fromfile(BUNDLED.with_name("neck.png"), np.uint8), cv2.IMREAD_GRAYSCALE))
-    return resized((texture - np.float32(128)) / 255, size)[..., 0]
+    return resized_square((texture - np.float32(128)) / 255, size)[..., 0]

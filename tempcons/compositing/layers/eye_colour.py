@@ -8,7 +8,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp, weighted_mean
+from tempcons.base.arrays import blur, pixel_grid
+from tempcons.compositing.image_ops import gray, ramp, weighted_mean
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
 from tempcons.compositing.light import LUMA, estimate_light
 from tempcons.compositing.viewport import Viewport

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, pixel_grid, ramp, weighted_mean
+from tempcons.base.arrays import blur, pixel_grid, sample
+from tempcons.compositing.image_ops import gray, ramp, weighted_mean
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
@@ -55,10 +56,10 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
     drop = amount * inside * ((lower - upper).clip(0) + OVERLAP)
     top, edge = upper - LID, upper + drop
     stretched = ((y - top) / (edge - LASHES - top)).clip(0, 1)
-    source_x, source_y = np.moveaxis(grid - (scale * drop * stretched)[..., None] * down, 2, 0).astype(np.float32)
+    positions = (grid - (scale * drop * stretched)[..., None] * down).astype(np.float32)
     before = frame.read(view.slices)
     source = before.astype(np.float32)
-    lid = cv2.remap(source, source_x, source_y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+    lid = sample(source, positions)
 
     skin = 1 - ramp(blur(fill_polygon(points, view.size), 0.05 * scale), (0.02, 0.15))
     skin *= ((y > top) * (gray(source) + DARK) ** 2).astype(np.float32)  # brows and shadows count little

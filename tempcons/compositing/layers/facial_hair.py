@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import gray
 from tempcons.compositing.layer import COLOUR, Arrays
 from tempcons.compositing.layers.smooth_skin import BROWS
 from tempcons.compositing.layers.surface import NEGLIGIBLE, Surface, texels_per_eye_distance

@@ -16,7 +16,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, masked_blur, ramp
+from tempcons.base.arrays import blur, coarse_blur, masked_blur
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.layer import COLOUR, FLAG, STRENGTH, Layer
 from tempcons.compositing.layers.strands import strand_texture, texture_quad
 from tempcons.compositing.light import LUMA, black_body, estimate_light

@@ -12,7 +12,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.light import LUMA, SKIN_HUE, estimate_light

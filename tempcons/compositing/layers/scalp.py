@@ -12,7 +12,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, fill_holes, pixel_grid, ramp, weighted_mean
+from tempcons.base.arrays import blur, pixel_grid
+from tempcons.compositing.image_ops import disc, fill_holes, ramp, weighted_mean
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import MASK_PX, Head

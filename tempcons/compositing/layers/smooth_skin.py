@@ -10,7 +10,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport

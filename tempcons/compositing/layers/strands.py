@@ -6,7 +6,8 @@ Source: Cabral and Leedom, "Imaging Vector Fields Using Line Integral Convolutio
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, pixel_grid, ramp, sample
+from tempcons.base.arrays import blur, coarse_blur, pixel_grid, sample
+from tempcons.compositing.image_ops import disc, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import corners, side_px, source_to_crop
 from tempcons.faces.head import Head

@@ -16,7 +16,8 @@ from typing import Self
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, coarse_blur, disc, gray, is_monochrome, ramp
+from tempcons.base.arrays import blur, coarse_blur, sample
+from tempcons.compositing.image_ops import disc, gray, is_monochrome, ramp
 from tempcons.compositing.layer import Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.matting import behind_occluders
@@ -217,7 +218,7 @@ class Surface(Layer):
         texels, velocity = view.step * texels_per_eye_distance() / head.pose.scale, head.velocity / view.step
         weight = cv2.merge([cv2.convertScaleAbs(weight, alpha=255)] * 4)
         darken, brighten = (
-            _multiply_uint8(camera_blur(cv2.remap(texture, *uv, cv2.INTER_LINEAR), 0, velocity), weight)
+            _multiply_uint8(camera_blur(sample(texture, uv, padding="zeros"), 0, velocity), weight)
             for texture in self.textures(texels)
         )
         light = coarse_blur(source if view.step == 1 else cv2.resize(source, view.grid[::-1]), LIGHT_BLUR / texels)
@@ -243,7 +244,7 @@ class Relief(Surface):
         self, head: Head, view: Viewport, source: np.ndarray, uv: tuple[np.ndarray, np.ndarray], weight: np.ndarray
     ) -> np.ndarray:
         [texture] = self.textures(view.step * texels_per_eye_distance() / head.pose.scale)
-        relief = camera_blur(cv2.remap(texture, *uv, cv2.INTER_LINEAR), 0, head.velocity / view.step)
+        relief = camera_blur(sample(texture, uv, padding="zeros"), 0, head.velocity / view.step)
         return shade_skin(cv2.cvtColor(source, cv2.COLOR_RGBA2RGB), view.upsample(relief * weight))
 
 

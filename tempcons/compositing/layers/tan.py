@@ -8,8 +8,9 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur
 from tempcons.compositing.effect_settings.table import Rgb, effect_table
-from tempcons.compositing.image_ops import blur, is_monochrome, ramp
+from tempcons.compositing.image_ops import is_monochrome, ramp
 from tempcons.compositing.layer import STRENGTH, Bounds, Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.matting import MATTE_RADIUS, matte

@@ -11,7 +11,8 @@ from typing import ClassVar
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, gray, masked_blur, ramp
+from tempcons.base.arrays import blur, masked_blur
+from tempcons.compositing.image_ops import disc, gray, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, beard_area, points_with_forehead
 from tempcons.compositing.layers.surface import DARK

@@ -5,7 +5,8 @@ from collections.abc import Callable
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import GRID, blur, disc, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import GRID, disc, ramp
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry

@@ -16,21 +16,11 @@ from collections.abc import Iterator, Sequence
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames, evenly_spaced
 from tempcons.base.runtime.streams import prefetch
 from tempcons.base.runtime.threads import in_threads
-from tempcons.compositing.image_ops import (
-    FINE_SIGMA,
-    GRID,
-    WIDE_SIGMA,
-    blur,
-    disc,
-    gray,
-    high_pass,
-    load_crop,
-    ramp,
-    resized,
-)
+from tempcons.compositing.image_ops import FINE_SIGMA, GRID, WIDE_SIGMA, disc, gray, high_pass, load_crop, ramp
 from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.glasses_removal import remove_glasses
 from tempcons.compositing.replacement.paste import Patch
@@ -75,18 +65,20 @@ def detail_patches(
         """Stack k, the change, and the image that replaces the source where k is 0, as (size, size, 7)."""
         old, new = (render(index, size) for render in renderers)
         source = load_crop(geometry.aligned.frames, index, GRID)
-        coarse_old = resized(old, GRID)
-        coarse_new = resized(new, GRID)
-        change, fallback = new - old, new + resized(blur(source - coarse_old, LIGHT_SIGMA), size)
+        coarse_old = resized_square(old, GRID)
+        coarse_new = resized_square(new, GRID)
+        change, fallback = new - old, new + resized_square(blur(source - coarse_old, LIGHT_SIGMA), size)
         if removes_glasses:
             return CropValues(
                 np.dstack(remove_glasses(geometry, index, coarse_old, coarse_new, change, fallback)), index
             )
-        keep = resized(
+        keep = resized_square(
             detail_weight(coarse_old, coarse_new) * (1 - removed_stubble_mask(source, coarse_old, coarse_new)), size
         )
         if keep_eyes:  # the generator's eyes have a different gaze
-            eyes = resized(blur(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), FINE_SIGMA), size)
+            eyes = resized_square(
+                blur(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), FINE_SIGMA), size
+            )
             keep, change = np.maximum(keep, eyes), change - eyes * high_pass(change)
         return CropValues(np.dstack([keep, change, fallback]), index)
 

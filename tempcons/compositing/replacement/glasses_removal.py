@@ -9,18 +9,8 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import (
-    FINE_SIGMA,
-    GRID,
-    LOG_OFFSET,
-    blur,
-    disc,
-    gray,
-    high_pass,
-    load_crop,
-    ramp,
-    resized,
-)
+from tempcons.base.arrays import blur, resized_square
+from tempcons.compositing.image_ops import FINE_SIGMA, GRID, LOG_OFFSET, disc, gray, high_pass, load_crop, ramp
 from tempcons.compositing.replacement.regions import region_mask
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.raster import silhouette
@@ -54,7 +44,7 @@ def remove_glasses(
     rims = np.maximum(removed_rim_mask(before, after), cv2.dilate(frame, disc(FRAME_DILATION))) * (1 - eyes)
     removed = (face * np.max([blur(rims, 1.5), lid_glint_mask(source, eyes), tinted], axis=0))[..., None]
     # Any dark line that remains beside the eyes and brows is part of the glasses.
-    front_removed = (source + removed * (resized(fallback, GRID) - source)).clip(0, 255).astype(np.uint8)
+    front_removed = (source + removed * (resized_square(fallback, GRID) - source)).clip(0, 255).astype(np.uint8)
     brightness = np.log(gray(front_removed.astype(np.float32)) + LOG_OFFSET)
     lines = cv2.morphologyEx(brightness, cv2.MORPH_BLACKHAT, disc(MIN_LENS_WIDTH))
     around_eyes = np.log(gray(source).clip(0) + LOG_OFFSET)[cv2.dilate(eyes, disc(2 * RIM_DILATION)) > 0]
@@ -69,8 +59,14 @@ def remove_glasses(
     inpainted = cv2.inpaint(front_removed, holes, 3, cv2.INPAINT_TELEA).astype(np.float32)
     arms = blur(holes.astype(np.float32), 0.8)
     removed = np.maximum(removed, arms[..., None])
-    fallback = fallback + resized(arms[..., None] / (removed + 1e-3), size) * (resized(inpainted, size) - fallback)
-    return resized(1 - removed, size).clip(0, 1), (change - high_pass(change)) * resized(face, size), fallback
+    fallback = fallback + resized_square(arms[..., None] / (removed + 1e-3), size) * (
+        resized_square(inpainted, size) - fallback
+    )
+    return (
+        resized_square(1 - removed, size).clip(0, 1),
+        (change - high_pass(change)) * resized_square(face, size),
+        fallback,
+    )
 
 
 def _frame_search_mask(points: np.ndarray, face: np.ndarray) -> np.ndarray:

@@ -10,8 +10,9 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, pixel_grid, resized_square, sample
 from tempcons.base.frames import Frames
-from tempcons.compositing.image_ops import GRID, blur, load_crop, pixel_grid, resized, sample
+from tempcons.compositing.image_ops import GRID, load_crop
 from tempcons.compositing.keyframe_flow import blend_films, correspond, structure
 from tempcons.compositing.replacement.paste import Patch
 from tempcons.faces.aligned import Aligned
@@ -49,7 +50,7 @@ def frame_differences(frames: Frames, parts: Sequence[Rectangle]) -> list[float]
     The T values are intensities (0 to 255); the first is 0.
     """
     windows = [rectangle(part, CHANGE_PX) for part in parts]
-    small = (blur(resized(frame.astype(np.float32), CHANGE_PX), 1) for frame in frames.stream())
+    small = (blur(resized_square(frame.astype(np.float32), CHANGE_PX), 1) for frame in frames.stream())
     changes = (np.abs(current - previous) for previous, current in pairwise(small))
     return [0.0, *(max(float(change[window].mean()) for window in windows) for change in changes)]
 

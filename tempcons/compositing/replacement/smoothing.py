@@ -14,8 +14,9 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import warp
 from tempcons.base.frames import Frames
-from tempcons.compositing.image_ops import channel_max, gray_crop, pixel_grid
+from tempcons.compositing.image_ops import channel_max, gray_crop
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side
@@ -96,6 +97,5 @@ def warp_image(image: np.ndarray, flow: np.ndarray) -> np.ndarray:
 
     The image's border is replicated.
     """
-    x, y = cv2.split((pixel_grid(flow.shape) + flow).astype(np.float32, copy=False))
     parts = np.split(image, range(4, image.shape[2], 4), axis=2)  # OpenCV remaps at most four channels
-    return np.dstack([cv2.remap(part, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE) for part in parts])
+    return np.dstack([warp(part, flow.astype(np.float32, copy=False), sharp=True) for part in parts])

@@ -7,8 +7,8 @@ function of one frame, without any statistics of that frame.
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur
 from tempcons.base.settings.frame_filter import FrameFilter
-from tempcons.compositing.image_ops import blur
 
 CROP_PX = 512  # side of the face crop on which the filter's unit is 1 px
 LUMA = np.array([0.299, 0.587, 0.114], np.float32)

@@ -13,7 +13,8 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import pixel_grid, ramp
+from tempcons.base.arrays import pixel_grid, sample
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.style_layer.frame_filter import GRAPHITE, PAPER, darkness_of
 from tempcons.networks.flow import DISFlow
 
@@ -60,8 +61,8 @@ def _strokes(size: tuple[int, ...], offsets: np.ndarray, unit: float) -> np.ndar
     for number, ((rows, down), (columns, across)) in enumerate(product(*axes)):
         shifts = ((number * TILE / 4 - offsets / unit) % TILE).astype(np.float32).take(rows, 0).take(columns, 1)
         points = grid / np.float32(unit) + shifts
-        x, y = cv2.split(points - TILE * np.floor(points / TILE))  # % is slow, and OpenCV wraps only near the border
-        total += np.outer(down, across)[..., None] * cv2.remap(_tile(), x, y, cv2.INTER_CUBIC, None, cv2.BORDER_WRAP)
+        points -= TILE * np.floor(points / TILE)  # % is slow, and OpenCV wraps only near the border
+        total += np.outer(down, across)[..., None] * sample(_tile(), points, cv2.INTER_CUBIC, padding="wrap")
     return 0.6 * np.tanh(total)
 
 

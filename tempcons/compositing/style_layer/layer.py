@@ -6,10 +6,11 @@ from functools import lru_cache, partial
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames
 from tempcons.base.settings.frame_filter import FULL_SHARPENING, FrameFilter
 from tempcons.compositing.clip_layers import Blend
-from tempcons.compositing.image_ops import LOG_OFFSET, blur, disc, load_crop, ramp, resized
+from tempcons.compositing.image_ops import LOG_OFFSET, disc, load_crop, ramp
 from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.mask import OUTLINE_GRID, edit_mask
 from tempcons.compositing.replacement.paste import paste_feathered, paste_poisson
@@ -87,7 +88,7 @@ class StyleLayer:
                 yield b""
                 continue
             head, opacity = render(index, size), mask_at(index)
-            head += sharpening * (head - blur(head, SHARPENING_SIGMA)) + resized(correction_at(index), size)
+            head += sharpening * (head - blur(head, SHARPENING_SIGMA)) + resized_square(correction_at(index), size)
             head += self.weight * self.filter.shading * (255 * on_paper(darkness_of(head / 255)) - head)
             image = np.dstack([head * dilated(opacity > 0, MARGIN)[..., None], 255 * opacity])
             yield cv2.imencode(".png", np.rint(image.clip(0, 255)).astype(np.uint8))[1].tobytes()
@@ -129,7 +130,9 @@ class StyleLayer:
         index = int(np.searchsorted(unedited.positions, unedited.positions[index]))  # where a held frame starts
         crops = self._filter_crop(unedited, index), load_crop(direct, index, OUTLINE_GRID)
         sigma = 1 + 4 * self.filter.lines  # the generator draws each line a little differently
-        filtered, styled = (np.log(blur(resized(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops)
+        filtered, styled = (
+            np.log(blur(resized_square(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops
+        )
         return ramp(abs(styled - filtered).max(2), CHANGE_RAMP)
 
 
@@ -163,9 +166,9 @@ def border_correction(surroundings: np.ndarray, face: np.ndarray, mask: np.ndarr
 
     It approximates the membrane of Poisson blending by a normalised convolution, which is steadier over time.
     """
-    inside = resized(mask, MEMBRANE_PX)
+    inside = resized_square(mask, MEMBRANE_PX)
     border = (inside * (1 - inside)).clip(0)
-    difference = resized(surroundings, MEMBRANE_PX) - resized(face, MEMBRANE_PX)
+    difference = resized_square(surroundings, MEMBRANE_PX) - resized_square(face, MEMBRANE_PX)
     offset = np.zeros_like(difference) + (border * difference).sum((0, 1)) / (border.sum() + 1e-6)
     for sigma, floor in (MEMBRANE_SIGMA, 1e-4), (1.5, 1e-2):  # the second pass only reaches the border's vicinity
         offset += blur(border * (difference - offset), sigma) / (blur(border, sigma)[..., None] + floor)

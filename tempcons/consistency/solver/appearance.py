@@ -11,10 +11,11 @@ import cv2
 import numpy as np
 from PIL import Image
 
+from tempcons.base.arrays import pixel_grid, sample, size_of
 from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.streams import shared_cache
-from tempcons.consistency.solver.arrays import below, pixel_grid, size_of
 from tempcons.consistency.solver.guided_filter import guided_filter
+from tempcons.consistency.solver.pixels import below
 from tempcons.consistency.solver.scene import SceneFrames
 
 COLOURS, PALETTE_FRAMES = 24, 16  # the size of the palette, and the number of frames that it is chosen from
@@ -112,7 +113,7 @@ class Appearance:
         """Look up each pixel of a frame in values (C, colours, rows, columns), giving (h, w, C)."""
         stacked = cv2.merge(list(values.reshape(len(values), -1, self.shape[2])))
         y = self.y + self._labels(position).astype(np.float32) * self.shape[1]
-        return cv2.remap(stacked, self.x, y, cv2.INTER_LINEAR, borderMode=cv2.BORDER_REPLICATE)
+        return sample(stacked, (self.x, y))
 
 
 def _without_new_hues(offset: np.ndarray, to_mean: np.ndarray) -> np.ndarray:

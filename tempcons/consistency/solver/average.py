@@ -6,23 +6,10 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import chained, fast_blur, halved, luma, resized, size_of, warp
 from tempcons.consistency.solver.appearance import FAINT
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
-    chained,
-    energy,
-    fill,
-    halved,
-    luma,
-    mean_colour,
-    resized,
-    scaled,
-    size_of,
-    warp,
-    weighted,
-)
 from tempcons.consistency.solver.guided_filter import guided_filter
+from tempcons.consistency.solver.pixels import below, energy, fill, mean_colour, scaled, weighted
 from tempcons.consistency.solver.scene import Registered, detail_difference
 
 SHAPE_SIGMA_PX = 4.0  # a less smooth mean shape makes lips wavy
@@ -79,7 +66,7 @@ def average(
         gain += share / other.gain
         difference, visible = other.image - own, other.visible * mask * (share / total)
         alike = visible * vote * below(detail_difference(luma(other.image), grey) / tolerance, OTHER_DETAIL)
-        alike *= below(blur(energy(luma(difference)), 2) / tolerance, OTHER_BRIGHTNESS)
+        alike *= below(fast_blur(energy(luma(difference)), 2) / tolerance, OTHER_BRIGHTNESS)
         colours += weighted(difference, alike)
         colour_weight += alike
         if other.real_change is not None:

@@ -5,7 +5,8 @@ from collections.abc import Mapping
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import below, blur, structure, warp
+from tempcons.base.arrays import fast_blur, warp
+from tempcons.consistency.solver.pixels import below, structure
 from tempcons.consistency.solver.scene import Registered, SceneFrames
 
 SIGMA_PX = 6.0  # the area over which grain is measured
@@ -25,6 +26,6 @@ def find_grain(scene: SceneFrames, position: int, frames: Mapping[int, Registere
     real = structure(source - warp(scene.guide(nearest), frame.flow))
     edited = structure(scene.edit(position) - frame.unregistered)
     products = cv2.merge([real * edited, real * real, edited * edited, structure(source) ** 2])
-    both, in_source, in_edit, detail = cv2.split(blur(products, SIGMA_PX))
+    both, in_source, in_edit, detail = cv2.split(fast_blur(products, SIGMA_PX))
     is_grainy = 1 - below(np.median(in_source / (detail + 1)) ** 2, MIN_RENEWED)
     return np.float32(is_grainy) * (1 - below((both * both / (in_source * in_edit + 1)) ** 2, MIN_SHARED))

@@ -3,7 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import blur, halved, resized, size_of, weighted
+from tempcons.base.arrays import fast_blur, halved, resized, size_of
+from tempcons.consistency.solver.pixels import weighted
 
 SIGMA_PX = 3.0
 MIN_EDGE = 8.0  # the intensity of the weakest edge that stops the smoothing
@@ -18,7 +19,7 @@ def guided_filter(image: np.ndarray, guide: np.ndarray) -> np.ndarray:
     small = halved(halved(size))
 
     def mean(values: np.ndarray) -> np.ndarray:
-        return blur(cv2.resize(values, small[::-1]), SIGMA_PX / 4)
+        return fast_blur(cv2.resize(values, small[::-1]), SIGMA_PX / 4)
 
     image, colours = (cv2.resize(x, (2 * small[1], 2 * small[0])) for x in (image, guide[..., :3]))
     image_mean, colour_mean = mean(image), mean(colours)

@@ -6,16 +6,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
-    chained,
-    fill,
-    luma,
-    mixed,
-    warp,
-    weighted,
-)
+from tempcons.base.arrays import chained, fast_blur, luma, warp
+from tempcons.consistency.solver.pixels import below, fill, mixed, weighted
 from tempcons.consistency.solver.references import Reference
 from tempcons.consistency.solver.scene import SceneFrames, detail_difference
 
@@ -80,8 +72,8 @@ def morph_references(scene: SceneFrames, position: int, references: Sequence[Ref
 def _conflict(images: Sequence[np.ndarray], visible: np.ndarray, flicker: np.ndarray) -> np.ndarray:
     """Return a soft mask (h, w) of where two reference frames show different things, which a mix would both show."""
     limit = np.maximum(MIN_CONFLICT, CONFLICT_FACTOR * flicker)
-    excess = blur(visible * detail_difference(*images) / limit**2, CONFLICT_PX / 4)
-    return blur(cv2.dilate(1 - below(excess * excess, 1), np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
+    excess = fast_blur(visible * detail_difference(*images) / limit**2, CONFLICT_PX / 4)
+    return fast_blur(cv2.dilate(1 - below(excess * excess, 1), np.ones((CONFLICT_PX,) * 2, np.uint8)), 2)
 
 
 def _second_share(weights: Sequence[np.ndarray], odds: np.ndarray | float) -> np.ndarray:

@@ -10,18 +10,8 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
-    energy,
-    halved,
-    luma,
-    resized,
-    resized_flow,
-    size_of,
-    structure,
-    warp,
-)
+from tempcons.base.arrays import fast_blur, halved, luma, resized, resized_flow, size_of, warp
+from tempcons.consistency.solver.pixels import below, energy, structure
 from tempcons.consistency.solver.scene import Registered, SceneFrames
 
 MIN_MOTION = 30.0  # intensity by which frames that are two apart must differ after their wobble is removed
@@ -59,15 +49,15 @@ def find_own_motion(
     marked = far.max(0) > limit
     if marked.any():  # registering removes some of the motion as wobble, so measure its extent unregistered
         near, far = _squared_steps([frame.unregistered for frame in frames.values()], visible)
-        is_coherent = blur(far.sum(0), REGION_PX) > MIN_COHERENCE * blur(near.sum(0), REGION_PX)
+        is_coherent = fast_blur(far.sum(0), REGION_PX) > MIN_COHERENCE * fast_blur(near.sum(0), REGION_PX)
         _, regions = cv2.connectedComponents((is_coherent & (marked | (far.max(0) > limit))).astype(np.uint8))
         marked = np.isin(regions, regions[marked & is_coherent])
     if scene.has_source:
         structures = {other: structure(scene.additions(other)) for other in frames}
         marked |= _standing(position, frames, structures) | _sliding(scene, frames, structures, flicker)
     if flicker.max() > STRONG_FLICKER[1]:  # such an edit passes these tests by chance, in small spots
-        marked &= blur(marked.astype(np.float32), REGION_PX) > MIN_DENSITY
-    return 1 - below(blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
+        marked &= fast_blur(marked.astype(np.float32), REGION_PX) > MIN_DENSITY
+    return 1 - below(fast_blur(cv2.dilate(marked.astype(np.float32), MARGIN), 2), 0.5), flicker
 
 
 def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) -> tuple[np.ndarray, np.ndarray]:
@@ -76,7 +66,7 @@ def _squared_steps(images: Sequence[np.ndarray], visible: Sequence[np.ndarray]) 
     Args:
         visible: (h, w) for each image: 0 where the source explains its change.
     """
-    stack, weights = np.stack([blur(luma(image), 1) for image in images]), np.stack(visible)
+    stack, weights = np.stack([fast_blur(luma(image), 1) for image in images]), np.stack(visible)
     weight, steps = weights[:-2] * weights[1:-1] * weights[2:], np.diff(stack, axis=0) ** 2
     return weight * (steps[:-1] + steps[1:]) / 2, weight * (stack[2:] - stack[:-2]) ** 2
 
@@ -88,7 +78,7 @@ def _usual_flicker(near: np.ndarray, far: np.ndarray, edges: np.ndarray) -> np.n
         near, far: (h, w) the mean squared differences of frames that are one apart, and two apart.
         edges: (h, w) the source's structure. Flat areas can't show flicker, so they hardly count.
     """
-    levels, weights = blur(near, 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
+    levels, weights = fast_blur(near, 2)[::2, ::2].ravel(), np.abs(edges[::2, ::2]).ravel() + 1e-3
     order = levels.argsort()
     cumulative = weights[order].cumsum()
     overall = np.sqrt(levels[order[np.searchsorted(cumulative, cumulative[-1] / 2)]])
@@ -115,8 +105,8 @@ def _sliding(
     weights, (x, y) = np.minimum(weights[:-1], weights[1:]), np.moveaxis(np.stack(slips), 3, 0)
     squares = x * x + y * y
     onward, speed = x[:-1] * x[1:] + y[:-1] * y[1:], (squares[:-1] + squares[1:]) / 2
-    total = blur(weights.mean(0), 2) + MIN_EDGE**2
-    onward, speed = (blur((weights * values).mean(0), 2) / total for values in (onward, speed))
+    total = fast_blur(weights.mean(0), 2) + MIN_EDGE**2
+    onward, speed = (fast_blur((weights * values).mean(0), 2) / total for values in (onward, speed))
     least = MIN_SPEED_PX * np.maximum(resized(flicker, size_of(onward)), 1)
     excess = np.minimum(onward - least**2, onward - MIN_ONWARD * speed)
     return resized(excess, size_of(edges[0])) > 0
@@ -126,5 +116,5 @@ def _standing(position: int, frames: Mapping[int, Registered], structures: Mappi
     """Mark, as (h, w) bool, where the edit stands still while its source moves."""
     in_place = np.mean([(structures[position] - other) ** 2 for other in structures.values()], 0)
     warped = (warp(structures[other], frame.flow) for other, frame in frames.items())
-    slip = blur(np.mean([(structures[position] - other) ** 2 for other in warped], 0), 1.5)
-    return (slip > MIN_SLIP**2) & (blur(in_place, 1.5) < STILL_RATIO * slip)
+    slip = fast_blur(np.mean([(structures[position] - other) ** 2 for other in warped], 0), 1.5)
+    return (slip > MIN_SLIP**2) & (fast_blur(in_place, 1.5) < STILL_RATIO * slip)

@@ -10,18 +10,13 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from tempcons.base.arrays import fast_blur, inside, warp
 from tempcons.base.runtime.streams import in_parallel
 from tempcons.consistency.solver.appearance import Appearance
-from tempcons.consistency.solver.arrays import (
-    blur,
-    inside,
-    scaled,
-    warp,
-    weighted,
-)
 from tempcons.consistency.solver.average import Correction, average
 from tempcons.consistency.solver.grain import find_grain
 from tempcons.consistency.solver.own_motion import STRONG_FLICKER, find_own_motion
+from tempcons.consistency.solver.pixels import scaled, weighted
 from tempcons.consistency.solver.scene import Registered, SceneFrames
 from tempcons.consistency.solver.trend import MapNoise, with_trend
 
@@ -95,7 +90,7 @@ class References:
         seen = np.minimum((1 - lost) / ENOUGH_SEEN, 1) ** 2
         image = scaled(self.scene.edit(position), correction.gain) + correction.offset
         steady = self.appearance.steady(position, image, seen)
-        return replace(correction, offset=correction.offset + weighted(steady - image, unrest * blur(1 - seen, 1)))
+        return replace(correction, offset=correction.offset + weighted(steady - image, unrest * fast_blur(1 - seen, 1)))
 
     def _first_round(self, index: int) -> Reference:
         scene, position = self.scene, self.positions[index]

@@ -10,24 +10,11 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import chained, fast_blur, inside, luma, resized, resized_flow, size_of, warp
 from tempcons.consistency.solver.appearance import Appearance
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
-    chained,
-    fill,
-    inside,
-    luma,
-    mixed,
-    resized,
-    resized_flow,
-    scaled,
-    size_of,
-    warp,
-    weighted,
-)
 from tempcons.consistency.solver.average import Correction
 from tempcons.consistency.solver.morph import TINY, Morph, morph_references
+from tempcons.consistency.solver.pixels import below, fill, mixed, scaled, weighted
 from tempcons.consistency.solver.references import Reference
 from tempcons.consistency.solver.scene import SceneFrames, detail_difference, gain_between
 from tempcons.consistency.solver.trend import within_noise
@@ -86,7 +73,7 @@ def render_frame(
         flows = [chained((strength - 1) * fit.shape, flow) for flow in flows]
     large = [warp(layer.pixels, resized_flow(f, size), sharp=True) for layer, f in zip(layers, flows, strict=True)]
     mix = large[0] if len(large) == 1 else _cross_fade(large[0], large[1], morph.detail_share)
-    weight = plausible * blur(np.minimum(morph.detail_weight / ENOUGH_WEIGHT, 1), 1)
+    weight = plausible * fast_blur(np.minimum(morph.detail_weight / ENOUGH_WEIGHT, 1), 1)
     if strength < 1:  # the own edit's colours have been corrected by that much already
         mix = scaled(mix - resized((1 - strength) * fit.offset, size), fit.gain ** (strength - 1))
         result = _cross_fade(own, mix, strength * weight)
@@ -116,12 +103,12 @@ def _fit_own_edit(
     plausible = 1 / (1 + excess * excess)
     known = known * plausible
     # Next to a caption the wobble is wrong, because it tries to match the caption to something else.
-    shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), blur(morph.usable, 4) ** 2)
+    shape = weighted(fill(weighted(wobble, known), known, OWN_SHAPE_SIGMA_PX), fast_blur(morph.usable, 4) ** 2)
     offset = fill(weighted(morph.image - warp(own, shape, sharp=True), known), known, OWN_COLOUR_SIGMA_PX)
     if appearance is not None and morph.unrest:
         steady = appearance.steady(position, morph.image, known)
         lost = morph.unrest * (1 - known / ENOUGH_WEIGHT).clip(0) * np.max([inside(flow) for flow in morph.flows], 0)
-        offset = mixed(offset, warp(steady - own, shape), blur(lost, 1))
+        offset = mixed(offset, warp(steady - own, shape), fast_blur(lost, 1))
     return Correction(gain, offset, shape), plausible
 
 
@@ -130,7 +117,7 @@ def _allowed_difference(scene: SceneFrames, position: int, morph: Morph) -> np.n
     allowed = LOCAL_FACTOR**2 * scene.flicker(position) + (USUAL_FACTOR * morph.flicker) ** 2
     if scene.has_source:  # an edited eye may be larger than the source's, so a change beside a blink is real too
         is_new = 1 - morph.colour_weight / (morph.usable + TINY)
-        nearby = scene.reshaped(position) * blur(is_new, NEARBY_SIGMA_PX)
+        nearby = scene.reshaped(position) * fast_blur(is_new, NEARBY_SIGMA_PX)
         if morph.unrest:  # a small patch of such an edit doesn't fit its surroundings, so it needs a clearer reason
             nearby *= 1 - morph.unrest * below(cv2.dilate(nearby, np.ones((PATCH_PX,) * 2)) ** 2, 3 * NEARBY_SHARE)
         allowed *= below(nearby**2, NEARBY_SHARE)
@@ -144,14 +131,17 @@ def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) 
     sharp at each reference frame, and soft halfway between them.
     """
     size, small_size = size_of(first), size_of(small_share)
-    share, sigma = resized(blur(small_share, 1), size), DETAIL_SIGMA_PX * size[0] / small_size[0]
+    share, sigma = resized(fast_blur(small_share, 1), size), DETAIL_SIGMA_PX * size[0] / small_size[0]
     mix = cv2.blendLinear(first, second, 1 - share, share)
     images, added = (luma(mix), luma(second) - luma(first)), np.zeros(size, np.float32)
     for band in FINE_SIGMA_PX, sigma:  # the finer a band is, the more the two differ in it
-        coarser = [blur(image, band) for image in images]
+        coarser = [fast_blur(image, band) for image in images]
         detail, difference = (image - rest for image, rest in zip(images, coarser, strict=True))
         kept, lost = (resized(image * image, small_size) for image in (detail, difference))
-        kept, lost = blur(kept, CONTRAST_SIGMA_PX), blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX)
+        kept, lost = (
+            fast_blur(kept, CONTRAST_SIGMA_PX),
+            fast_blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX),
+        )
         added += detail * resized(np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1)) - 1, size)
         images = coarser[0], coarser[1]
     return mix + cv2.merge([added] * 3 + [np.zeros_like(added)] * (mix.shape[2] - 3))

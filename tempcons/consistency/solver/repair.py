@@ -5,18 +5,8 @@ from collections.abc import Mapping
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
-    energy,
-    estimate_flow,
-    luma,
-    resized,
-    resized_flow,
-    size_of,
-    warp,
-    weighted,
-)
+from tempcons.base.arrays import estimate_flow, fast_blur, luma, resized, resized_flow, size_of, warp
+from tempcons.consistency.solver.pixels import below, energy, weighted
 from tempcons.consistency.solver.scene import NEW_COLOUR, NEW_OBJECT, SceneFrames
 
 FLAT_RATIO = 0.3  # an edit is flat where it has less than this fraction of its source's contrast
@@ -50,7 +40,7 @@ def _along_source(scene: SceneFrames, position: int, other: int, image: np.ndarr
 
 def _overlay(scene: SceneFrames, first: int, last: int) -> np.ndarray:
     """Return a soft mask (h, w) of what hides the source and stands still between two frames."""
-    stands = below(blur(energy(scene.edit(first) - scene.edit(last)), 1), NEW_COLOUR)
+    stands = below(fast_blur(energy(scene.edit(first) - scene.edit(last)), 1), NEW_COLOUR)
     return stands * (1 - _shows_source(scene, first))
 
 

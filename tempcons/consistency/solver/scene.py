@@ -9,24 +9,26 @@ from itertools import pairwise
 import cv2
 import numpy as np
 
-from tempcons.base.runtime.streams import shared_cache
-from tempcons.consistency.solver.arrays import (
-    below,
-    blur,
+from tempcons.base.arrays import (
     chained,
-    energy,
     estimate_flow,
+    fast_blur,
     halved,
     inside,
     inverted,
     luma,
+    resized,
+    size_of,
+    warp,
+)
+from tempcons.base.runtime.streams import shared_cache
+from tempcons.consistency.solver.pixels import (
+    below,
+    energy,
     mean_colour,
     normalise_contrast,
-    resized,
     scaled,
-    size_of,
     structure,
-    warp,
     weighted,
 )
 from tempcons.consistency.solver.survey import SceneSurvey
@@ -123,13 +125,13 @@ class SceneFrames:
         change, visible = self.guide(position) - warp(self.guide(other), flow), inside(flow)
         squares = energy(change)
         if self.has_source:
-            same_colour = below(blur(energy(blur(change, 1.5)), 1), NEW_COLOUR)
+            same_colour = below(fast_blur(energy(fast_blur(change, 1.5)), 1), NEW_COLOUR)
         else:  # the guide has only edges, so a new object is found by its outline or by a very different colour
             own, warped = self.edit(position), warp(self.edit(other), flow)
             colours = own - scaled(warped, gain_between(warped, own, visible))
-            visible *= below(blur(energy(colours), 1.5), NEW_OBJECT)
-            same_colour = below(blur(squares, 3), NEW_COLOUR)
-        same_detail = below(blur(squares, 1) / self._tolerance(position), NEW_DETAIL)
+            visible *= below(fast_blur(energy(colours), 1.5), NEW_OBJECT)
+            same_colour = below(fast_blur(squares, 3), NEW_COLOUR)
+        same_detail = below(fast_blur(squares, 1) / self._tolerance(position), NEW_DETAIL)
         return Link(flow, visible * same_detail, visible * same_colour, change)
 
     def register(self, position: int, own: np.ndarray, other: int, image: np.ndarray) -> Registered:
@@ -151,7 +153,7 @@ class SceneFrames:
             return np.zeros((*image.shape[:2], 2), np.float32)
         flow = estimate_flow(image, other, COARSE_FLOW)
         flow = weighted(flow, below(2 * energy(flow), MAX_WOBBLE_PX))
-        return weighted(blur(flow, WOBBLE_SIGMA_PX), self.reshaped(position))
+        return weighted(fast_blur(flow, WOBBLE_SIGMA_PX), self.reshaped(position))
 
     def flicker(self, position: int) -> np.ndarray:
         """Return how much a frame's detail flickers (h, w), as a local mean square, apart from any motion.
@@ -176,7 +178,7 @@ class SceneFrames:
 
     def _find_tolerance(self, position: int) -> np.ndarray:
         """Return the factor (h, w) by which the source's texture raises the square of ``NEW_DETAIL``."""
-        return 1 + TEXTURE_ERROR / NEW_DETAIL**2 * blur(energy(structure(self.guide(position))), 1.5)
+        return 1 + TEXTURE_ERROR / NEW_DETAIL**2 * fast_blur(energy(structure(self.guide(position))), 1.5)
 
     def _estimate_flow(self, position: int, other: int) -> np.ndarray:
         """Estimate the source's flow. That of a nearer pair is the first guess, since the motion may be large."""
@@ -194,7 +196,7 @@ class SceneFrames:
         Nothing wobbles there, and the noise of an estimated wobble would bend straight lines.
         """
         edit, source = structure(self.edit(position)), structure(self.guide(position))
-        both, first, second = cv2.split(blur(cv2.merge([edit * source, edit * edit, source * source]), 4))
+        both, first, second = cv2.split(fast_blur(cv2.merge([edit * source, edit * edit, source * source]), 4))
         return 1 - below(1 - both * both / (first * second + 1), SAME_EDGES)
 
     def _additions(self, position: int) -> np.ndarray:
@@ -207,7 +209,7 @@ class SceneFrames:
         edit, source = self.edit(position), self.guide(position)
         colours = np.ascontiguousarray(edit[..., :3])
         added = colours - scaled(source, gain_between(source, colours))
-        return luma(edit) / 2 + ADDED_GAIN * np.sqrt(energy(added - blur(added, LIGHT_SIGMA_PX)))
+        return luma(edit) / 2 + ADDED_GAIN * np.sqrt(energy(added - fast_blur(added, LIGHT_SIGMA_PX)))
 
     def _step(self, position: int, following: int) -> EditStep:
         flow = source_flow = estimate_flow(self.additions(position), self.additions(following), COARSE_FLOW)
@@ -228,7 +230,7 @@ def _next_between(positions: Sequence[int], start: int, end: int) -> int | None:
 def detail_difference(image: np.ndarray, other: np.ndarray) -> np.ndarray:
     """Return the local mean square (h, w) of the difference of two images, without differences of colour and light."""
     difference = luma(image) - luma(other)
-    return blur(energy(difference - blur(difference, LIGHT_SIGMA_PX)), 2)
+    return fast_blur(energy(difference - fast_blur(difference, LIGHT_SIGMA_PX)), 2)
 
 
 def gain_between(image: np.ndarray, target: np.ndarray, weight: np.ndarray | None = None) -> np.ndarray:

@@ -8,10 +8,11 @@ from itertools import islice
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import size_of
 from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.base.runtime.streams import in_parallel, opencv_in_one_thread
 from tempcons.consistency.solver.appearance import Appearance
-from tempcons.consistency.solver.arrays import scaled, size_of
+from tempcons.consistency.solver.pixels import scaled
 from tempcons.consistency.solver.references import References
 from tempcons.consistency.solver.render import LargeReference, render_frame
 from tempcons.consistency.solver.repair import filled_frame

@@ -8,8 +8,9 @@ import cv2
 import numpy as np
 from scipy.ndimage import rank_filter
 
+from tempcons.base.arrays import fast_blur, luma, resized, size_of
 from tempcons.base.frames import evenly_spaced
-from tempcons.consistency.solver.arrays import blur, energy, luma, resized, size_of, structure
+from tempcons.consistency.solver.pixels import energy, structure
 from tempcons.consistency.solver.videos import Videos
 
 # Intensities are from 0 to 255.
@@ -88,7 +89,7 @@ def change_from_source(edit: np.ndarray, source: np.ndarray) -> np.ndarray:
     if edit.shape[2] == 4:
         source = cv2.cvtColor(source, cv2.COLOR_RGB2RGBA)
         source[..., 3] = 255
-    return _in_blocks(blur(edit - source, 0.7))
+    return _in_blocks(fast_blur(edit - source, 0.7))
 
 
 def _in_blocks(difference: np.ndarray) -> np.ndarray:
@@ -100,7 +101,7 @@ def _is_map(videos: Videos, position: int) -> bool:
     frame = videos.small_edit[position].astype(np.float32)
     if frame.shape[2] == 4 or (np.ptp(frame, axis=2) > NOISE).mean() > MAP_TEXTURE:
         return False
-    grey = cv2.convertScaleAbs(blur(luma(frame), 0.7))
+    grey = cv2.convertScaleAbs(fast_blur(luma(frame), 0.7))
     if (cv2.absdiff(grey, cv2.medianBlur(grey, 5)) > NOISE).mean() > MAP_TEXTURE:
         return False
     sources = videos.small_source
@@ -119,7 +120,7 @@ def _is_held(before: list[np.ndarray], after: list[np.ndarray]) -> bool:
     steps = []
     for first, second in zip(before, after, strict=True):
         first, second = (image / (image.std() + 0.1) for image in (first, second))
-        steps.append(_in_blocks(blur(second - first, 1)).max())
+        steps.append(_in_blocks(fast_blur(second - first, 1)).max())
     return bool(steps[0] < HELD_RATIO * steps[1])
 
 

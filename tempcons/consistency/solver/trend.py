@@ -10,8 +10,9 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.consistency.solver.arrays import below, blur, fill, luma, resized, scaled, size_of, warp, weighted
+from tempcons.base.arrays import fast_blur, luma, resized, size_of, warp
 from tempcons.consistency.solver.average import Correction
+from tempcons.consistency.solver.pixels import below, fill, scaled, weighted
 from tempcons.consistency.solver.scene import Registered
 
 SIGMA_PX = 2.0  # the area over which trends and noise are measured
@@ -40,7 +41,7 @@ class MapNoise:
         change = np.log(correction.gain)
         real = change * (1 - below(change**2, self.scale))
         gain = np.exp(change - real + real.clip(-self.jump, 0))  # the higher side of a jump goes down, so nothing clips
-        explained = below(blur(luma(correction.offset) ** 2, SIGMA_PX) / self.pixels**2, 1)
+        explained = below(fast_blur(luma(correction.offset) ** 2, SIGMA_PX) / self.pixels**2, 1)
         return Correction(gain, weighted(correction.offset, explained), correction.shape)
 
 
@@ -69,12 +70,12 @@ def _fit_lines(times: np.ndarray, values: np.ndarray, weights: np.ndarray) -> tu
     # Second differences ignore a trend, and have six times the variance of the noise.
     in_all = weights[:-2] * weights[1:-1] * weights[2:]
     squares, weight = (in_all * np.diff(values, 2, axis=0) ** 2).mean(0) / 6, in_all.mean(0)
-    variance = blur(squares, 1) / (blur(weight, 1) + TINY) + TINY
+    variance = fast_blur(squares, 1) / (fast_blur(weight, 1) + TINY) + TINY
     steepest = 2 * np.median(np.abs(np.diff(values, axis=0)), 0)
     slope = slope.clip(-steepest, steepest)  # a single jump is no trend
     slope *= 1 - below(slope * slope * spread / variance, SIGNIFICANT)
     own = values[np.abs(times).argmin()]
-    steepness = sum(cv2.Sobel(blur(own, 1), -1, x, 1 - x, scale=1 / 8) ** 2 for x in (0, 1))
+    steepness = sum(cv2.Sobel(fast_blur(own, 1), -1, x, 1 - x, scale=1 / 8) ** 2 for x in (0, 1))
     noise = cv2.morphologyEx(np.sqrt((variance - FLOW_ERROR_PX**2 * steepness).clip(0)), cv2.MORPH_OPEN, OUTLINE)
     return np.average(values, 0, weights) - slope * mean_time - own, fill(weight * noise, weight, SIGMA_PX) + TINY
 

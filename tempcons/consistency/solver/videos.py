@@ -10,7 +10,7 @@ from typing import Protocol
 
 import numpy as np
 
-from tempcons.consistency.solver.arrays import Size, resized, size_of
+from tempcons.base.arrays import Size, resized, size_of
 
 # Motion and colours are solved at half the size, but within these numbers of pixels. The solver's lengths in pixels
 # refer to that size.

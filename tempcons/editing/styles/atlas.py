@@ -11,7 +11,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, fill_holes, grown, masked_blur, ramp, resized
+from tempcons.base.arrays import blur, masked_blur, resized_square
+from tempcons.compositing.image_ops import disc, fill_holes, grown, ramp
 from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
 from tempcons.editing.styles.example_hair import FEATURE_PX, hair_on_face
 from tempcons.editing.styles.head_warp import HeadWarp, with_rings
@@ -123,14 +124,14 @@ def segment_skin(portrait: AlignedPortrait) -> np.ndarray:
     size = SEGMENTATION_PX
     masks, points = portrait.masks, portrait.points * size / CROP_PX
     features = silhouette(points[load_template().shape[:, 1] > -0.5], (size, size))
-    likely = resized(masks.face + masks.skin, size)[..., 0] > 0.3
+    likely = resized_square(masks.face + masks.skin, size)[..., 0] > 0.3
     labels = np.where(likely, cv2.GC_PR_FGD, cv2.GC_PR_BGD).astype(np.uint8)
     head = silhouette(with_rings(points), (size, size)) >= 0.5
     labels[~head] = cv2.GC_BGD
     labels[0], labels[size // 2, size // 2] = cv2.GC_BGD, cv2.GC_FGD  # neither class may be empty
     cv2.setRNGSeed(0)
     models = np.zeros((1, 65)), np.zeros((1, 65))
-    cv2.grabCut(resized(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
+    cv2.grabCut(resized_square(portrait.pixels, size), labels, (0, 0, 0, 0), *models, 3, cv2.GC_INIT_WITH_MASK)
     rim = head & ~grown(head, -4)
     rim[max(round(points[mesh.CHIN, 1]), 0) :] = False
     if np.count_nonzero(labels[rim] % 2) > MAX_LEAK * rim.sum():

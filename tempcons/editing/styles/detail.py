@@ -13,8 +13,8 @@ from kornia.filters import gaussian_blur2d
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
+from tempcons.base.arrays import blur, pixel_grid, resized_square, sample
 from tempcons.base.frames import to_frames
-from tempcons.compositing.image_ops import blur, pixel_grid, resized, sample
 from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
 from tempcons.editing.styles.training import PeopleTraining, grid_loss, pixel_weights, window_around
 from tempcons.faces import mesh
@@ -136,7 +136,7 @@ def with_detail(image: np.ndarray, target: np.ndarray) -> np.ndarray:
         (2S, 2S, 3) float32 from 0 to 255.
     """
     size = len(target)
-    enlarged, target = resized(image.astype(np.float32), size), target.astype(np.float32)
+    enlarged, target = resized_square(image.astype(np.float32), size), target.astype(np.float32)
     flow = DISFlow(1).estimate(*(luma(blur(x, 1.0)).clip(0, 255).astype(np.uint8) for x in (enlarged, target)))
     warped = sample(target, pixel_grid(target.shape) + blur(flow, 3.0), 4)
     return (warped + blur(enlarged - warped, DETAIL_SIGMA)).clip(0, 255)

@@ -4,7 +4,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, grown
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import grown
 from tempcons.compositing.style_layer.frame_filter import CROP_PX, luma
 from tempcons.editing.styles.example_faces import shaded
 from tempcons.editing.styles.example_hair import FEATURE_PX, hair_on_face

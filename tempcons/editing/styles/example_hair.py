@@ -2,7 +2,8 @@
 
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, connected_to, grown
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import connected_to, grown
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette

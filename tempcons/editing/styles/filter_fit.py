@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import numpy as np
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.settings.frame_filter import PENCIL, FrameFilter
-from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.style_layer.frame_filter import BLACK_LEVEL, CROP_PX, apply_filter, luma
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces.raster import silhouette
@@ -27,8 +27,8 @@ def fit_frame_filter(examples: Iterable[AlignedPortrait], photos: Sequence[Align
         if np.median([_hue_spread(example) for example in examples]) < PAPER_HUE_SPREAD:
             return PENCIL
         saturation = 1.0  # only the skin is white, which says nothing about hair and clothes
-    wanted = np.mean([_contrasts(resized(example.image, SIZE)) for example in examples], axis=0)
-    images = [resized(photo.image, SIZE) for photo in photos]
+    wanted = np.mean([_contrasts(resized_square(example.image, SIZE)) for example in examples], axis=0)
+    images = [resized_square(photo.image, SIZE) for photo in photos]
 
     def distance(candidate: FrameFilter) -> float:
         reached = np.mean([_contrasts(apply_filter(image, candidate, SIZE / CROP_PX)) for image in images], axis=0)
@@ -38,7 +38,7 @@ def fit_frame_filter(examples: Iterable[AlignedPortrait], photos: Sequence[Align
 
 
 def _saturation(portrait: AlignedPortrait) -> float:
-    face = resized(portrait.image, SIZE)[FACE]
+    face = resized_square(portrait.image, SIZE)[FACE]
     return float(np.median((np.ptp(face, axis=2) + 1e-3) / (face.max(2) + BLACK_LEVEL)))
 
 

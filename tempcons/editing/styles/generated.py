@@ -13,10 +13,10 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import to_frames
 from tempcons.base.runtime.progress import track
 from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA
-from tempcons.compositing.image_ops import blur, resized
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.networks.context import Context
@@ -90,10 +90,10 @@ class NoisyGenerator(nn.Module):
         """Render a code (1, L, D) as compositing does for a large face: (CROP_PX, CROP_PX, 3) uint8."""
         network = self.network
         if not has_two_outputs(network):
-            return resized(to_frames(network.synthesis(code).clamp(-1, 1))[0], CROP_PX)
+            return resized_square(to_frames(network.synthesis(code).clamp(-1, 1))[0], CROP_PX)
         features, images = network.features(code, BEFORE_HEAD), []
         for network.size in CROP_PX, HEAD_SIZE:
-            images.append(resized(to_frames(network.synthesis_from(features, code).clamp(-1, 1))[0], CROP_PX))
+            images.append(resized_square(to_frames(network.synthesis_from(features, code).clamp(-1, 1))[0], CROP_PX))
         fine, coarse = np.array(images, np.float32)
         return np.rint(fine + blur(coarse - fine, STYLE_DETAIL_SIGMA)).clip(0, 255).astype(np.uint8)
 

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import masked_blur, pixel_grid
+from tempcons.base.arrays import masked_blur, pixel_grid, sample
 from tempcons.editing.styles.portrait import GRID
 from tempcons.faces import mesh
 from tempcons.faces.raster import rasterise
@@ -40,5 +40,4 @@ class HeadWarp:
 
     def __call__(self, image: np.ndarray) -> np.ndarray:
         """Warp a float32 image (H, W) or (H, W, C)."""
-        x, y = cv2.split(self.positions)
-        return cv2.remap(image, x, y, cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
+        return sample(image, self.positions, cv2.INTER_CUBIC)

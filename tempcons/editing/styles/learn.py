@@ -11,11 +11,12 @@ import torch
 from PIL import Image
 from torch.utils.data import DataLoader, TensorDataset
 
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.cache import Cache
 from tempcons.base.frames import evenly_spaced
 from tempcons.base.runtime.progress import track
 from tempcons.base.settings.frame_filter import FrameFilter
-from tempcons.compositing.image_ops import blur, ramp, resized
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.style_layer.frame_filter import apply_filter
 from tempcons.editing.styles.atlas import mean_atlas, sharp_atlas, to_log
 from tempcons.editing.styles.detail import FULL_SIZE, DetailTraining
@@ -139,8 +140,8 @@ def make_targets(
             if atlases:
                 is_blinking = blinks(number) if others is None else others.frames[number].blinks
                 image = transfer_style(target, *atlases, is_blinking)
-                change = abs(resized(to_log(image) - to_log(target.image), MASK_PX)).max(2)
-                added = ramp(blur(change, 1.5), ADDED_RAMP) * (1 - resized(person.masks.face, MASK_PX)[..., 0])
+                change = abs(resized_square(to_log(image) - to_log(target.image), MASK_PX)).max(2)
+                added = ramp(blur(change, 1.5), ADDED_RAMP) * (1 - resized_square(person.masks.face, MASK_PX)[..., 0])
                 target = replace(_with_image(person, image), added=added)
             target.save(folder, number)
         return asdict(frame_filter)
@@ -172,5 +173,5 @@ def _save_preview(path: Path, examples: PortraitFolder, people: GeneratedPeople,
     sheet = Image.new("RGB", (len(numbers) * PREVIEW_PX, 3 * PREVIEW_PX), "white")
     for row, images in enumerate([shown, [people[number].pixels for number in numbers], styled]):
         for column, image in enumerate(images):
-            sheet.paste(Image.fromarray(resized(image, PREVIEW_PX)), (column * PREVIEW_PX, row * PREVIEW_PX))
+            sheet.paste(Image.fromarray(resized_square(image, PREVIEW_PX)), (column * PREVIEW_PX, row * PREVIEW_PX))
     sheet.save(path, quality=92)

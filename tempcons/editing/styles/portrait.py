@@ -9,8 +9,8 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import resized_square
 from tempcons.base.cache import hash_file_once
-from tempcons.compositing.image_ops import resized
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.parsing import WideMasks, load_parser, parse
@@ -38,7 +38,7 @@ class AlignedPortrait:
         if points is None:
             detection = find_mesh(RgbBuffer(pixels), ALIGNED_LANDMARKS * CROP_PX)
             points = detection.measurement.points + detection.lid_offsets()
-        return cls(pixels, points, parse(load_parser(len(WideMasks._fields)), resized(pixels, MASK_PX)))
+        return cls(pixels, points, parse(load_parser(len(WideMasks._fields)), resized_square(pixels, MASK_PX)))
 
     @property
     def image(self) -> np.ndarray:

@@ -8,8 +8,8 @@ import torch.nn.functional as F
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
+from tempcons.base.arrays import resized_square
 from tempcons.base.frames import to_images
-from tempcons.compositing.image_ops import resized
 from tempcons.compositing.style_layer.frame_filter import CROP_PX
 from tempcons.editing.styles.generated import NoisyGenerator, has_two_outputs
 from tempcons.editing.styles.inverted import InvertedPeople
@@ -169,7 +169,7 @@ def window_around(centre: np.ndarray, extent: tuple[float, float], size: int) ->
 
 def pixel_weights(portrait: AlignedPortrait, size: int) -> Tensor:
     """Return weights (size, size) that favour eyes and lips, and whatever the style adds next to the face."""
-    added = 0 if portrait.added is None else torch.from_numpy(resized(portrait.added, size)[..., 0])
+    added = 0 if portrait.added is None else torch.from_numpy(resized_square(portrait.added, size)[..., 0])
     weights, axis = torch.ones(size, size) + FEATURE_WEIGHT * added, torch.arange(size) / size
     for contour in FEATURES:
         x, y = portrait.points[contour, :2].mean(0) / CROP_PX

@@ -10,7 +10,8 @@ al., "Real-Time Patch-Based Stylization of Portraits Using Generative Adversaria
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, fill_holes, masked_blur, pixel_grid, ramp
+from tempcons.base.arrays import blur, masked_blur, pixel_grid
+from tempcons.compositing.image_ops import disc, fill_holes, ramp
 from tempcons.compositing.style_layer.frame_filter import LUMA, luma
 from tempcons.editing.styles.atlas import ORIGIN, Atlas, from_log, skin_tone, to_log
 from tempcons.editing.styles.head_warp import HeadWarp, with_rings

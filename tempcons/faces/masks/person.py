@@ -5,6 +5,7 @@ from itertools import product
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import shrunk
 from tempcons.networks.weights.lite import load_lite
 
 WEIGHTS, WIDTH, HEIGHT = "person-segmenter", 256, 144
@@ -21,7 +22,7 @@ def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: 
     """
     size = image.shape[1::-1]
     if scale > MAX_EYES_PX:
-        half = cv2.resize(image, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
+        half = shrunk(image, 0.5)
         return cv2.resize(segment_person(half, eyes / 2, scale / 2, thorough), size)
     views = [
         (eyes + np.array([0, scale * (span - 7) / 3]), span * scale) for span in ((7, 9, 12) if thorough else (10,))

@@ -18,6 +18,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import sample, shrunk
 from tempcons.faces import mesh
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
@@ -134,7 +135,7 @@ class SkinModel:
             face: mask of the face, without the occluders that are already known.
         """
         uv = raster.interpolate(_chart().points)
-        state, parts = (cv2.remap(image, uv, None, cv2.INTER_LINEAR) for image in (self._state, _chart().regions))  # type: ignore[call-overload]
+        state, parts = (sample(image, uv, padding="zeros") for image in (self._state, _chart().regions))
         regions = Regions(*(part > 0.5 for part in cv2.split(parts)))
         confidence, was_visible = cv2.extractChannel(state, 3), (face > self._non_skin | self._entered)
         expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(confidence, 1e-3)] * 3)
@@ -208,10 +209,7 @@ class SkinModel:
         chart, points = _chart().raster, append_rings(points)
         weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
         positions = chart.interpolate(points[:, :2], -1)
-        colours, weight = (
-            cv2.remap(image, positions, None, cv2.INTER_LINEAR)  # type: ignore[call-overload]
-            for image in (comparison.colours, weight)
-        )
+        colours, weight = (sample(image, positions, padding="zeros") for image in (comparison.colours, weight))
         weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
         rate = weight * (1 - (1 - RATE) * self._state[..., 3])
         self._state += cv2.merge([rate] * 4) * (cv2.cvtColor(colours, cv2.COLOR_RGB2RGBA) - self._state)
@@ -242,9 +240,7 @@ def _is_unlike_skin(colours: np.ndarray, grey: np.ndarray, regions: Regions) -> 
 
 def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
     """Return the smooth part of a change (S, S, 3), estimated where the change is too small for an occluder."""
-    small, weights = (
-        cv2.resize(image, None, fx=0.25, fy=0.25, interpolation=cv2.INTER_AREA) for image in (change, weights)
-    )
+    small, weights = (shrunk(image, 0.25) for image in (change, weights))
     weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
     small = cv2.GaussianBlur(np.dstack([small * weights[..., None], weights]), (0, 0), LIGHT_PX / 4)
     return cv2.resize(small[..., :3] / (small[..., 3:] + MIN_LIGHT_SUPPORT), change.shape[1::-1])

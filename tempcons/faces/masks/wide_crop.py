@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import sample
 from tempcons.faces.crop import corners, side_px, source_to_crop
 from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.masks import parsing
@@ -73,6 +74,6 @@ def read_crop(frame: FrameBuffer, quad: np.ndarray) -> tuple[np.ndarray, np.ndar
         (right * steps + (down * steps + origin)[:, None]).clip(0, side - 1.001)
         for (right, down, origin), side in zip(inverse, image.shape[1::-1], strict=True)
     )
-    pixels = cv2.remap(image, x, y, cv2.INTER_LINEAR)
+    pixels = sample(image, (x, y), padding="zeros")
     in_frame = cv2.warpAffine(np.ones(image.shape[:2], np.float32), matrix, (MASK_PX, MASK_PX))
     return pixels, cv2.dilate(in_frame, np.ones((5, 5), np.uint8))

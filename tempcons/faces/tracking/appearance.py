@@ -9,6 +9,7 @@ from functools import cache
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import sample
 from tempcons.faces import mesh
 from tempcons.faces.mesh_detection import MeshDetection
 from tempcons.faces.mesh_tracking import CROP_PX, head_quad, map_mesh
@@ -53,8 +54,7 @@ def is_replaced(before: MeshDetection, after: MeshDetection) -> bool:
 def _log_chart(detection: MeshDetection) -> np.ndarray:
     points = map_mesh(detection.image.from_frame, detection.measurement.points)
     image = cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX)
-    (x, y) = cv2.split(_chart_raster().interpolate(points[:, :2]))
-    return np.log(cv2.remap(image, x, y, cv2.INTER_LINEAR) + LOG_OFFSET)
+    return np.log(sample(image, _chart_raster().interpolate(points[:, :2]), padding="zeros") + LOG_OFFSET)
 
 
 def _shading_features(detection: MeshDetection) -> np.ndarray:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import warp
 from tempcons.base.runtime.threads import in_threads
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, source_to_crop
@@ -104,18 +105,14 @@ class FaceScorer:
     def _warp_errors(self, videos: Mapping[str, Sequence[np.ndarray]], gap: int) -> dict[str, np.ndarray]:
         """Return (T,) squared errors per video, between frames ``gap`` apart, along the source's flow."""
         flow, errors = DISFlow(upscale=1), {name: np.zeros(len(self.quads)) for name in videos}
-        grid = np.dstack(np.meshgrid(*[np.arange(CROP_PX, dtype=np.float32)] * 2))
         for index in (index for scene in self.scenes for index in scene[:-gap]):
             pair = self._greys[index], self._greys[index + gap]
             forward, backward = flow.estimate(*pair), flow.estimate(*pair[::-1])
-            x, y = cv2.split(grid + forward)
-            visible = self.faces[index] & (
-                np.linalg.norm(forward + cv2.remap(backward, x, y, cv2.INTER_LINEAR), axis=2) < CONSISTENT_PX
-            )
+            round_trip = forward + warp(backward, forward, padding="zeros")
+            visible = self.faces[index] & (np.linalg.norm(round_trip, axis=2) < CONSISTENT_PX)
             for name, crops in videos.items():
-                errors[name][index] = np.square(crops[index] - cv2.remap(crops[index + gap], x, y, cv2.INTER_LINEAR))[
-                    visible
-                ].sum()
+                difference = crops[index] - warp(crops[index + gap], forward, padding="zeros")
+                errors[name][index] = np.square(difference)[visible].sum()
         return errors
 
 

@@ -8,8 +8,9 @@ from math import copysign
 
 import torch
 
+from tempcons.base.arrays import resized_square
 from tempcons.base.frames import to_frames
-from tempcons.compositing.image_ops import GRID, high_pass, resized
+from tempcons.compositing.image_ops import GRID, high_pass
 from tempcons.editing.config import EditConfig
 from tempcons.editing.load import load_edit
 from tempcons.faces.region import rectangle
@@ -28,5 +29,5 @@ def leaves_eyes_unchanged(part: EditConfig, family: Family) -> bool:
     before = family.mean_code[None].cpu(), family.generator.to("cpu")
     after = load_edit(replace(part, strength=copysign(1, part.strength)), family).apply(*before)
     faces = (to_frames(generator.synthesis(code))[0].astype("float32") for code, generator in (before, after))
-    old, new = (high_pass(resized(face, GRID))[rectangle(EYES_BOX, GRID)] for face in faces)
+    old, new = (high_pass(resized_square(face, GRID))[rectangle(EYES_BOX, GRID)] for face in faces)
     return bool(((new - old) ** 2).sum() < MAX_EYE_CHANGE * (old**2).sum())

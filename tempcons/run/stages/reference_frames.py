@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import torch
 
-from tempcons.compositing.image_ops import blur
+from tempcons.base.arrays import blur
 from tempcons.compositing.reference_frames import MAX_PER_SCENE, select_references
 from tempcons.compositing.replacement.propagation import dense_references
 from tempcons.compositing.replacement.regions import dilated, occlusion_mask

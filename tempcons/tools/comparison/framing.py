@@ -6,8 +6,8 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import resized
 from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
-from tempcons.consistency.solver.arrays import resized
 from tempcons.tools.keyframes.matching import align
 from tempcons.video.clip_frames import Clip
 

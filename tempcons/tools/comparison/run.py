@@ -8,10 +8,10 @@ from pathlib import Path
 import numpy as np
 import pandas as pd
 
+from tempcons.base.arrays import resized
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.cache.code_hash import hash_code
 from tempcons.base.frames import Frames, StreamedFrames
-from tempcons.consistency.solver.arrays import resized
 from tempcons.errors import InputError
 from tempcons.faces.align import crops_of, track_face
 from tempcons.networks.context import Context

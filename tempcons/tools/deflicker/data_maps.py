@@ -11,8 +11,9 @@ from functools import cached_property
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import resized
 from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
-from tempcons.consistency.solver.arrays import below, energy, resized, weighted
+from tempcons.consistency.solver.pixels import below, energy, weighted
 from tempcons.consistency.solver.survey import NOISE, THUMBNAIL
 from tempcons.consistency.solver.videos import FrameSequence, LazyFrames
 from tempcons.tools.deflicker.lighting import LUMA

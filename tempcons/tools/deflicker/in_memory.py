@@ -9,7 +9,7 @@ import cv2
 import numpy as np
 from PIL import Image
 
-from tempcons.consistency.solver.arrays import size_of
+from tempcons.base.arrays import size_of
 from tempcons.consistency.solver.videos import LazyFrames, Videos, working_size
 from tempcons.errors import InputError
 from tempcons.tools.deflicker.data_maps import (

@@ -8,8 +8,8 @@ from functools import partial
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import Size
 from tempcons.base.frames import Frames, StreamedFrames
-from tempcons.consistency.solver.arrays import Size
 from tempcons.errors import InputError
 from tempcons.tools.deflicker.match import Alignment, match, match_equally_long, times_at
 from tempcons.tools.deflicker.placement import OriginalPlacement, find_placement, has_same_shape

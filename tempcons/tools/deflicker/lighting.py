@@ -11,8 +11,9 @@ from itertools import groupby
 import numpy as np
 from scipy.ndimage import gaussian_filter1d, median_filter
 
+from tempcons.base.arrays import estimate_flow, inside, resized, warp
 from tempcons.base.frames import Frames
-from tempcons.consistency.solver.arrays import estimate_flow, inside, mean_colour, normalise_contrast, resized, warp
+from tempcons.consistency.solver.pixels import mean_colour, normalise_contrast
 from tempcons.video.bars import Area
 from tempcons.video.signatures import crop_small, split_at
 

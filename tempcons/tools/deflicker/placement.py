@@ -6,8 +6,9 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import Size, resized
 from tempcons.base.frames import Frames, evenly_spaced, reduced_size
-from tempcons.consistency.solver.arrays import Size, normalise_contrast, resized
+from tempcons.consistency.solver.pixels import normalise_contrast
 
 SAMPLES, SEARCH_PX = 3, 384  # frames that are compared, and the longer side at which they are
 MIN_SIMILARITY = 0.15  # a crop or a padding must reach this correlation, or else the edit counts as stretched

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import size_of
 from tempcons.base.frames import Frames, StreamedFrames
 from tempcons.base.runtime.progress import track
-from tempcons.consistency.solver.arrays import scaled, size_of
+from tempcons.consistency.solver.pixels import scaled
 from tempcons.consistency.solver.solve import steady_frames
 from tempcons.consistency.solver.survey import SceneSurvey, survey_scene
 from tempcons.consistency.solver.videos import FrameSequence, Videos

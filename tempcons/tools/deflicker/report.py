@@ -9,22 +9,14 @@ from typing import Any
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import chained, estimate_flow, inside, luma, resized, warp
 from tempcons.base.cache import write_json
 from tempcons.base.frames import evenly_spaced, reduced_size
 from tempcons.base.runtime.machine import environment
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.base.settings.old_names import STEADY_METRICS
-from tempcons.consistency.solver.arrays import (
-    chained,
-    energy,
-    estimate_flow,
-    inside,
-    luma,
-    normalise_contrast,
-    resized,
-    warp,
-)
+from tempcons.consistency.solver.pixels import energy, normalise_contrast
 from tempcons.run.metrics.table import cells
 from tempcons.run.report.page import SLICE_FRAMES, Video, templates, write_preview
 from tempcons.tools.deflicker.steps import DeflickerResult

@@ -13,11 +13,11 @@ from typing import Any
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import Size, resized
 from tempcons.base.cache import Cache, hash_file
 from tempcons.base.frames import Frames, StreamedFrames, write_frames
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.stage_log import logged_stage
-from tempcons.consistency.solver.arrays import Size, resized
 from tempcons.consistency.solver.videos import FrameSequence, LazyFrames, Videos, working_size
 from tempcons.tools.deflicker.data_maps import MapClip
 from tempcons.tools.deflicker.inputs import Original, open_clips, pair_frames, video_settings

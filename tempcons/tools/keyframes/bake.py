@@ -6,7 +6,8 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, disc, ramp
+from tempcons.base.arrays import blur, sample
+from tempcons.compositing.image_ops import disc, ramp
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.layers.paint import Paint, estimate_white
 from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
@@ -44,7 +45,7 @@ def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     positions, texels_per_px = _chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
 
     def to_chart(image: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
-        return cv2.remap(image, positions, None, method)  # type: ignore[call-overload]
+        return sample(image, positions, method, padding="zeros")
 
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-6)
     facing = blur(

@@ -10,9 +10,10 @@ from contextlib import suppress
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur
 from tempcons.base.frames import evenly_spaced
 from tempcons.base.runtime.progress import track
-from tempcons.compositing.image_ops import blur, gray
+from tempcons.compositing.image_ops import gray
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.tools.keyframes.matching import PLACEMENT_FRAMES, Match, resize_matrix
 from tempcons.video.buffer import full_window

@@ -7,10 +7,10 @@ Another face has a different structure, however well it is aligned and blended.
 from collections.abc import Sequence
 from typing import NamedTuple
 
-import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, gray
+from tempcons.base.arrays import blur, shrunk
+from tempcons.compositing.image_ops import gray
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 
@@ -67,7 +67,7 @@ def kept_detail(
     factor = min(1.0, EYES_PX / scale)
 
     def small(image: np.ndarray) -> np.ndarray:
-        return cv2.resize(image.astype(np.float32), None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA)
+        return shrunk(image.astype(np.float32), factor)
 
     greys = (small(gray(image)) for image in (picture, frame))
     new, old = (blur(image, size * DETAIL_PX[0]) - blur(image, size * DETAIL_PX[1]) for image in greys)

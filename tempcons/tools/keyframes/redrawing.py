@@ -3,7 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, pixel_grid, ramp, sample
+from tempcons.base.arrays import blur, pixel_grid, sample, shrunk
+from tempcons.compositing.image_ops import channel_max, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
@@ -34,7 +35,7 @@ def undo_redrawing(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, s
     if not is_redrawn(picture, frame, points):
         return picture
     factor, size = min(1, FLOW_EYES_PX / scale, FLOW_PX / max(frame.shape)), frame.shape[1::-1]
-    small = [cv2.resize(image, None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA) for image in (frame, picture)]
+    small = [shrunk(image, factor) for image in (frame, picture)]
     old = structure(small[0])
     flow, visible = correspond(old, structure(small[1]))
     moved = sample(small[1], pixel_grid(old.shape) + flow)

@@ -3,7 +3,8 @@
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_holes, gray, grown, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import spread
 from tempcons.compositing.layers.portrait.analogy import Analogy, View
 from tempcons.compositing.layers.portrait.drawn_face import DrawnFace

@@ -13,7 +13,8 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, distance_to, fill_holes, gray, pixel_grid, ramp
+from tempcons.base.arrays import blur, pixel_grid
+from tempcons.compositing.image_ops import channel_max, distance_to, fill_holes, gray, ramp
 from tempcons.compositing.layers.paint import estimate_white
 from tempcons.compositing.layers.portrait.placement import GRID_EYES_PX
 from tempcons.compositing.layers.portrait.plate import MISMATCH_RAMP, Plate

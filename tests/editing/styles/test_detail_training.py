@@ -8,7 +8,7 @@ from tiny import CPU, tiny_lpips
 from torch.utils.data import DataLoader, TensorDataset
 
 from experiments.weights.generated_faces import load_base
-from tempcons.compositing.image_ops import blur, resized
+from tempcons.base.arrays import blur, resized_square
 from tempcons.consistency.metrics.quality import sharpness
 from tempcons.editing.adaptation import add_difference
 from tempcons.editing.styles.detail import DetailTraining, grain_loss, with_detail
@@ -76,8 +76,8 @@ def test_a_window_from_given_features_is_that_of_the_whole_network(base):
 def test_the_targets_detail_moves_to_where_the_image_has_its_edges():
     noise = np.random.default_rng(0).normal(size=(128, 128, 1)).astype(np.float32).repeat(3, 2)
     truth = (128 + 300 * blur(noise, 3.0) + 30 * blur(noise, 0.7)).clip(0, 255).astype(np.uint8)
-    small = resized(truth, 64)
-    results = with_detail(small, np.roll(truth, 2, 1)), resized(small.astype(np.float32), 128)
+    small = resized_square(truth, 64)
+    results = with_detail(small, np.roll(truth, 2, 1)), resized_square(small.astype(np.float32), 128)
     detailed, enlarged = (abs(result - truth)[16:-16, 16:-16].mean() for result in results)
     assert detailed < 0.6 * enlarged
 

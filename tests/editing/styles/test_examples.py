@@ -12,9 +12,10 @@ from PIL import Image
 
 import tempcons
 from experiments.weights.generated_faces import load_base
+from tempcons.base.arrays import blur, resized_square
 from tempcons.base.cache import Cache
 from tempcons.base.settings.frame_filter import PENCIL
-from tempcons.compositing.image_ops import blur, grown, resized
+from tempcons.compositing.image_ops import grown
 from tempcons.compositing.style_layer.frame_filter import apply_filter, luma
 from tempcons.editing.styles import learn
 from tempcons.editing.styles.atlas import mean_atlas, segment_skin, sharp_atlas
@@ -103,14 +104,14 @@ def test_all_portraits_of_a_sheet_are_used(photos, tmp_path, caplog, rows):
 
 def test_a_bystander_is_named_and_left_out(photos, tmp_path, caplog):
     picture = np.pad(photos[0].pixels, ((0, 0), (0, 200), (0, 0)))
-    picture[:200, 512:] = resized(photos[1].pixels, 200)
+    picture[:200, 512:] = resized_square(photos[1].pixels, 200)
     assert len(aligned(tmp_path, street=picture)) == 1
     assert "street.png (the face 86% across" in warnings_of(caplog) and "much smaller" in warnings_of(caplog)
 
 
 def test_a_tiny_example_is_refused_alone_and_left_out_among_others(photos, tmp_path, caplog):
     with pytest.raises(InputError, match=r"icon\.png has a small face \(1\d px.*40 px or more.*tempcons paint"):
-        aligned(tmp_path, icon=resized(photos[0].pixels, 64))
+        aligned(tmp_path, icon=resized_square(photos[0].pixels, 64))
     for _ in range(2):  # then from the cache
         caplog.clear()
         assert aligned(tmp_path, large=photos[1].pixels).names == ["large.png"]
@@ -119,7 +120,7 @@ def test_a_tiny_example_is_refused_alone_and_left_out_among_others(photos, tmp_p
 
 @pytest.mark.parametrize(("sides", "cause"), [((128, 128), "has a small face"), ((48, 512), "is blurred")])
 def test_a_soft_example_is_used_with_a_warning(photos, tmp_path, caplog, sides, cause):
-    assert len(aligned(tmp_path, soft=resized(resized(photos[0].pixels, sides[0]), sides[1]))) == 1
+    assert len(aligned(tmp_path, soft=resized_square(resized_square(photos[0].pixels, sides[0]), sides[1]))) == 1
     assert f"soft.png {cause}" in warnings_of(caplog) and "tempcons paint" in warnings_of(caplog)
 
 

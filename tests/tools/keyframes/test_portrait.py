@@ -12,8 +12,9 @@ from videos import demo_clip, encode, read_all
 
 import tempcons
 from experiments.benchmarks.drawn_keyframes import draw_hat
+from tempcons.base.arrays import blur, pixel_grid, sample
 from tempcons.compositing.filter_file import load_filter
-from tempcons.compositing.image_ops import blur, grown, pixel_grid, sample
+from tempcons.compositing.image_ops import grown
 from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.faces import mesh

@@ -11,7 +11,8 @@ from videos import demo_clip, encode, read_all
 
 import tempcons
 from experiments.benchmarks.keyframes import read_frames, score_restyled
-from tempcons.compositing.image_ops import blur, grown
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import grown
 from tempcons.errors import ConfigError, InputError
 from tempcons.faces import mesh
 from tempcons.faces.masks.person import segment_person

@@ -17,7 +17,7 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, pixel_grid
+from tempcons.base.arrays import blur, pixel_grid
 from tempcons.compositing.layer import Arrays, Bounds
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh

@@ -5,7 +5,8 @@ from dataclasses import dataclass
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, distance_to, fill_holes, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import distance_to, fill_holes, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head

@@ -8,7 +8,8 @@ from typing import Self
 
 import numpy as np
 
-from tempcons.compositing.image_ops import gray, sample
+from tempcons.base.arrays import sample
+from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import keyframe_weights
 from tempcons.compositing.layer import FLAG, STRENGTH, Arrays, Bounds, Layer, Order
 from tempcons.compositing.layers.paint import estimate_white, skin_difference

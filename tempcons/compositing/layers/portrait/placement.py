@@ -11,7 +11,8 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, connected_to, gray, grown, pixel_grid, ramp, sample
+from tempcons.base.arrays import blur, pixel_grid, sample
+from tempcons.compositing.image_ops import channel_max, connected_to, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.layers.portrait.sprite import SKULL, Scene, Sprite
 from tempcons.compositing.viewport import Viewport

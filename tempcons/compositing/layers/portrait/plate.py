@@ -8,7 +8,8 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, fill_holes, ramp
+from tempcons.base.arrays import blur
+from tempcons.compositing.image_ops import channel_max, fill_holes, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.video.buffer import FrameBuffer, full_window
 

@@ -6,7 +6,8 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, ramp, sample
+from tempcons.base.arrays import blur, sample
+from tempcons.compositing.image_ops import channel_max, ramp
 from tempcons.compositing.keyframe_flow import blend_films
 from tempcons.compositing.layers.portrait.placement import Observation, Placement, place
 from tempcons.compositing.layers.portrait.sprite import Sprite

@@ -13,7 +13,8 @@ from itertools import product
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, channel_max, gray, grown, ramp, sample
+from tempcons.base.arrays import blur, sample
+from tempcons.compositing.image_ops import channel_max, gray, grown, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.layers.portrait.analogy import Analogy, View, describe
 from tempcons.compositing.layers.portrait.drawn_face import DrawnFace

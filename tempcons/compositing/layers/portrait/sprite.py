@@ -8,7 +8,8 @@ from functools import cache, cached_property
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import blur, pixel_grid, ramp, sample
+from tempcons.base.arrays import blur, pixel_grid, sample, shrunk
+from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.layers.portrait.plate import Plate
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
@@ -83,7 +84,7 @@ class Sprite:
 
     def resized(self, factor: float) -> Sprite:
         """Return a sprite without a scene at a lower resolution."""
-        film = cv2.resize(self.film, None, fx=factor, fy=factor, interpolation=cv2.INTER_AREA)
+        film = shrunk(self.film, factor)
         return replace(self, film=film, corner=factor * (self.corner - 0.5) + 0.5, points=factor * self.points)
 
     def bounds(self, pose: Pose) -> np.ndarray:
