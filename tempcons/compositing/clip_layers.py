@@ -20,7 +20,8 @@ class SceneLayers(Layer):
 
     key: str
     aligned: Aligned
-    of_scene: Callable[[int], tuple[Layer, bool]]  # a scene's layer, and whether it is fitted to that scene already
+    # Maps a scene's index to its layer, and to whether that layer is already fitted to the scene.
+    of_scene: Callable[[int], tuple[Layer, bool]]
 
     def cache_key(self) -> str:
         return self.key
@@ -38,15 +39,16 @@ class Replacement(Layer):
     order = Order.REPLACEMENT
     key: str
     aligned: Aligned
-    blends: Callable[[int], Iterator[Blend]]  # one for each aligned frame, from an index on
-    background: Callable[[int, np.ndarray, float], np.ndarray] | None = None  # a blend that takes the frame id first
+    blends: Callable[[int], Iterator[Blend]]  # yields a blend for each aligned frame, starting at the given index
+    # Edits the rest of the frame. It takes the frame id, followed by the arguments of a ``Blend``.
+    background: Callable[[int, np.ndarray, float], np.ndarray] | None = None
     _next: dict[int, Iterator[Blend]] = field(default_factory=dict, init=False)
 
     def cache_key(self) -> str:
         return self.key
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Layer:
-        return replace(self)  # each renderer reads at its own pace
+        return replace(self)  # a copy, so that each renderer has its own position in ``blends``
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         index, before = int(np.searchsorted(self.aligned.frame_ids, head.frame_id)), frame.read(full_window(frame))

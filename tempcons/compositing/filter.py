@@ -15,12 +15,12 @@ class Filter:
 
     name: str
     layers: tuple[Layer, ...]  # from bottom to top
-    licences: Mapping[str, str]  # by name, for each network and data set that went into it
+    licences: Mapping[str, str]  # the licence of each network and data set that the filter was made with, by name
     commercial_use: bool  # whether all of these licences allow commercial use
 
     @property
     def needs_face(self) -> bool:
-        """Whether it leaves a frame without a face as it is."""
+        """Whether the filter changes only frames that show a face."""
         return all(layer.needs_face for layer in self.layers)
 
     def scaled(self, strength: float) -> "Filter":

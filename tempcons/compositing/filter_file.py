@@ -20,9 +20,9 @@ from tempcons.video.write import atomic_file
 
 SUFFIX = ".safetensors"
 FORMAT, VERSION = "tempcons-filter", 1
-MAX_BYTES = 16_000_000  # per file
+MAX_BYTES = 16_000_000  # maximum size of a filter file
 MAX_LAYERS = 8
-MAX_TEXT = 400  # characters of the name and of each licence
+MAX_TEXT = 400  # maximum number of characters in the name and in each licence
 
 
 def save_filter(path: Path, filter_: Filter) -> Path:
@@ -33,7 +33,7 @@ def save_filter(path: Path, filter_: Filter) -> Path:
     """
     encoded = [encode_layer(layer) for layer in filter_.layers]
     arrays = {
-        f"{index}.{name}": array
+        f"{index}.{name}": np.ascontiguousarray(array)
         for index, (_, layer_arrays) in enumerate(encoded)
         for name, array in layer_arrays.items()
     }
@@ -46,9 +46,7 @@ def save_filter(path: Path, filter_: Filter) -> Path:
         "layers": [kind for kind, _ in encoded],
     }
     # Use a single metadata entry, because safetensors writes several in a random order.
-    data = save(
-        {name: np.ascontiguousarray(array) for name, array in arrays.items()}, {FORMAT: json.dumps(description)}
-    )
+    data = save(arrays, {FORMAT: json.dumps(description)})
     with atomic_file(path) as partial:
         partial.write_bytes(data)
     return path
@@ -102,12 +100,10 @@ def _decode_filter(description: Mapping[str, Any], arrays: Mapping[str, np.ndarr
     kinds, licences = description["layers"], dict(description["licences"])
     if not 1 <= len(kinds) <= MAX_LAYERS:
         raise ValueError(f"{len(kinds)} layers")
-    layers = [
-        decode_layer(
-            kind, {name.split(".", 1)[1]: array for name, array in arrays.items() if name.startswith(f"{index}.")}
-        )
-        for index, kind in enumerate(kinds)
-    ]
+    layers = []
+    for index, kind in enumerate(kinds):
+        layer_arrays = {name.split(".", 1)[1]: array for name, array in arrays.items() if name.startswith(f"{index}.")}
+        layers.append(decode_layer(kind, layer_arrays))
     licences = {_printable(source): _printable(licence) for source, licence in licences.items()}
     return Filter(_printable(description["name"]), tuple(layers), licences, description["commercial_use"] is True)
 

@@ -8,10 +8,10 @@ import numpy as np
 from tempcons.base.arrays import blur, resized_square
 from tempcons.base.frames import Frames
 
-GRID = 256  # px; structure is measured at this size, and lengths below are in its pixels
+GRID = 256  # side in px at which a crop's structure is measured; the lengths below are in px at this size
 FINE_SIGMA = 2.5  # sigma of the window in which structure is measured
 WIDE_SIGMA = 8.0  # anything finer counts as structure, such as eyes, lips and the rims of glasses
-# Intensity; largest deviation of a grey or toned video's colours from a function of brightness.
+# A video is grey or toned if its colours deviate from a function of its brightness by less than this intensity.
 MONOCHROME_TOLERANCE = 1.5
 LOG_OFFSET = 20.0  # intensity added before taking a logarithm, because dark areas are noisy
 
@@ -19,11 +19,6 @@ LOG_OFFSET = 20.0  # intensity added before taking a logarithm, because dark are
 def load_crop(frames: Frames, index: int, size: int) -> np.ndarray:
     """Read one frame as (size, size, 3) float32."""
     return resized_square(frames.take(index).astype(np.float32), size)
-
-
-def gray_crop(frames: Frames, index: int) -> np.ndarray:
-    """Read one aligned frame as (GRID, GRID) uint8, for estimating optical flow."""
-    return cv2.cvtColor(load_crop(frames, index, GRID).astype(np.uint8), cv2.COLOR_RGB2GRAY)
 
 
 def gray(image: np.ndarray) -> np.ndarray:
@@ -34,6 +29,11 @@ def gray(image: np.ndarray) -> np.ndarray:
 def weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
     """Average the pixels of (H, W, C) with weights (H, W), giving (C,)."""
     return np.average(image.reshape(weights.size, -1), 0, weights.ravel())
+
+
+def masked_mean(image: np.ndarray, mask: np.ndarray) -> np.ndarray:
+    """Return the mean (C,) of an image (H, W) or (H, W, C) within a soft mask (H, W), or 0 if the mask is empty."""
+    return mask.ravel() @ image.reshape(mask.size, -1) / (mask.sum() + 1e-6)
 
 
 def high_pass(image: np.ndarray) -> np.ndarray:
@@ -67,7 +67,7 @@ def guided_filter(guide: np.ndarray, mask: np.ndarray, radius: float, eps: float
 
 
 def fill_holes(image: np.ndarray, known: np.ndarray) -> np.ndarray:
-    """Fill an image (H, W, 3) float32 smoothly from where a weight (H, W) in [0, 1] says that it is known.
+    """Fill an image (H, W, 3) float32 smoothly from its known pixels, which a mask (H, W) in [0, 1] marks.
 
     Source: the pull-push algorithm of Gortler et al., "The Lumigraph", 1996.
     """
@@ -100,6 +100,12 @@ def is_monochrome(crop: np.ndarray) -> bool:
     colours = crop[::4, ::4].reshape(-1, 3).astype(np.float32)
     powers = np.vander(colours.mean(1) / 255, 3)
     return bool((colours - powers @ np.linalg.lstsq(powers, colours, rcond=None)[0]).std() < MONOCHROME_TOLERANCE)
+
+
+def bounding_box(mask: np.ndarray) -> np.ndarray:
+    """Return [[left, top], [right, bottom]] of a bool mask (H, W), with exclusive ends; zeros if the mask is empty."""
+    left, top, width, height = cv2.boundingRect(mask.view(np.uint8))
+    return np.array([[left, top], [left + width, top + height]])
 
 
 def distance_to(mask: np.ndarray) -> np.ndarray:

@@ -14,10 +14,11 @@ import numpy as np
 from tempcons.base.arrays import blur, dis_flow, pixel_grid, sample, warp
 from tempcons.compositing.image_ops import gray
 
-# The forward-backward check of the paper's Eq. 9, in px squared; see ``warp.visible_xu``.
+# Tolerances of the forward-backward check (paper, Eq. 9; see ``warp.visible_xu``): a fraction of the flow's squared
+# length, plus a constant in px squared.
 ROUND_TRIP_RELATIVE, ROUND_TRIP_ABSOLUTE = 0.01, 0.5
-MAX_BLENDED = 3  # keyframes in one frame
-MIN_WEIGHT = 0.12  # of a keyframe, relative to the best one
+MAX_BLENDED = 3  # maximum number of keyframes that are blended in one frame
+MIN_WEIGHT = 0.12  # a keyframe is dropped if its weight is below this fraction of the best keyframe's
 MORPH_PX = 128  # longer side at which films are aligned with each other
 
 
@@ -46,7 +47,8 @@ def structure(image: np.ndarray, sigma: float = 3.0) -> np.ndarray:
 
 def dense_flow(start: np.ndarray, end: np.ndarray, finest_level: int = 0) -> np.ndarray:
     """Estimate the flow (H, W, 2) between images (H, W) in [-1, 1] by dense inverse search (Kroeger et al. 2016)."""
-    bottom, right = (max(0, max(48, max(start.shape) // 2) - side) for side in start.shape)  # its pyramid needs room
+    # DIS needs a minimum size for its image pyramid.
+    bottom, right = (max(0, max(48, max(start.shape) // 2) - side) for side in start.shape)
     padded = (cv2.copyMakeBorder(image, 0, bottom, 0, right, cv2.BORDER_CONSTANT) for image in (start, end))
     first, second = (cv2.convertScaleAbs(image, alpha=127, beta=128) for image in padded)
     return dis_flow(first, second, "fast", finest_level)[: len(start), : start.shape[1]]
@@ -61,15 +63,15 @@ def correspond(frame: np.ndarray, source: np.ndarray, finest_level: int = 0) -> 
     ends = pixel_grid(frame.shape) + forward
     backward, warped = sample(dense_flow(source, frame, 1), ends), sample(source, ends)
     error, lengths = (flow @ np.ones(2, np.float32) for flow in ((forward + backward) ** 2, forward**2 + backward**2))
-    tolerance = ROUND_TRIP_RELATIVE * lengths + 4 * ROUND_TRIP_ABSOLUTE  # the way back has half the resolution
+    tolerance = ROUND_TRIP_RELATIVE * lengths + 4 * ROUND_TRIP_ABSOLUTE  # the backward flow has half the resolution
     unlike = blur((frame - warped) ** 2, 2) / (blur(frame**2 + warped**2, 2) + 0.02)
     return Correspondence(forward, 1 / (1 + (error / tolerance) ** 2 + np.square(np.square(unlike / 0.35))))
 
 
 def spread(values: np.ndarray, weights: np.ndarray, stiffness: float) -> np.ndarray:
-    """Smooth values (H, W, C) with weights (H, W) in [0, 1], the more widely the less weight is near.
+    """Smooth values (H, W, C) with weights (H, W) in [0, 1]. Areas of low weight are smoothed more widely.
 
-    Each level of a pyramid is drawn to the coarser one with the weight ``stiffness``, and the coarsest to 0.
+    Each level of a pyramid is pulled towards the coarser one with the weight ``stiffness``, and the coarsest to 0.
     """
     levels = [(values * weights[..., None], weights)]
     while len(levels) < 2 or max(levels[-1][1].shape) > 3:

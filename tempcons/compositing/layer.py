@@ -13,12 +13,13 @@ from tempcons.faces.head import Head
 from tempcons.video.buffer import FrameBuffer
 
 Arrays = Mapping[str, np.ndarray]
-# The order of a stack, from the bottom. What moves the skin comes after what colours it, so that the colour moves too.
+# The order of layers in a stack, from the bottom. Layers that move the skin come after layers that colour it, so that
+# the colour moves too.
 Order = IntEnum("Order", "REPLACEMENT SCALP SKIN DYE TEXTURE EYELIDS DISPLACEMENT ACCESSORY")
 
 
 class Bounds(NamedTuple):
-    """What a stored array must be like, as files are untrusted."""
+    """The range and shape that a stored array must have. Filter files are untrusted input."""
 
     low: Any
     high: Any
@@ -39,7 +40,7 @@ class Layer:
     """One part of an edit. A kind of layer is a frozen dataclass that implements :meth:`render`."""
 
     stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  # the fields that go into a filter file
-    needs_face: ClassVar[bool] = True  # whether it leaves a frame without one as it is
+    needs_face: ClassVar[bool] = True  # whether the layer changes only frames that show a face
 
     @property
     def order(self) -> Order:
@@ -56,7 +57,7 @@ class Layer:
         return self
 
     def needs_refit(self, head: Head) -> bool:
-        """Return whether this fitted layer should be replaced by a fit to a later head, which shows more."""
+        """Return whether this fitted layer should be fitted again, because a later frame shows more of the head."""
         return False
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
@@ -67,7 +68,7 @@ class Layer:
         """Change the whole frame, also one without a face, before any head is rendered."""
 
     def to_arrays(self) -> Arrays:
-        """Return what a filter file holds of the layer."""
+        """Return the arrays that represent the layer in a filter file."""
         return {name: np.atleast_1d(getattr(self, name)).astype(np.float64) for name in self.stored}
 
     @classmethod

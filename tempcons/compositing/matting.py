@@ -5,12 +5,13 @@ from dataclasses import replace
 import cv2
 import numpy as np
 
-from tempcons.compositing.image_ops import guided_filter, ramp
+from tempcons.compositing.image_ops import bounding_box, guided_filter, ramp
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front
 
-MATTE_RADIUS, MATTE_EPS = 0.07, 30.0  # of the guided filter, in eye distances and squared intensity
+# The guided filter's radius in eye distances, and its regularisation in squared intensity.
+MATTE_RADIUS, MATTE_EPS = 0.07, 30.0
 
 
 def matte(image: np.ndarray, mask: np.ndarray, view: Viewport, scale: float) -> np.ndarray:
@@ -32,7 +33,7 @@ def strand_matte(
     """Return the slope and offset (h, w) that map an intensity, also at a higher resolution, to the alpha of hair.
 
     Near the edge of the mask (h, w), a pixel is ``alpha * hair + (1 - alpha) * background``. Solving that for alpha
-    finds single strands, as far as both are plain and unlike each other; elsewhere the mask stays.
+    finds single strands, where hair and background are uniform and differ. Elsewhere the mask is unchanged.
 
     Args:
         reach: (h, w) where there may be strands outside the mask.
@@ -50,19 +51,19 @@ def strand_matte(
     is_edge = (10 * np.minimum(near_hair, near_background)).clip(0, 1) * np.maximum(reach, (3 * mask).clip(0, 1))
     slope = is_edge * contrast / (contrast**2 + 6 * variance + MATTE_EPS)
     offset = (1 - slope * contrast) * mask - slope * background
-    return 1.2 * slope, 1.2 * offset - 0.08  # the margins keep noise out of clear background and of solid hair
+    # Stretch alpha beyond [0, 1], so that clipping removes the noise in clear background and in solid hair.
+    return 1.2 * slope, 1.2 * offset - 0.08
 
 
 def behind_occluders(head: Head, view: Viewport, before: np.ndarray, after: np.ndarray) -> np.ndarray:
-    """Return a viewport's edited image (H, W, 3) uint8, with hands and objects as they were up to their edges."""
+    """Return a viewport's edited image (H, W, 3) uint8, with hands and objects restored from ``before``."""
     grid = view.coarse(2 * head.pose.scale)
     occluders = in_front(head.masks, hair=False)
     if not occluders.any() or (occluders := grid.from_crop(occluders, head.quad)).max() < 0.5:
         return after
     # Only the box in which an occluder overlaps the edit needs a matte.
     is_edited = cv2.resize(cv2.cvtColor(cv2.absdiff(before, after), cv2.COLOR_RGB2GRAY), grid.grid[::-1]) > 0
-    left, top, width, height = cv2.boundingRect((is_edited & (occluders > 0)).view(np.uint8))
-    box = grid.step * np.array([[left, top], [left + width, top + height]])
+    box = grid.step * bounding_box(is_edited & (occluders > 0))
     part = replace(Viewport.around(box, view.size, 2 * MATTE_RADIUS * head.pose.scale), step=grid.step)
     occluders = part.from_view(occluders, replace(grid, left=0, top=0))
     alpha, after = matte(before[part.slices], occluders, part, head.pose.scale), after.copy()

@@ -12,7 +12,7 @@ from tempcons.faces.head_sequence import HeadSequence
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.raster import silhouette
 
-PER_CLIP = 40  # maximum number of reference frames, which its scenes share
+PER_CLIP = 40  # maximum number of reference frames in a clip, shared among its scenes
 MIN_PER_SCENE = 2  # reference frames that each scene gets even when the budget is exceeded
 BLUR_SPEED = 2.0  # eye distances per second at which motion blur halves a frame's quality
 FRONTAL_SINE = 0.35  # sine of the head angle that halves a frame's score as the first reference frame

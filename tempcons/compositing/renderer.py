@@ -21,7 +21,7 @@ class Renderer:
 
     def __init__(self, layers: Sequence[Layer], track_start: TrackStart | None = None) -> None:
         self.layers, self._track_start = layers, track_start
-        self._fitted: dict[int, list[Layer]] = {}  # for the tracks of the last frame
+        self._fitted: dict[int, list[Layer]] = {}  # the fitted layers of each track in the last frame
 
     def fit(self, frame: FrameBuffer, head: Head, track: int) -> list[Layer]:
         """Return the layers as they are fitted to a track, in the order of ``layers``."""
@@ -39,6 +39,7 @@ class Renderer:
             return
         for layer in self.layers:
             layer.render_background(frame_id, frame, [head for head, _ in heads], amount)
-        for head, track in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest last
+        # The largest head is the nearest, so it is rendered last.
+        for head, track in sorted(heads, key=lambda tracked: tracked.head.pose.scale):
             for layer in in_stack_order(self._fitted[track]):
                 layer.render(head, frame, amount)

@@ -7,7 +7,7 @@ from tempcons.compositing.effect_settings.retouch import Retouch
 from tempcons.compositing.effect_settings.surface import SurfaceConfig
 from tempcons.errors import ConfigError, check_number
 
-MAX_PER_SCENE = 10  # reference frames
+MAX_PER_SCENE = 10  # maximum number of reference frames in a scene
 
 
 @dataclass(frozen=True)
@@ -15,13 +15,13 @@ class TuningConfig:
     """Settings of stitch tuning. Steps, learning rate and weights follow Tzaban et al. 2022."""
 
     steps: int  # maximum number of optimiser steps on the first frames of a scene
-    steps_after: int  # the same on later frames, which start from the previous frames' generator
+    steps_after: int  # maximum number of steps on later frames, which start from the previous frames' generator
     batch: int  # frames tuned together by one generator
     lr: float  # learning rate (Adam)
     lambda_border: float  # weight of the squared error to the source over the border
     lambda_content: float  # weight of the squared error to the edit over the rest of the face
     reach: float  # how far the border extends beyond the face, as a fraction of the crop's side
-    edge: float  # width of the border along the crop's edge, where the face touches it; same unit
+    edge: float  # width of the border where the face touches the crop's edge, as a fraction of the crop's side
     stop_levels: float  # stop early when the border's RMS error is this small (intensity, 0 to 255)
     warm_start: bool  # start from the previous frames' generator; false always starts from the untuned one
 
@@ -71,12 +71,12 @@ class LayerSpec:
     domain: Literal["in", "out"] = "in"
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     tinted: bool = False  # an accessory has dark lenses
-    retouch: Retouch | None = None  # of a retouch, which doesn't use the generator's images
+    retouch: Retouch | None = None  # the effect of a "retouch" layer, which doesn't use the generator's images
     # Only for a replacement:
-    part: Literal["eyes", "face", "head"] = "face"  # the part of the head that it changes
-    # What stays the source's, within that part.
+    part: Literal["eyes", "face", "head"] = "face"  # the part of the head that the edit changes
+    # The region or property within ``part`` that is kept from the source.
     protected_region: Literal["face", "face_and_ears", "upper_face", "skin_tone"] | None = None
     leaves_eyes_unchanged: bool = False  # the edit doesn't target the eyes, even if it changes them on this face
     removes_glasses: bool = False
-    precedes_new_glasses: bool = False  # it applies only in scenes where glasses are worn
-    strength: float = 1.0  # of a style's frame filter
+    precedes_new_glasses: bool = False  # the layer removes old glasses, and applies only in scenes that have some
+    strength: float = 1.0  # strength of a style's frame filter

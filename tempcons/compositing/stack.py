@@ -20,7 +20,7 @@ from tempcons.compositing.layers import (
 from tempcons.compositing.layers.portrait.layer import Portrait
 from tempcons.compositing.layers.portrait.restyled_frames import RestyledFrames
 
-# By their names in filter files.
+# The classes of layers, by their names in filter files.
 KINDS: dict[str, type[Layer]] = {
     "surface": surface.Surface,
     "relief": surface.Relief,
@@ -41,7 +41,7 @@ KINDS: dict[str, type[Layer]] = {
 
 
 def in_stack_order(layers: Iterable[Layer]) -> tuple[Layer, ...]:
-    """Sort layers from the bottom to the top; those of equal order stay as they were asked for."""
+    """Sort layers from the bottom to the top; layers of equal order keep their sequence."""
     return tuple(sorted(layers, key=lambda layer: layer.order))
 
 

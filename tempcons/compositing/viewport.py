@@ -7,15 +7,16 @@ from dataclasses import dataclass, replace
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import sample
+from tempcons.base.arrays import blur, sample
 from tempcons.faces.crop import crop_to_source
 from tempcons.video.buffer import FrameBuffer
 
 COARSE_PX = 64  # maximum samples per eye distance on a coarse grid
 EXPOSURE_S = 1 / 60  # a common shutter time; videos don't record theirs
 MAX_KERNEL_PX = 10  # OpenCV is 20 times slower with larger kernels, so longer blurs run at half resolution
-MIN_MOTION_PX = 0.5  # per exposure; less motion blurs by under 0.15 px
-PROBE_PX, EDGE_PERCENTILE = 1.0, 97  # sigma of the test blur; percentile above which a gradient is an edge
+MIN_MOTION_PX = 0.5  # less motion during one exposure is ignored, because it blurs by under 0.15 px
+# :func:`estimate_softness` applies a test blur of this sigma, and takes gradients above this percentile as edges.
+PROBE_PX, EDGE_PERCENTILE = 1.0, 97
 MIN_SOFTNESS_PX, MAX_SOFTNESS_PX = 0.4, 2.5
 
 
@@ -45,9 +46,14 @@ class Viewport:
         """The size (h, w) of the grid."""
         return -(-self.size[0] // self.step), -(-self.size[1] // self.step)
 
-    def coarse(self, scale: float) -> Viewport:
-        """Return a copy with a coarse grid, for smooth quantities on a face of ``scale`` px per eye distance."""
-        return replace(self, step=int(np.ceil(scale / COARSE_PX)))
+    @property
+    def is_tiny(self) -> bool:
+        """Whether the grid is too small to render in, as it is for a face outside the frame."""
+        return min(self.grid) < 4
+
+    def coarse(self, scale: float, max_samples: int = COARSE_PX) -> Viewport:
+        """Return a copy whose grid has at most ``max_samples`` per eye distance, which is ``scale`` px long."""
+        return replace(self, step=int(np.ceil(scale / max_samples)))
 
     def trimmed(self, mask: np.ndarray) -> tuple[Viewport, tuple[slice, slice]]:
         """Return the bounding box of a uint8 mask (h, w) as a viewport, and its rows and columns on this grid."""
@@ -87,7 +93,7 @@ class Viewport:
         return cv2.resize(image, None, fx=self.step, fy=self.step)[: self.size[0], : self.size[1]]
 
     def upsample_field(self, field: np.ndarray) -> np.ndarray:
-        """Upsample positions (h, w, 2) to (H, W, 2); at the border they go on, where :meth:`upsample` holds them."""
+        """Upsample positions (h, w, 2) to (H, W, 2). Unlike :meth:`upsample`, it extrapolates at the border."""
         padded = np.pad(field, [(1, 1), (1, 1), (0, 0)], "reflect", reflect_type="odd")
         enlarged = cv2.resize(padded, None, fx=self.step, fy=self.step)[self.step :, self.step :]
         return enlarged[: self.size[0], : self.size[1]]
@@ -108,7 +114,7 @@ class Viewport:
         fraction = offsets - np.floor(offsets)
         half_variance = self.upsample(cv2.transform(fraction * (1 - fraction), np.full((1, 2), 0.25)))
         laplacian = cv2.Laplacian(cv2.cvtColor(warped, cv2.COLOR_RGBA2GRAY), cv2.CV_32F)
-        # In 8 bits, with saturation: first what is brighter than its surroundings, then what is darker.
+        # Uint8 has no negative values, so the brightening and the darkening are computed separately.
         brighter, darker = (cv2.multiply(laplacian, half_variance, scale=sign, dtype=cv2.CV_8U) for sign in (-1, 1))
         return cv2.subtract(cv2.add(warped, cv2.merge([brighter] * 4)), cv2.merge([darker] * 4))
 
@@ -121,9 +127,9 @@ def camera_blur(image: np.ndarray, softness_px: float, velocity: np.ndarray) -> 
     if (length := float(np.linalg.norm(path))) < MIN_MOTION_PX:
         return image
     if length > MAX_KERNEL_PX:
-        half = (
-            camera_blur(cv2.resize(image, None, fx=0.5, fy=0.5), 0, velocity / 2) if min(image.shape[:2]) > 2 else image
-        )
+        if min(image.shape[:2]) <= 2:
+            return image.copy()
+        half = camera_blur(cv2.resize(image, None, fx=0.5, fy=0.5), 0, velocity / 2)
         return cv2.resize(half, image.shape[1::-1])
     radius = int(np.ceil(length / 2))
     along = np.linspace(-0.5, 0.5, 4 * radius + 1)[:, None, None] * path[:, None]
@@ -144,7 +150,7 @@ def estimate_softness(frame: FrameBuffer, points: np.ndarray) -> float:
     if min(view.size) < 3:
         return MIN_SOFTNESS_PX
     grey = cv2.cvtColor(frame.read(view.slices), cv2.COLOR_RGB2GRAY).astype(np.float32)
-    sharp, soft = (np.hypot(*np.gradient(image)) for image in (grey, cv2.GaussianBlur(grey, (0, 0), PROBE_PX)))
+    sharp, soft = (np.hypot(*np.gradient(image)) for image in (grey, blur(grey, PROBE_PX)))
     edges = sharp >= np.percentile(sharp, EDGE_PERCENTILE)
     ratio = (sharp[edges].mean() + 1e-6) / (soft[edges].mean() + 1e-6)
     variance = PROBE_PX**2 / max(ratio**2 - 1, 1e-3) - 1 / 2  # central differences and the pixels' area blur too

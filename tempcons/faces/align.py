@@ -27,7 +27,7 @@ log = logging.getLogger(__name__)
 
 MAX_OUTSIDE_FRACTION = 0.35  # a larger fraction of the crop outside the frame causes a warning
 MIN_FRAMES = 2
-SMALL_CROP_PX = 64  # in source pixels; a smaller crop is edited with a warning
+SMALL_CROP_PX = 64  # a crop with a smaller side, in source pixels, causes a warning
 
 
 def align(clip: Clip, config: AlignConfig, context: Context) -> Aligned:
@@ -50,9 +50,8 @@ def track_face(clip: Clip, config: AlignConfig, size: int, cache: Cache, commerc
         landmarks, cuts = np.full((len(clip.frames), 5, 2), np.nan), survey.cuts.tolist()
         landmarks[survey.positions] = np.stack([survey.heads.points[:, part, :2].mean(1) for part in FIVE_POINTS], 1)
     detected, cut_ids = ~np.isnan(landmarks).any((1, 2)), clip.frame_ids[cuts].tolist()
-    positions = _edited_positions(
-        clip.frame_ids, detected, ~detected & (survey.shows_others if survey else False), config
-    )
+    shows_others = ~detected & (survey.shows_others if survey else False)
+    positions = _edited_positions(clip.frame_ids, detected, shows_others, config)
     if cuts:
         log.warning("align: %d scenes, each handled on its own; cuts before frames %s", len(cuts) + 1, cut_ids)
     parts = [part for part in np.split(positions, np.searchsorted(positions, cuts)) if len(part)]
@@ -100,17 +99,15 @@ def _lazy_crops(clip: Clip, tracked: dict[str, np.ndarray], cuts: list[int], siz
 def _edited_positions(
     frame_ids: np.ndarray, detected: np.ndarray, others: np.ndarray, config: AlignConfig
 ) -> np.ndarray:
-    """Return the positions of the frames to edit, given masks (T,) of those with the face, and with others only."""
+    """Return the positions of the frames to edit, given masks (T,) of frames with the face or only other faces."""
     if ids := id_ranges(frame_ids[others].tolist()):
-        hint = "; align.face=largest edits the main face of each scene" * (
-            config.face == "auto" and not config.face_box
-        )
-        log.warning(
-            "align: frames %s show other people, or the chosen face behind somebody, and stay as they are%s", ids, hint
-        )
+        message = "align: frames %s show other people, or the chosen face behind somebody, and stay as they are"
+        if config.face == "auto" and not config.face_box:
+            message += "; align.face=largest edits the main face of each scene"
+        log.warning(message, ids)
     _check_missing(frame_ids[~others], detected[~others], config.on_missing)
     positions = np.flatnonzero(detected if config.on_missing == "keep_original" else ~others)
-    if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has one
+    if len(positions) < min(MIN_FRAMES, len(detected)):  # a photo has only one frame
         finding = f"only {len(positions)} of {len(detected)} frames shows the face"
         raise NoFaceError("align", finding, f"the face must be in {MIN_FRAMES} frames or more")
     return positions

@@ -11,7 +11,7 @@ from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.family import load_own_encoder
 from tempcons.networks.weights.assets import load_asset
 
-SIZE = 128  # px of the photographs that the classifiers were fitted on
+SIZE = 128  # side in px of the photographs that the classifiers were fitted on
 NUM_FRAMES = 7  # frames of a clip that are classified
 REGIONS = {
     "glasses": (slice(40, 84), slice(28, 100)),

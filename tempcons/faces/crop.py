@@ -9,9 +9,9 @@ The centre of crop pixel (u, v) of S lies at c + (2(u + 1/2)/S - 1) x + (2(v + 1
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import shrunk
+from tempcons.base.arrays import blur, shrunk
 
-MAX_SAMPLES = 8  # per crop pixel and axis
+MAX_SAMPLES = 8  # maximum number of samples per crop pixel along each axis
 CENTRE_BELOW_EYES = 0.1  # offset of the crop's centre, in eye-to-mouth distances
 
 # Padding of a face near the image's edge, as fractions of the quad's side (as in FFHQ's preprocessing).
@@ -21,7 +21,7 @@ BLUR = 0.02
 SLACK_PX = 4
 MEDIAN_STRIDE = 8  # the median colour is taken over every n-th pixel
 MIN_BLUR_PX = 2.5
-BLUR_RADIUS = 3  # standard deviations
+BLUR_RADIUS = 3  # radius of the blur's kernel, in standard deviations
 
 
 def rot90(vectors: np.ndarray) -> np.ndarray:
@@ -55,10 +55,8 @@ def centre_and_axis(landmarks: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
     eyes, eye_to_eye, eye_to_mouth = face_axes(landmarks)
     x = eye_to_eye - rot90(eye_to_mouth)
     x = x / np.linalg.norm(x, axis=-1, keepdims=True)
-    half = np.maximum(
-        2.0 * np.linalg.norm(eye_to_eye, axis=-1, keepdims=True),
-        1.8 * np.linalg.norm(eye_to_mouth, axis=-1, keepdims=True),
-    )
+    width, height = (np.linalg.norm(vector, axis=-1, keepdims=True) for vector in (eye_to_eye, eye_to_mouth))
+    half = np.maximum(2.0 * width, 1.8 * height)
     return eyes + CENTRE_BELOW_EYES * eye_to_mouth, x * half
 
 
@@ -83,7 +81,7 @@ def crop_to_source(quads: np.ndarray, size: int) -> np.ndarray:
 def source_to_crop(quads: np.ndarray, size: int) -> np.ndarray:
     """Return affine matrices (..., 2, 3) from source pixels to crop pixels: the inverse of :func:`crop_to_source`."""
     forward = crop_to_source(quads, size)
-    if forward.ndim == 2:  # ten times as fast
+    if forward.ndim == 2:  # for a single matrix, OpenCV is ten times as fast
         return cv2.invertAffineTransform(forward)
     linear = np.linalg.inv(forward[..., :2])
     return np.concatenate([linear, -linear @ forward[..., 2:]], axis=-1)
@@ -92,6 +90,13 @@ def source_to_crop(quads: np.ndarray, size: int) -> np.ndarray:
 def transform(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Apply an affine matrix (2, 3) to points (..., 2)."""
     return points @ matrix[:, :2].T + matrix[:, 2]
+
+
+def sample_affine(
+    image: np.ndarray, matrix: np.ndarray, size: tuple[int, int], border: int = cv2.BORDER_REPLICATE
+) -> np.ndarray:
+    """Resample an image bilinearly to a size (H, W). ``matrix`` (2, 3) maps the result's pixels to the image's."""
+    return cv2.warpAffine(image, matrix, size[::-1], flags=cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, borderMode=border)
 
 
 def outside_fraction(quads: np.ndarray, size: tuple[int, int]) -> np.ndarray:
@@ -126,7 +131,7 @@ def sample(image: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
     averaged, so that large faces don't alias.
     """
     samples = int(np.clip(np.ceil(side_px(quad) / size), 2, MAX_SAMPLES))
-    # bilinear blur is negligible in a mean of nine or more samples
+    # The blur of bilinear sampling is negligible in a mean of nine or more samples.
     method = cv2.INTER_CUBIC if samples == 2 else cv2.INTER_LINEAR
     fine_size, flags = (size * samples, size * samples), method | cv2.WARP_INVERSE_MAP
     supersampled = cv2.warpAffine(
@@ -146,15 +151,11 @@ def _fade(image: np.ndarray, region: np.ndarray, quad: np.ndarray, widths: np.nd
     (left, above), (right, below) = widths.tolist()
     line, to_source = np.arange(len(image), dtype=np.float32), crop_to_source(quad, len(image))
     x, y = (across * line + (down * line[:, None] + start) for across, down, start in to_source.tolist())
-    # 1 at the outer edge of the padding, 0 at the edge of the frame, negative inside the frame
+    # The depth is 1 at the outer edge of the padding, 0 at the edge of the frame, and negative inside the frame.
     sides = -x / left, -y / above, (x + 1 - region.shape[1]) / right, (y + 1 - region.shape[0]) / below
     depth = np.maximum.reduce(sides)[..., None]
     image += (_sample_blurred(region, quad, len(image), blur_px) - image) * np.clip(3 * depth + 1, 0, 1)
-    padding = [
-        (above // MEDIAN_STRIDE, below // MEDIAN_STRIDE),
-        (left // MEDIAN_STRIDE, right // MEDIAN_STRIDE),
-        (0, 0),
-    ]
+    padding = np.array([(above, below), (left, right), (0, 0)]) // MEDIAN_STRIDE
     median = np.median(np.pad(region[::MEDIAN_STRIDE, ::MEDIAN_STRIDE], padding, "reflect"), axis=(0, 1))
     return image + (median - image) * np.clip(depth, 0, 1)
 
@@ -166,7 +167,6 @@ def _sample_blurred(image: np.ndarray, quad: np.ndarray, size: int, blur_px: flo
     before, after = np.ceil([radius - quad.min(0), quad.max(0) + radius - sides]).clip(0).astype(int)
     after += -(before + sides + after) % step  # pad to a multiple of the downscaling factor
     padded = cv2.copyMakeBorder(image, before[1], after[1], before[0], after[0], cv2.BORDER_REFLECT_101)
-    small = shrunk(padded, 1 / step)
-    small = cv2.GaussianBlur(small, (0, 0), blur_px / step)
+    small = blur(shrunk(padded, 1 / step), blur_px / step)
     matrix = crop_to_source((quad + before + 0.5) / step - 0.5, size)
     return cv2.warpAffine(small, matrix, (size, size), flags=cv2.INTER_CUBIC | cv2.WARP_INVERSE_MAP)

@@ -19,9 +19,9 @@ from tempcons.video.buffer import FrameBuffer, Window, full_window
 
 WEIGHTS = "face-detector"
 INPUT_PX = 192  # side of the network's input
-STRIDE_PX = 4  # distance between its anchors
+STRIDE_PX = 4  # distance between the network's anchors
 MERGE_IOU = 0.3  # boxes with a larger intersection over union are merged
-# eye distances from the mouth's centre to its corners; the network predicts only the centre
+# The distance from the mouth's centre to its corners, in eye distances. The network predicts only the centre.
 MOUTH_CORNER = 0.4
 # A second pass zooms out by this factor, because a face that fills the input is often missed, especially in
 # profile.
@@ -75,9 +75,8 @@ def detect(frame: FrameBuffer, window: Window | None = None, quarters: int = 0) 
     Args:
         quarters: counter-clockwise quarter turns that make the faces upright.
     """
-    return _merge_overlapping(
-        [face for zoom in (1, ZOOM_OUT) for face in _run_detector(frame, window or full_window(frame), quarters, zoom)]
-    )
+    window = window or full_window(frame)
+    return _merge_overlapping([face for zoom in (1, ZOOM_OUT) for face in _run_detector(frame, window, quarters, zoom)])
 
 
 def detect_small(frame: FrameBuffer) -> list[Detection]:
@@ -119,9 +118,8 @@ def _decode(anchor: int, logit: float, offsets: np.ndarray) -> Detection:
     centre, left, right, nose, mouth = pairs[[0, 2, 3, 4, 5]] + origin
     corner = MOUTH_CORNER * (right - left)
     box = np.concatenate([centre - pairs[1] / 2, centre + pairs[1] / 2])
-    return Detection(
-        box, float(1 / (1 + np.exp(-logit))), np.stack([left, right, nose, mouth - corner, mouth + corner])
-    )
+    score = float(1 / (1 + np.exp(-logit)))
+    return Detection(box, score, np.stack([left, right, nose, mouth - corner, mouth + corner]))
 
 
 def _merge_overlapping(faces: list[Detection]) -> list[Detection]:

@@ -19,9 +19,11 @@ class EditedCrops(EditedVideo):
     """The direct edit of a clip's face crops, in the cache. It has full strength, whatever its span."""
 
     aligned: Frames
-    # the rendering without the edit, if a later stage needs it; with a frame filter, its frames are held for a few
+    # The rendering without the edit, if a later stage needs it. For a style with a frame filter, only every few frames
+    # are rendered, and each is repeated until the next.
     unedited: Rendering | None
-    frame_filter: FrameFilter | None = None  # of a style that has one
+    # The image filter for the rest of the frame, if the edit is a style with one.
+    frame_filter: FrameFilter | None = None
 
     @classmethod
     def of(cls, edited: Rendering, unedited: Rendering | None, aligned: Aligned, **fields: Any) -> EditedCrops:

@@ -26,7 +26,7 @@ from tempcons.faces.head import MASK_PX, Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.masks.choice import choose_parser
 from tempcons.faces.mesh_detection import Parser, detect_mesh, find_mesh
-from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.settings import LOOKAHEAD
 from tempcons.faces.tracking.head_tracking import HeadTracker
 from tempcons.faces.tracking.survey import Survey, tracker_records
@@ -61,7 +61,7 @@ class Geometry(HeadSequence):
 
     @cached_property
     def model_scenes(self) -> list[range]:
-        """For each scene, the one that its layers are baked on: the longest of that person in the same attributes."""
+        """For each scene, the scene to bake its layers on: the longest with the same person and the same ``worn``."""
         scenes = self.aligned.scenes
         groups = [(self.people[scene[0]], *self.worn[scene[0]]) for scene in scenes]
         longest = dict(sorted(zip(groups, scenes, strict=True), key=lambda pair: len(pair[1])))
@@ -69,7 +69,7 @@ class Geometry(HeadSequence):
 
     def in_crop(self, index: int, size: int) -> np.ndarray:
         """Return the mesh (468, 3) in pixels of the aligned crop of side ``size``."""
-        return map_mesh(source_to_crop(self.aligned.quads[index], size), self.points[index])
+        return mesh_in_crop(self.points[index], self.aligned.quads[index], size)
 
     def to_crop(self, index: int, mask: np.ndarray, size: int) -> np.ndarray:
         """Warp a mask (MASK_PX, MASK_PX) from the head crop to the aligned crop of side ``size``."""
@@ -85,7 +85,7 @@ class Geometry(HeadSequence):
 def estimate_geometry(clip: Clip, aligned: Aligned, cache: Cache, survey: Survey | None = None) -> Geometry:
     """Return the geometry of a clip's aligned frames. The result is cached.
 
-    It is the survey's if that has a head for each of them. Otherwise the meshes are fitted at the landmarks.
+    The survey's heads are used if it has one for each frame. Otherwise the meshes are fitted at the landmarks.
 
     Raises:
         WeightsError: a network is missing or damaged.

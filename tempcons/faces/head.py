@@ -6,9 +6,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from tempcons.faces.crop import source_to_crop
 from tempcons.faces.mesh import OUTER_LIPS
-from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
 from tempcons.networks.head_parser_lite import SIZE
@@ -23,7 +22,7 @@ MIN_GLASSES_FRACTION = 0.004
 class Masks(NamedTuple):
     """Probabilities (MASK_PX, MASK_PX) float32 of the parser's first classes, which are tracked over time."""
 
-    face: np.ndarray  # its visible part
+    face: np.ndarray  # the visible part of the face
     hair: np.ndarray
     occluder: np.ndarray  # a hand or an object; known only on the face and next to it
     glasses: np.ndarray  # rims and arms of the person's own glasses
@@ -39,8 +38,9 @@ class Head:
     """Mesh, motion, lighting and masks of a head. Lengths are in frame pixels."""
 
     points: np.ndarray  # (468, 3) the mesh; :mod:`.mesh` has the indices of lips and eyelids
-    velocity: np.ndarray  # (2,) of the face's centre, in px per second
-    confidence: float  # the mesh network's, in [0, 1]; near 0 the mesh comes from optical flow and landmarks
+    velocity: np.ndarray  # (2,) velocity of the face's centre, in px per second
+    # The mesh network's confidence in [0, 1]. Near 0, the mesh comes from optical flow and landmarks.
+    confidence: float
     quad: np.ndarray  # (4, 2) corners of the head crop, which the masks cover
     light: np.ndarray  # (3,) mean colour of the visible face, above 0
     masks: Masks
@@ -54,7 +54,7 @@ class Head:
     @property
     def in_masks(self) -> np.ndarray:
         """The mesh (468, 3) in pixels of the masks."""
-        return map_mesh(source_to_crop(self.quad, MASK_PX), self.points)
+        return mesh_in_crop(self.points, self.quad, MASK_PX)
 
     @property
     def is_mouth_covered(self) -> bool:

@@ -9,9 +9,8 @@ import cv2
 import numpy as np
 
 from tempcons.base.frames import Positions
-from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import MASK_PX, Head, Masks
-from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.pose import Pose
 from tempcons.faces.template import load_template
 
@@ -45,7 +44,7 @@ class HeadSequence:
 
     def in_masks(self, index: int) -> np.ndarray:
         """Return the mesh (468, 3) in pixels of the masks."""
-        return map_mesh(source_to_crop(self.quads[index], MASK_PX), self.points[index])
+        return mesh_in_crop(self.points[index], self.quads[index], MASK_PX)
 
     def masks(self, index: int) -> Masks:
         """Decode the parser's masks (MASK_PX, MASK_PX) on the head crop."""

@@ -17,10 +17,8 @@ MARGIN = 2.3  # side of the network's input relative to the eye's width, as in i
 # The points of the left eye in the network's order: the lower lid from the outer corner to the inner, then the upper.
 CONTOUR = np.array([33, 7, 163, 144, 145, 153, 154, 155, 133, 246, 161, 160, 159, 158, 157, 173])
 INNER_CORNER = 8
-WIDTH_RAMP = (
-    0.45,
-    0.65,
-)  # of an eye's width seen from the front; a narrower one keeps the mesh's lids
+# The network's lids replace the mesh's as an eye's width grows over these fractions of its width in a frontal view.
+WIDTH_RAMP = 0.45, 0.65
 
 
 def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
@@ -33,7 +31,7 @@ def refine_lids(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """
     template, points = load_template(), points.copy()
     scale = template.pose_of(points).scale
-    for contour, side in ((CONTOUR, 1), (template.mirror[CONTOUR], -1)):  # the right eye is read in a mirror
+    for contour, side in ((CONTOUR, 1), (template.mirror[CONTOUR], -1)):  # the network sees the right eye mirrored
         outer, inner = points[contour[[0, INNER_CORNER]], :2]
         frontal_width = scale * np.linalg.norm(np.subtract(*template.shape[contour[[0, INNER_CORNER]]]))
         weight = np.interp(np.linalg.norm(inner - outer) / frontal_width, WIDTH_RAMP, (0, 1))

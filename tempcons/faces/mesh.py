@@ -6,16 +6,19 @@ Source: Kartynnik et al., "Real-time Facial Surface Geometry from Monocular Vide
 Google's, Apache-2.0.
 """
 
+from dataclasses import dataclass
+
 import cv2
 import numpy as np
 
+from tempcons.faces.crop import sample_affine, transform
 from tempcons.networks.lite import LiteNetwork
 from tempcons.networks.weights.lite import load_lite
 
 WEIGHTS = "face-mesh"
 POINTS = 468
 INPUT_PX = 192
-MAX_SAMPLES = 16  # per input pixel and axis, against aliasing
+MAX_SAMPLES = 16  # maximum number of anti-aliasing samples per input pixel along each axis
 MARGIN = 1.5  # side of the network's input relative to the extent of the face, as in its training
 
 # Closed contours, as indices of points. Those of lips and eyes run along the upper edge first, from corner to corner.
@@ -27,16 +30,17 @@ INNER_LIPS = np.array([78, 191, 80, 81, 82, 13, 312, 311, 310, 415, 308, 324, 31
 LEFT_EYE = np.array([33, 246, 161, 160, 159, 158, 157, 173, 133, 155, 154, 153, 145, 144, 163, 7])
 RIGHT_EYE = np.array([263, 466, 388, 387, 386, 385, 384, 398, 362, 382, 381, 380, 374, 373, 390, 249])
 # fmt: on
+BROWS = [70, 63, 105, 66, 107, 55, 65, 52, 53, 46], [300, 293, 334, 296, 336, 285, 295, 282, 283, 276]
 OPENINGS = INNER_LIPS, LEFT_EYE, RIGHT_EYE  # contours of the regions that aren't skin
 EYE_CORNERS, TEMPLES = [33, 263], [127, 356]  # left and right
 FOREHEAD, NOSE_BRIDGE, NOSE_TIP, CHIN = 10, 168, 1, 152
 
 
+@dataclass(frozen=True)
 class FaceMesh:
     """The face mesh network. It is thread-safe."""
 
-    def __init__(self, network: LiteNetwork) -> None:
-        self.network = network
+    network: LiteNetwork
 
     def __call__(self, image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
         """Predict the points (468, 3) of the face in a window, and the probability that there is a face.
@@ -56,7 +60,7 @@ class FaceMesh:
     def _infer(self, pixels: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
         logit, points = sorted(self.network(pixels), key=np.size)
         points = points.reshape(POINTS, 3).astype(np.float64)
-        in_image, scale = points[:, :2] @ window[:, :2].T + window[:, 2], np.linalg.norm(window[:, 0])
+        in_image, scale = transform(window, points[:, :2]), np.linalg.norm(window[:, 0])
         return np.column_stack([in_image, scale * points[:, 2]]), float(0.5 + 0.5 * np.tanh(logit.item() / 2))
 
 
@@ -64,8 +68,7 @@ def window_pixels(image: np.ndarray, window: np.ndarray, side: int = INPUT_PX) -
     """Resample a window (2, 3) of a uint8 image to a network's input: (side, side, 3) float32 in [0, 1]."""
     samples = int(np.clip(np.rint(np.linalg.norm(window[:, 0])), 1, MAX_SAMPLES))
     matrix = np.column_stack([window[:, :2] / samples, window[:, 2] + window[:, :2].sum(1) / (2 * samples)])
-    flags, size = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, (side * samples,) * 2
-    crop = cv2.warpAffine(image, matrix, size, flags=flags, borderMode=cv2.BORDER_REPLICATE)
+    crop = sample_affine(image, matrix, (side * samples, side * samples))
     return cv2.resize(crop, (side, side), interpolation=cv2.INTER_AREA) * np.float32(1 / 255)
 
 

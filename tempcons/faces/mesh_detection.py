@@ -10,7 +10,7 @@ import cv2
 import numpy as np
 
 from tempcons.faces import mesh
-from tempcons.faces.crop import crop_to_source, side_px, transform
+from tempcons.faces.crop import crop_to_source, sample_affine, side_px, transform
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.lids import refine_lids
 from tempcons.faces.mesh_tracking import (
@@ -52,7 +52,8 @@ class HeadImage:
         (left, top), (right, bottom) = low.tolist(), high.tolist()
         window = slice(top, bottom), slice(left, right)
         pixels, residual = frame.read(window, step), reduction / step
-        if residual > 1 and min(pixels.shape[:2]) > residual:  # at most 1.35, so bilinear doesn't alias
+        # The remaining factor is at most 1.35, so bilinear resizing doesn't alias.
+        if residual > 1 and min(pixels.shape[:2]) > residual:
             pixels = cv2.resize(pixels, None, fx=1 / residual, fy=1 / residual)
         else:
             reduction = step
@@ -72,8 +73,7 @@ class HeadImage:
         factor = int(np.clip(round(side_px(quad) / self.to_frame[0, 0] / MASK_PX), 1, min(2, *self.pixels.shape[:2])))
         small = cv2.resize(self.pixels, None, fx=1 / factor, fy=1 / factor)
         matrix = crop_to_source((transform(self.from_frame, quad) + 0.5) / factor - 0.5, MASK_PX)
-        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        return cv2.warpAffine(small, matrix, (MASK_PX, MASK_PX), flags=flags, borderMode=cv2.BORDER_REFLECT)
+        return sample_affine(small, matrix, (MASK_PX, MASK_PX), cv2.BORDER_REFLECT)
 
     @cached_property
     def _gray(self) -> np.ndarray:
@@ -89,12 +89,12 @@ class HeadImage:
 class MeshDetection:
     """A mesh in one frame, before it is smoothed."""
 
-    measurement: Measurement  # in frame pixels
+    measurement: Measurement  # the mesh in frame pixels, and its confidence
     presence: float  # the network's probability that there is a face
     image: HeadImage
 
     def lid_offsets(self) -> np.ndarray:
-        """Return what moves the mesh's lids to the image's, (468, 3) in frame pixels; 0 if there is no face."""
+        """Return offsets (468, 3) in frame pixels that move the mesh's lids onto the image's; 0 without a face."""
         points, image = self.measurement.points, self.image
         if self.presence <= ABSENT:
             return np.zeros_like(points)
@@ -123,14 +123,14 @@ def detect_mesh(
         is_coarse: the seed is only approximate, such as one from landmarks, and is refined first.
         recent: a confident measurement of this face from the last few frames; it replaces the mirrored pass.
     """
-    network, image = mesh.load_face_mesh(), HeadImage.around(frame, seed)
+    image = HeadImage.around(frame, seed)
     seed = map_mesh(image.from_frame, seed)
     if is_coarse:
-        seed = network(image.pixels, mesh.face_window(seed))[0]
+        seed = mesh.load_face_mesh()(image.pixels, mesh.face_window(seed))[0]
     if recent is None:
-        measurement, presence = measure_mesh(network, image.pixels, seed)
+        measurement, presence = measure_mesh(image.pixels, seed)
     else:
-        measurement, presence = measure_mesh_once(network, image.pixels, seed, recent)
+        measurement, presence = measure_mesh_once(image.pixels, seed, recent)
     return MeshDetection(measurement._replace(points=map_mesh(image.to_frame, measurement.points)), presence, image)
 
 

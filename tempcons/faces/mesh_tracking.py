@@ -15,17 +15,18 @@ import numpy as np
 
 from tempcons.base.arrays import sample
 from tempcons.faces import mesh
-from tempcons.faces.crop import corners, crop_to_source, side_px, source_to_crop, transform
+from tempcons.faces.crop import corners, crop_to_source, sample_affine, side_px, source_to_crop, transform
 from tempcons.faces.template import load_template
 
 CROP_PX = 256
-CROP_HALF_SIDE, CROP_CENTRE = 2.0, np.array([0, 0.2, 0.3])  # in head coordinates; about FFHQ's crop of a frontal face
+# The head crop's half side and centre, in head coordinates. For a frontal face, this is about FFHQ's crop.
+CROP_HALF_SIDE, CROP_CENTRE = 2.0, np.array([0, 0.2, 0.3])
 LOST = 0.9  # presence score below which the face is detected again
 ABSENT = 0.1  # presence score below which there is no mesh
 # This distance between the meshes of an image and of its mirror image, in eye distances, halves the confidence.
 MIRROR_ERROR = 0.055
 FLOW_WINDOW = (16, 16)  # Lucas-Kanade's window in px
-FLOW_POINTS = 128  # the windows of all 468 points would overlap many times
+FLOW_POINTS = 128  # number of mesh points that are tracked; the windows of all 468 would overlap many times
 FLOW_RADIUS = 0.1  # eye distances over which the flow is interpolated between these points
 FLOW_ERROR_PX = 0.5  # forward-backward error that halves a point's weight
 FLOW_LEVELS, FLOW_CRITERIA = 2, (cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 8, 0.02)
@@ -37,15 +38,16 @@ LEAST_WEIGHT = 1e-3  # minimum weight of the network, so that a scene without a 
 IRLS_ITERATIONS = 5
 TURNED = (0.4, 0.6)  # sines of the yaw over which the yaw correction fades in
 MAX_YAW_CORRECTION = 0.6  # largest yaw correction in radians
-YAW_COST = 0.2  # cost per radian, as a fraction of the far side's points on the background
-YAW_TEMPERATURE = 0.01  # temperature of the soft minimum, in the same unit
+# A yaw correction costs this much per radian. The other cost is the fraction of the face's far side on the background.
+YAW_COST = 0.2
+YAW_TEMPERATURE = 0.01  # temperature of the soft minimum over the costs of the yaw corrections
 
 
 class Measurement(NamedTuple):
     """The network's result for one frame."""
 
     points: np.ndarray  # (468, 3)
-    confidence: float  # in [0, 1]
+    confidence: float  # how reliable the points are, in [0, 1]
     # (468, 3) in head coordinates: what averaging with the mirror image added to the network's points
     asymmetry: np.ndarray | None = None
 
@@ -67,8 +69,7 @@ def head_quad(points: np.ndarray) -> np.ndarray:
 def head_crop(frame: np.ndarray, quad: np.ndarray) -> np.ndarray:
     """Crop a quad (4, 2) from a frame (H, W, 3), as a uint8 image (CROP_PX, CROP_PX, 3)."""
     size = CROP_PX * int(np.clip(np.rint(side_px(quad) / CROP_PX), 1, 4))  # supersample to avoid aliasing
-    flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-    crop = cv2.warpAffine(frame, crop_to_source(quad, size), (size, size), flags=flags, borderMode=cv2.BORDER_REFLECT)
+    crop = sample_affine(frame, crop_to_source(quad, size), (size, size), cv2.BORDER_REFLECT)
     return crop if size == CROP_PX else cv2.resize(crop, (CROP_PX, CROP_PX), interpolation=cv2.INTER_AREA)
 
 
@@ -77,10 +78,15 @@ def map_mesh(matrix: np.ndarray, points: np.ndarray) -> np.ndarray:
     return np.column_stack([transform(matrix, points[:, :2]), np.linalg.norm(matrix[:, 0]) * points[:, 2]])
 
 
-def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, float]:
+def mesh_in_crop(points: np.ndarray, quad: np.ndarray, size: int) -> np.ndarray:
+    """Convert a mesh (N, 3) from frame pixels to the pixels of the crop of side ``size`` at a quad (4, 2)."""
+    return map_mesh(source_to_crop(quad, size), points)
+
+
+def measure_mesh(image: np.ndarray, seed: np.ndarray) -> tuple[Measurement, float]:
     """Predict the mesh near ``seed``, averaged over a uint8 image (H, W, 3) and its mirror image, and its presence."""
     template = load_template()
-    (plain, first), (mirrored, second) = network.with_mirror(image, mesh.face_window(seed))
+    (plain, first), (mirrored, second) = mesh.load_face_mesh().with_mirror(image, mesh.face_window(seed))
     mirrored, presence = mirrored[template.mirror], (first + second) / 2
     points = (plain + mirrored) / 2
     pose = template.pose_of(points)
@@ -89,11 +95,9 @@ def measure_mesh(network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray) ->
     return Measurement(points, confidence, (points - plain) @ pose.rotation / pose.scale), presence
 
 
-def measure_mesh_once(
-    network: mesh.FaceMesh, image: np.ndarray, seed: np.ndarray, recent: Measurement
-) -> tuple[Measurement, float]:
-    """Like :func:`measure_mesh` in half the time: the mirror image's effect is taken from a ``recent`` result of it."""
-    points, presence = network(image, mesh.face_window(seed))
+def measure_mesh_once(image: np.ndarray, seed: np.ndarray, recent: Measurement) -> tuple[Measurement, float]:
+    """Like :func:`measure_mesh` in half the time: the mirror image's effect is taken from a ``recent`` measurement."""
+    points, presence = mesh.load_face_mesh()(image, mesh.face_window(seed))
     pose = load_template().pose_of(points)
     points = points + pose.scale * recent.asymmetry @ pose.rotation.T  # type: ignore[operator]
     return Measurement(points, min(recent.confidence, presence**4), recent.asymmetry), presence
@@ -139,60 +143,50 @@ def track_step(
         face_mask: (S, S) mask in [0, 1] of the unoccluded face in the first crop.
     """
     confidence, (first, second) = min(previous.confidence, current.confidence), images
-    points, measured = (
-        map_mesh(source_to_crop(q, CROP_PX), m.points) for q, m in zip(quads, (previous, current), strict=True)
-    )
+    points = mesh_in_crop(previous.points, quads[0], CROP_PX)
+    measured = mesh_in_crop(current.points, quads[1], CROP_PX)
     tracked, interpolation = _flow_points()
-    start, guess = (one[tracked, :2].astype(np.float32) for one in (points, points + confidence * (measured - points)))
+    start, guess = (xyz[tracked, :2].astype(np.float32) for xyz in (points, points + confidence * (measured - points)))
     end, is_tracked = lucas_kanade(first, second, start, guess, FLOW_LEVELS)
-    back, is_tracked_back = lucas_kanade(second, first, end, start, 0)
+    back, is_tracked_back = lucas_kanade(second, first, end, start, levels=0)
     error = np.linalg.norm(back - start, axis=1)
     x, y = (start * len(face_mask) / CROP_PX).astype(int).clip(0, len(face_mask) - 1).T
     reliable = face_mask[y, x] * is_tracked * is_tracked_back / (1 + (error / FLOW_ERROR_PX) ** 2)
     propagated = points + rigid_motion(points, tracked, end - start, reliable)
     propagated[:, :2] += interpolation @ (reliable[:, None] * (end - propagated[tracked, :2]))
-    # A gap is bridged, but its errors must not affect the frames around it.
+    # The flow bridges frames of low confidence, with a small weight so that its errors don't affect other frames.
     trust = (BRIDGE_WEIGHT + confidence) * min(1.0, 4 * float(reliable.mean()) + LEAST_WEIGHT)
     residual = confidence * np.linalg.norm((propagated - measured)[:, :2], axis=1) / NETWORK_JITTER_PX
     motion = map_mesh(crop_to_source(quads[1], CROP_PX), propagated) - previous.points
-    return Step(
-        motion.astype(np.float32), (trust * _flow_time_constants() ** 2 / (1 + residual**2) ** 1.5).astype(np.float32)
-    )
+    weights = trust * _flow_time_constants() ** 2 / (1 + residual**2) ** 1.5
+    return Step(motion.astype(np.float32), weights.astype(np.float32))
 
 
 def lucas_kanade(
     first: np.ndarray, second: np.ndarray, points: np.ndarray, guess: np.ndarray, levels: int
 ) -> tuple[np.ndarray, np.ndarray]:
     """Track float32 points (N, 2) between two grey images; return their ends (N, 2), and 1 where that worked (N,)."""
-    options = {
-        "winSize": FLOW_WINDOW,
-        "maxLevel": levels,
-        "criteria": FLOW_CRITERIA,
-        "flags": cv2.OPTFLOW_USE_INITIAL_FLOW,
-    }
-    flow = cv2.calcOpticalFlowPyrLK(first, second, points, guess.copy(), **options)  # type: ignore[call-overload]
-    return flow[0], flow[1][:, 0]
+    flags = cv2.OPTFLOW_USE_INITIAL_FLOW
+    ends, is_tracked, _ = cv2.calcOpticalFlowPyrLK(
+        first, second, points, guess.copy(), winSize=FLOW_WINDOW, maxLevel=levels, criteria=FLOW_CRITERIA, flags=flags
+    )
+    return ends, is_tracked[:, 0]
 
 
 @cache
 def _flow_time_constants() -> np.ndarray:
     """Return each point's time constant (468,) in frames: ``LIP_FRAMES`` at lips and eyelids, else ``SKIN_FRAMES``."""
-    shape = load_template().shape
-    distances = np.linalg.norm(shape[:, None] - shape[np.concatenate(mesh.OPENINGS)], axis=2).min(1)
+    distances = load_template().distances_to(np.concatenate(mesh.OPENINGS))
     return SKIN_FRAMES + (LIP_FRAMES - SKIN_FRAMES) * np.exp(-((distances / LIP_RADIUS) ** 2))
 
 
 @cache
 def _flow_points() -> tuple[np.ndarray, np.ndarray]:
     """Return the indices (K,) of evenly spread mesh points, and the weights (468, K) that interpolate between them."""
-    shape, chosen = load_template().shape, [mesh.NOSE_TIP]
-    distances = np.sqrt(sum(np.square(axis[:, None] - axis) for axis in shape.T))
-    nearest = distances[mesh.NOSE_TIP]
-    while len(chosen) < FLOW_POINTS:  # farthest point sampling
-        chosen.append(int(nearest.argmax()))
-        nearest = np.minimum(nearest, distances[chosen[-1]])
-    weights = np.exp(-((distances[:, chosen] / FLOW_RADIUS) ** 2))
-    return np.array(chosen), weights / weights.sum(1, keepdims=True)
+    shape, chosen = load_template().shape, load_template().spread_points(mesh.NOSE_TIP, FLOW_POINTS)
+    distances = np.linalg.norm(shape[chosen, None] - shape, axis=2).T
+    weights = np.exp(-((distances / FLOW_RADIUS) ** 2))
+    return chosen, weights / weights.sum(1, keepdims=True)
 
 
 def rigid_motion(points: np.ndarray, tracked: np.ndarray, flow: np.ndarray, weights: np.ndarray) -> np.ndarray:
@@ -230,7 +224,8 @@ class MeshSmoother:
 
     def __init__(self) -> None:
         self._eliminated = deque[tuple[np.ndarray, np.ndarray]]()  # p_t = offset + gain * p_t+1
-        self._diagonal, self._rhs = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))  # of the latest frame
+        # The diagonal and the right-hand side of the latest frame's equation.
+        self._diagonal, self._rhs = np.ones((mesh.POINTS, 1)), np.zeros((mesh.POINTS, 3))
         self._unreleased = 0
 
     @property
@@ -244,9 +239,8 @@ class MeshSmoother:
         diagonal, rhs = np.full((mesh.POINTS, 1), weight), weight * measurement.points
         if step is not None:
             coupling = step.weights[:, None]
-            offset, gain = (
-                term / (self._diagonal + coupling) for term in (self._rhs - coupling * step.motion, coupling)
-            )
+            offset = (self._rhs - coupling * step.motion) / (self._diagonal + coupling)
+            gain = coupling / (self._diagonal + coupling)
             diagonal, rhs = diagonal + coupling * (1 - gain), rhs + coupling * (step.motion + offset)
             if self._unreleased:
                 self._eliminated.append((offset, gain))

@@ -12,8 +12,11 @@ from tempcons.base.cache.code_hash import hash_code
 from tempcons.base.frames import Positions
 from tempcons.consistency.part_masks import PartMasks
 
-GAP_RAMP = 0.008, 0.02  # change of a gap in face heights: jitter of the mesh below, occlusion above
-MARGIN = 0.03, 0.04  # horizontal and vertical, as fractions of the crop's side; a style may enlarge the eyes
+# An eye or the mouth goes from visible to occluded as its gap changes by these fractions of the face's height.
+# Smaller changes are jitter of the mesh.
+GAP_RAMP = 0.008, 0.02
+# The ellipses' horizontal and vertical margin, as fractions of the crop's side. A style may enlarge the eyes.
+MARGIN = 0.03, 0.04
 
 
 @dataclass(frozen=True)
@@ -28,9 +31,8 @@ class OpeningMasks(PartMasks):
         return {"openings": self.openings, "free": self.free, "code": hash_code(__name__)}
 
     def select(self, positions: Positions) -> Self:
-        return replace(
-            self, openings=self.openings[positions], free=None if self.free is None else self.free[positions]
-        )
+        free = None if self.free is None else self.free[positions]
+        return replace(self, openings=self.openings[positions], free=free)
 
     def parts(self, frames: Sequence[int], size: int) -> Tensor:
         return _covering(self.openings[list(frames)], size)
@@ -39,9 +41,9 @@ class OpeningMasks(PartMasks):
         return _covering(self.openings.mean(0, keepdim=True), size)
 
     def unoccluded(self, frames: Sequence[int], others: Sequence[int], size: int) -> Tensor:
-        own, other = self.openings[list(frames)], self.openings[list(others)]
-        changed = (((own - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
-        inside = _ellipses(own[..., :2], own[..., 2:4].maximum(other[..., 2:4]), size)
+        current, other = self.openings[list(frames)], self.openings[list(others)]
+        changed = (((current - other)[..., 4].abs() - GAP_RAMP[0]) / (GAP_RAMP[1] - GAP_RAMP[0])).clamp(0, 1)
+        inside = _ellipses(current[..., :2], current[..., 2:4].maximum(other[..., 2:4]), size)
         return 1 - (changed[..., None, None] * inside).amax(1, keepdim=True)
 
     def uncovered(self, frames: Sequence[int], size: int) -> Tensor:

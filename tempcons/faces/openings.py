@@ -7,9 +7,11 @@ from torch import Tensor
 from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 
-GRID = 256  # px of the crop in which the mesh is measured
-OPEN_PERCENTILE = 75  # of the gaps of the lids: the usual one
-SIMILAR_GAPS = 0.03, 0.012, 0.012  # differences of the gaps of mouth and eyes, in face heights
+GRID = 256  # side in px of the crop in which the mesh is measured
+OPEN_PERCENTILE = 75  # this percentile of the gaps between a person's lids is their usual opening
+# Two frames are similar if the gaps of the mouth and of each eye differ by less than these fractions of the face's
+# height.
+SIMILAR_GAPS = 0.03, 0.012, 0.012
 
 
 def measure_openings(geometry: Geometry) -> Tensor:

@@ -19,7 +19,7 @@ class Pose:
     """A similarity transform: ``image = scale * rotation @ head + translation``."""
 
     rotation: np.ndarray  # (3, 3)
-    scale: float  # px per eye distance
+    scale: float  # the distance between the eyes in px, as seen from the front
     translation: np.ndarray  # (3,) px
 
     def to_image(self, points: np.ndarray) -> np.ndarray:
@@ -47,13 +47,14 @@ class PoseFitter:
         self._mean = weights @ shape
         centred = shape - self._mean
         self._variance = float(weights @ (centred**2).sum(1))
-        self._moments = np.vstack([centred.T * weights, weights])  # of points: their covariance with it, and mean
+        # Multiplying points by this matrix gives their covariance with the shape (three rows) and their mean (one row).
+        self._moments = np.vstack([centred.T * weights, weights])
 
     def __call__(self, points: np.ndarray) -> Pose:
         """Return the pose for points (N, 3)."""
         moments = self._moments @ points
         singular, u, vt = cv2.SVDecomp(moments[:3].T)
-        if cv2.determinant(u @ vt) < 0:  # a reflection is no pose
+        if cv2.determinant(u @ vt) < 0:  # turn a reflection into a rotation
             u[:, 2], singular[2] = -u[:, 2], -singular[2]
         rotation, scale = u @ vt, max(float(singular.sum()) / self._variance, 1e-9)
         return Pose(rotation, scale, moments[3] - scale * (rotation @ self._mean))

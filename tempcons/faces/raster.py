@@ -1,5 +1,6 @@
 """Rasterisation of a triangle mesh, and interpolation of values at its vertices."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 import cv2
@@ -23,9 +24,9 @@ class Raster:
     triangles: np.ndarray  # (F, 3)
     index: np.ndarray  # (H, W) int32: the triangle that each pixel shows, -1 for none
 
-    def per_triangle(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
-        """Render per-triangle values (F,) as a float32 image (H, W)."""
-        return np.append(values, outside).astype(np.float32).take(self.index)
+    def per_triangle(self, values: np.ndarray) -> np.ndarray:
+        """Render per-triangle values (F,) as a float32 image (H, W), which is 0 outside the mesh."""
+        return np.append(values, 0.0).astype(np.float32).take(self.index)
 
     def interpolate(self, values: np.ndarray, outside: float = 0.0) -> np.ndarray:
         """Render per-vertex values (N, C) as a float32 image (H, W, C), linearly within each triangle."""
@@ -99,6 +100,11 @@ def fill_polygon(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:
     """Rasterise a closed contour (K, 2+), in px, as an anti-aliased float32 mask (H, W) in [0, 1]."""
     corners = np.rint(points[:, :2] * 2**SUBPIXEL_BITS).astype(np.int32)
     return cv2.fillPoly(np.zeros(size, np.uint8), [corners], 255, cv2.LINE_AA, SUBPIXEL_BITS) / np.float32(255)
+
+
+def fill_contours(points: np.ndarray, contours: Iterable[np.ndarray | list[int]], size: tuple[int, int]) -> np.ndarray:
+    """Rasterise the union of closed contours, which are indices of points (N, 2+), as in :func:`fill_polygon`."""
+    return np.max([fill_polygon(points[contour], size) for contour in contours], axis=0)
 
 
 def silhouette(points: np.ndarray, size: tuple[int, int]) -> np.ndarray:

@@ -5,7 +5,7 @@ from typing import Literal
 
 from tempcons.errors import check_number
 
-LOOKAHEAD = 48  # frames; enough to bridge a turn into profile
+LOOKAHEAD = 48  # later frames that each mesh is smoothed with; enough to bridge a turn into profile
 
 
 @dataclass(frozen=True)
@@ -18,8 +18,8 @@ class AlignConfig:
     # frames without the face raise an "error", are filled in by "interpolate", or stay unedited with "keep_original"
     on_missing: Literal["error", "interpolate", "keep_original"]
     smoothing_s: float  # standard deviation of the temporal smoothing in seconds; 0.067 is two frames at 30 fps
-    # the crop follows the head's mesh in the short term, and the landmarks over this many seconds; 0 uses only
-    # the landmarks
+    # The crop follows the head's mesh in the short term, and the landmarks over this many seconds. With 0, it follows
+    # only the landmarks.
     steady_s: float
     scene_cuts: bool  # detect cuts, and track and smooth each scene separately
     # a .npy file of (T, 68, 2) or (T, 5, 2) landmarks that replaces the detector, with one row for each frame of the

@@ -13,7 +13,7 @@ from scipy.linalg import solve_banded
 from tempcons.faces.crop import corners
 from tempcons.faces.template import load_template
 
-INLIER = 0.0016  # in half sides of the crop; motion with a larger residual is down-weighted
+INLIER = 0.0016  # motion with a larger residual than this, in half sides of the crop, is down-weighted
 IRLS_ITERATIONS = 10
 
 
@@ -21,7 +21,7 @@ def steady_quads(quads: np.ndarray, meshes: np.ndarray, time_scale: float) -> np
     """Return quads (T, 4, 2) that follow meshes (T, 468, 3) from frame to frame, and the given quads in the long run.
 
     Args:
-        time_scale: in frames, beyond which the given quads dominate.
+        time_scale: the number of frames beyond which the given quads dominate.
     """
     centre, axis = _complex(quads.mean(1)), _complex(quads[:, 3] - quads[:, 0]) / 2
     points = (_complex(meshes[:, load_template().rigid > 0]) - centre[:, None]) / axis[:, None]
@@ -52,7 +52,6 @@ def fit_similarity(points: np.ndarray, displacements: np.ndarray) -> np.ndarray:
     Iteratively reweighted least squares minimises the absolute error, so that blinks and frowns have little effect.
     """
     design, weights = np.stack([np.ones_like(points), points], axis=1), np.ones(len(points))
-    solution = np.zeros(2, complex)
     for _ in range(IRLS_ITERATIONS):
         solution = np.linalg.lstsq(design * weights[:, None], displacements * weights, rcond=None)[0]
         errors = np.abs(displacements - design @ solution)

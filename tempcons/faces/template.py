@@ -9,9 +9,9 @@ from tempcons.faces import mesh
 from tempcons.faces.pose import Pose, PoseFitter, fit_pose
 from tempcons.networks.weights.arrays import asset_path, load_arrays
 
-# sizes relative to the outline: a beard extends to the first, displacements end at the second
+# The rings' sizes relative to the outline. A beard extends to the first ring, and displacements end at the second.
 RINGS = 1.12, 1.4
-RING_DEPTH = 1e4  # px: the rings are behind every part of the face
+RING_DEPTH = 1e4  # depth of the rings in px, which puts them behind every part of the face
 # Points whose means are the five landmarks of a detector: eyes, tip of the nose, corners of the mouth.
 FIVE_POINTS = mesh.LEFT_EYE, mesh.RIGHT_EYE, [mesh.NOSE_TIP], mesh.OUTER_LIPS[:1], mesh.OUTER_LIPS[10:11]
 
@@ -39,17 +39,28 @@ class Template:
     def _pose_fitter(self) -> PoseFitter:
         return PoseFitter(self.shape, self.rigid)
 
+    def distances_to(self, indices: np.ndarray | list[int]) -> np.ndarray:
+        """Return each point's distance (468,), in eye distances, to the nearest of the points at these indices."""
+        return np.linalg.norm(self.shape[:, None] - self.shape[indices], axis=2).min(1)
+
+    def spread_points(self, first: int, count: int) -> np.ndarray:
+        """Return the indices of evenly spread points, by farthest-point sampling from the index ``first``."""
+        chosen, distances = [first], np.full(mesh.POINTS, np.inf)
+        while len(chosen) < count:
+            distances = np.minimum(distances, self.distances_to(chosen[-1:]))
+            chosen.append(int(distances.argmax()))
+        return np.array(chosen)
+
     def fit_to_landmarks(self, landmarks: np.ndarray) -> np.ndarray:
         """Pose the template on landmarks (5, 2) or (68, 2), and return its points (468, 3) in their pixels."""
-        if len(landmarks) == 68:  # in dlib's order
+        if len(landmarks) == 68:  # 68 landmarks are in dlib's order
             landmarks = np.stack([landmarks[36:42].mean(0), landmarks[42:48].mean(0), *landmarks[[30, 48, 54]]])
         reference = np.stack([self.shape[indices].mean(0) for indices in FIVE_POINTS])
         affine = np.linalg.lstsq(reference - reference.mean(0), landmarks - landmarks.mean(0), rcond=None)[0]
         depth_axis = np.cross(*affine.T)
         depth_axis /= max(float(np.sqrt(np.linalg.norm(depth_axis))), 1e-9)
-        return fit_pose(reference, np.column_stack([landmarks, reference @ depth_axis]), np.ones(5)).to_image(
-            self.shape
-        )
+        pose = fit_pose(reference, np.column_stack([landmarks, reference @ depth_axis]), np.ones(5))
+        return pose.to_image(self.shape)
 
 
 @cache

@@ -143,7 +143,7 @@ def test_the_whole_beard_is_removed_although_the_generator_renders_only_part() -
     assert not removed_stubble_mask(source, before, before).any()
 
 
-def test_a_large_generator_in_a_4k_frame() -> None:
+def test_a_large_generator_keeps_the_detail_of_a_4k_frame() -> None:
     random, size = np.random.default_rng(0), 1024
     frame = random.integers(100, 156, (2160, 3840, 3), dtype=np.uint8)
     quad = corners(np.array([1900.0, 1100.0]), np.array([700.0, 60.0]))

@@ -27,7 +27,7 @@ def own_file(tmp_path, monkeypatch):
     return tmp_path / "own.yaml"
 
 
-def test_the_manuals_example(own_file):
+def test_the_manuals_file_of_effects_gives_working_filters_and_prompts(own_file):
     own_file.write_bytes(re.findall(rb"```yaml\n(.*?)```", (ROOT / "docs" / "filters.md").read_bytes(), re.DOTALL)[0])
     (hair, _, nose), (head, image) = find_filter("clown").layers, face()
     assert 255 * hair.colour == pytest.approx([0xB4, 0x56, 0x2A])
@@ -38,19 +38,19 @@ def test_the_manuals_example(own_file):
     assert retouches == (Retouch("hair", colour="light copper"), Retouch("red_nose"))
 
 
-def test_a_texture_lies_next_to_its_file(own_file):
+def test_a_mask_path_is_relative_to_its_file_of_effects(own_file):
     own_file.write_bytes(b"effects: {soot: {pigments: [{absorption: [1, 1, 1], mask: soot.png}]}}")
     Image.new("L", (64, 64), 51).save(own_file.with_name("soot.png"))
     np.testing.assert_allclose(find_filter("soot").layers[0].darken, -0.2, atol=1e-6)
 
 
-def test_comments_and_shared_values_are_no_slips(own_file):
+def test_yaml_comments_and_aliases_are_accepted(own_file):
     own_file.write_bytes(b"# a: #123\neffects: # b: #456\n  a: &a {layer: hair}\n  mine: {<<: *a, colour: red}")
     assert 255 * find_filter("mine").layers[0].colour == pytest.approx([0x9C, 0x3C, 0x1C])
 
 
 @pytest.mark.parametrize(("opacity", "is_named"), [(0.002, True), (1, False)])
-def test_an_effect_that_is_too_faint_to_show_is_named(own_file, tmp_path, caplog, opacity, is_named):
+def test_an_effect_too_faint_to_show_gives_a_warning(own_file, tmp_path, caplog, opacity, is_named):
     own_file.write_bytes(pigment("absorption: [0.9, 0, 0]", f"centre: [0, 0.5], radius: [1, 1], opacity: {opacity}"))
     Image.fromarray(read_all(demo_clip())[0]).save(photo := tmp_path / "me.png")
     apply_filter(find_filter("mine"), photo, Targets(tmp_path / "result"), parse_settings([]))

@@ -101,7 +101,7 @@ def test_only_grey_hair_is_covered(tracked):
     assert covering[is_hair].mean() < -0.5 * greying[is_hair].mean()
 
 
-def test_only_a_mass_of_parallel_strands_is_combed():
+def test_only_a_mass_of_parallel_strands_counts_as_straight():
     noise, mass = np.random.default_rng(0).normal(0, 20, (120, 120)).astype(np.float32), np.ones((120, 120), np.float32)
     straight, curly, thin = cv2.blur(noise, (1, 25)), cv2.blur(noise, (3, 3)), mass * (np.arange(120) % 20 < 8)
     assert straightness(straight, mass, 40) == 1

@@ -28,7 +28,7 @@ def test_the_picture_does_not_depend_on_the_order_of_the_request():
     np.testing.assert_array_equal(frames[0].pixels, frames[1].pixels)
 
 
-def test_younger_remembers_that_there_is_no_beard():
+def test_wrinkle_removal_stores_its_beard_flag():
     layer = WrinkleRemoval(0.5, may_have_beard=False)
     assert decode_layer(*encode_layer(layer)) == layer
 

@@ -60,7 +60,7 @@ def result(tmp_path_factory) -> torch.Tensor:
     return tuned(tmp_path_factory.mktemp("usual"), QUICK)
 
 
-def test_masked_error_by_hand() -> None:
+def test_the_masked_error_is_the_mean_within_the_mask_and_zero_without_one() -> None:
     x, y = torch.zeros(1, 3, 2, 2), torch.ones(1, 3, 2, 2)
     mask = torch.tensor([[[[1.0, 0], [0, 0]]]])
     assert masked_squared_error(x, y, mask) == 1
@@ -78,7 +78,7 @@ def test_groups_stay_within_scenes_and_cover_every_frame(tmp_path) -> None:
     assert read == [range(0, 2), range(2, 3), range(3, 5), range(5, 6)]
 
 
-def test_masks_by_hand() -> None:
+def test_the_border_surrounds_the_region_and_stays_inside_the_frame() -> None:
     region = np.zeros((20, 20), bool)
     region[8:12, 8:12] = True
     tuning = replace(QUICK, reach=0.1, edge=0.1)

@@ -27,7 +27,7 @@ from tempcons.faces.template import FIVE_POINTS, load_template
 from tempcons.video.clip_frames import Clip
 from tempcons.video.span import Span
 
-SIDE, SCALE = 240, 36  # px of a frame, and per eye distance
+SIDE, SCALE = 240, 36  # a frame's side and the eye distance, in px
 FILTERS = [PENCIL, FrameFilter(smoothing=0.2, saturation=0.6, lines=0.8)]
 FILTER = FrameFilter(shading=0.2)
 GREY = np.full((SIDE, SIDE, 3), 128, np.uint8)

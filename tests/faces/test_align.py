@@ -182,7 +182,7 @@ def test_invalid_landmarks_are_refused(run, points, message: str) -> None:
         run(make_clip(), points, landmarks_path="nowhere.npy")
 
 
-def test_id_ranges() -> None:
+def test_consecutive_ids_are_written_as_ranges() -> None:
     assert id_ranges([41, 42, 43, 44, 50]) == "41-44, 50"
     assert id_ranges([]) == ""
 

@@ -28,7 +28,7 @@ def square(x: float, y: float, half: float, turn: float = 0.0) -> np.ndarray:
     return corners(np.array([x, y]), half * np.array([np.cos(turn), np.sin(turn)]))
 
 
-def test_upright_face_by_hand() -> None:
+def test_an_upright_face_gets_the_quad_of_the_ffhq_formula() -> None:
     # eye distance 20, eyes to mouth 24: x points right, half side max(2*20, 1.8*24) = 43.2
     quad = quad_from_landmarks(UPRIGHT)
     np.testing.assert_allclose(quad[[0, 2]], [[50 - 43.2, 52.4 - 43.2], [50 + 43.2, 52.4 + 43.2]])
@@ -70,7 +70,7 @@ def test_outside_the_frame_is_its_reflection() -> None:
     np.testing.assert_allclose(got[:, 1:40], got[:, :40:-1], atol=1)
 
 
-def test_outside_fraction() -> None:
+def test_the_outside_fraction_is_the_area_beyond_the_frame() -> None:
     quads = np.stack([square(50, 50, 10), square(-0.5, 50, 10), square(-100, 50, 10)])
     np.testing.assert_allclose(outside_fraction(quads, (100, 100)), [0, 0.5, 1], atol=1e-4)
 
@@ -96,7 +96,7 @@ def oracle_image(k: int) -> np.ndarray:
 
 
 @pytest.mark.parametrize("path", cases("ffhq_align"))
-def test_oracle_ffhq(path: Path) -> None:
+def test_quads_and_crops_match_the_ffhq_oracle(path: Path) -> None:
     case = load_case(path)
     for i, expected in enumerate(case.info["cases"]):
         quad = quad_from_landmarks(case.inputs[f"landmarks_{i}"].double().numpy())

@@ -10,39 +10,34 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, sample
+from tempcons.base.arrays import blur, resized, sample
 from tempcons.compositing.effect_settings.surface import SurfaceConfig, SurfaceRegion
 from tempcons.compositing.image_ops import gray, is_monochrome, ramp
 from tempcons.compositing.layers.displacement import fit_displacement
-from tempcons.compositing.layers.surface import (
-    CHART,
-    DARK,
-    LIGHT_BLUR,
-    SCATTERING,
-    Surface,
-    chart_points,
-)
+from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, SCATTERING, Surface, chart_points, chart_raster
 from tempcons.compositing.reference_frames import ReferenceFrames, frame_quality
 from tempcons.faces import mesh
-from tempcons.faces.crop import source_to_crop
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head import MASK_PX, Masks
 from tempcons.faces.masks.occlusion import opacity, visible_skin
 from tempcons.faces.masks.parsing import load_parser, parse
-from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, map_mesh, measure_mesh
-from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
+from tempcons.faces.mesh_tracking import ABSENT, head_crop, head_quad, measure_mesh, mesh_in_crop
+from tempcons.faces.raster import fill_polygon, signed_areas
 from tempcons.faces.template import append_rings, load_template
 
 log = logging.getLogger(__name__)
 
 DETAIL_SIGMA = 6.0  # finer detail comes from the best view alone, because averaging views would blur it
 STRUCTURE_SIGMA = 10.0  # structure finer than this counts as folds and wrinkles
-MAX_HIGHLIGHT = 0.15  # limit on their log brightening: the generator's highlights don't follow the source's light
+# The largest log brightening that a wrinkle may add. The generator's highlights don't follow the source's light.
+MAX_HIGHLIGHT = 0.15
 EDGE_CONTRAST = 0.2  # log contrast above which structure of the unedited face counts as an edge
 EDGE_MARGIN = 5  # misalignment that is tolerated around an edge
-SHADOW_RAMP = 0.2, 0.6  # ramp of log darkness relative to the skin, over which a texel counts as shadow
-# Ramp of the distance from the chart's centre line, as a fraction of its side, over which the texture outside the face
-# outline fades out. Farther out it would lie on the background.
+# A texel is no shadow if it is darker than the skin by less than the first log intensity, and full shadow above the
+# second.
+SHADOW_RAMP = 0.2, 0.6
+# Outside the face outline, the texture fades out between these distances from the chart's centre line, given as
+# fractions of the chart's side. Farther out, the texture would lie on the background.
 SIDE_FADE = 0.18, 0.28
 OTHER_VIEW_WEIGHT = 0.6  # weight of the other reference frames' detail relative to the best reference frame's
 # Regions as ellipses in head coordinates, mirrored about the nose: centre x and y, half width and half height.
@@ -89,7 +84,7 @@ def bake_surface(references: ReferenceFrames, config: SurfaceConfig) -> Surface:
     if config.region != "face":
         inside = _region_weights(config.region)
         displacement = displacement.confined(inside[: mesh.POINTS])
-        extent = extent * blur(_chart_raster().interpolate(inside[:, None])[..., 0], DETAIL_SIGMA)
+        extent = extent * blur(chart_raster().interpolate(inside[:, None])[..., 0], DETAIL_SIGMA)
     ratio, scaled = np.exp(change * extent[..., None]), displacement.scaled(config.displacement)
     return Surface(np.minimum(ratio, 1) - 1, np.maximum(ratio - 1, 0) * shading, scaled)
 
@@ -103,8 +98,7 @@ def _region_weights(region: SurfaceRegion) -> np.ndarray:
 
 def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
     """Fit meshes (2, 468, 3) to both images, using the same window so that the network's errors cancel."""
-    network = mesh.load_face_mesh()
-    fits = [measure_mesh(network, image.clip(0, 255).astype(np.uint8), source) for image in images]
+    fits = [measure_mesh(image.clip(0, 255).astype(np.uint8), source) for image in images]
     if min(presence for _, presence in fits) < ABSENT:
         log.warning("stitch: no face mesh was found in a rendered reference frame; its change of shape is ignored")
         return np.stack([source, source])
@@ -113,7 +107,7 @@ def _fit_meshes(images: list[np.ndarray], source: np.ndarray) -> np.ndarray:
 
 def _unwrap(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Resample an image onto the UV chart, given its mesh (468, 3)."""
-    coordinates = _chart_raster().interpolate(append_rings(points)[:, :2])
+    coordinates = chart_raster().interpolate(append_rings(points)[:, :2])
     return sample(image, coordinates, cv2.INTER_CUBIC)
 
 
@@ -122,26 +116,21 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
     template, regions = load_template(), _chart_regions()
     old, new = (_unwrap(image, points).clip(0) + DARK for image, points in zip(images, meshes, strict=True))
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-4)
-    facing = (
-        signed_areas(append_rings(meshes[0]), template.triangles) / template.pose_of(meshes[0]).scale ** 2 / frontal
-    )
+    scale = template.pose_of(meshes[0]).scale
+    facing = signed_areas(append_rings(meshes[0]), template.triangles) / scale**2 / frontal
     unoccluded = _unwrap(visible_skin(geometry.masks(index)), geometry.in_masks(index)).clip(0, 1)
     unoccluded *= 1 - regions.above_beard * _hair_mask(images[1], meshes[1])
-    visibility = unoccluded * blur(_chart_raster().per_triangle(facing.clip(0, 1.2)), DETAIL_SIGMA)
+    visibility = unoccluded * blur(chart_raster().per_triangle(facing.clip(0, 1.2)), DETAIL_SIGMA)
     # Edges of the face, such as brows and nostrils, never land on exactly the same texel twice, so the change must not
     # try to cancel them.
     change, brightness = np.log(new / old), np.log(gray(old))
     edges = cv2.dilate(np.abs(blur(brightness, 1.5) - blur(brightness, 5)), np.ones((EDGE_MARGIN, EDGE_MARGIN)))
-    reliable = (
-        blur((1 - edges / EDGE_CONTRAST).clip(0) ** 2, 2)
-        * regions.skin
-        * cv2.erode(unoccluded, np.ones((EDGE_MARGIN,) * 2))
-        * (4 * visibility).clip(0, 1)
-    )
+    is_flat = blur((1 - edges / EDGE_CONTRAST).clip(0) ** 2, 2)
+    is_clear = cv2.erode(unoccluded, np.ones((EDGE_MARGIN, EDGE_MARGIN)))
+    reliable = is_flat * regions.skin * is_clear * (4 * visibility).clip(0, 1)
     # The change must not brighten shadows either, or hair that the parser missed.
-    reliable *= 1 - ramp(np.median(brightness[regions.upper_face]) - brightness, SHADOW_RAMP) * ramp(
-        gray(change), (0, SHADOW_RAMP[0])
-    )
+    is_shadow = ramp(np.median(brightness[regions.upper_face]) - brightness, SHADOW_RAMP)
+    reliable *= 1 - is_shadow * ramp(gray(change), (0, SHADOW_RAMP[0]))
     local_mean = _masked_blur(change, reliable, 8)
     change = local_mean + (1.6 * reliable).clip(0, 1)[..., None] * (change - local_mean)
     lips = _masked_blur(np.log(new / old), cv2.erode(regions.lips, np.ones((3, 3))), 16)
@@ -152,11 +141,9 @@ def _unwrap_change(images: list[np.ndarray], meshes: np.ndarray, geometry: Geome
 def _hair_mask(image: np.ndarray, points: np.ndarray) -> np.ndarray:
     """Return the hair of a rendered face, including its fringes, as (CHART, CHART) in [0, 1]. An edit may add hair."""
     quad = head_quad(points)
-    crop = cv2.resize(
-        head_crop(image.clip(0, 255).astype(np.uint8), quad), (MASK_PX, MASK_PX), interpolation=cv2.INTER_AREA
-    )
+    crop = resized(head_crop(image.clip(0, 255).astype(np.uint8), quad), (MASK_PX, MASK_PX), sharp=True)
     hair = cv2.dilate(opacity(2 * Masks(*cv2.split(parse(load_parser(), crop))).hair), np.ones((5, 5)))
-    return _unwrap(hair, map_mesh(source_to_crop(quad, MASK_PX), points)).clip(0, 1)
+    return _unwrap(hair, mesh_in_crop(points, quad, MASK_PX)).clip(0, 1)
 
 
 def _masked_blur(image: np.ndarray, mask: np.ndarray, sigma: float) -> np.ndarray:
@@ -190,11 +177,6 @@ class ChartRegions(NamedTuple):
 
 
 @cache
-def _chart_raster() -> Raster:
-    return rasterise(chart_points(), load_template().triangles, (CHART, CHART))
-
-
-@cache
 def _chart_regions() -> ChartRegions:
     points, size = chart_points(), (CHART, CHART)
     mouth, left, right = (fill_polygon(points[contour], size) for contour in mesh.OPENINGS)
@@ -205,6 +187,5 @@ def _chart_regions() -> ChartRegions:
     y, x = np.indices(size, np.float32)
     outside_outline = (2 * blur(first_ring, 12) - 0.5).clip(0, 1) * (1 - ramp(np.abs(x / CHART - 0.5), SIDE_FADE))
     above_beard = 1 - ramp(y, (float(points[mesh.NOSE_BRIDGE, 1]), float(points[mesh.NOSE_TIP, 1])))
-    return ChartRegions(
-        skin, blur(lips * (1 - mouth), 1), upper_face, above_beard, np.maximum(blur(face, 3), outside_outline)
-    )
+    extent = np.maximum(blur(face, 3), outside_outline)
+    return ChartRegions(skin, blur(lips * (1 - mouth), 1), upper_face, above_beard, extent)

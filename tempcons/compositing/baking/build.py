@@ -42,7 +42,7 @@ MAX_BAKED_REFERENCES = 6  # maximum number of a scene's reference frames that go
 LAYER_FILE = "layer.zip"
 
 EntryReader = Callable[[int], Iterator[bytes]]
-"""Yields a layer's stored entries from a given index on: one per scene, or a replacement's per reference frame."""
+"""Yields a layer's stored entries from an index on: one per scene or, for a replacement, one per reference frame."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class LayerSource:
     """The inputs that a layer is built from."""
 
     clip: Clip
-    geometry: Geometry  # of all aligned frames
+    geometry: Geometry  # the head geometry of all aligned frames
     edited: EditedCrops  # the direct edit of the reference frames
     last: Rendering  # the reference frames after the last phase, or ``edited`` if no phase runs
     spec: LayerSpec
@@ -74,7 +74,7 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         after = tune_borders(source.clip, references, spec.domain, source.last, config, context)
     style = None
     if edited.frame_filter is not None:
-        is_preview = len(references) < len(geometry)  # which shouldn't wait for the flow of the whole clip
+        is_preview = len(references) < len(geometry)  # a preview shouldn't wait for the flow of the whole clip
         clip = source.clip.at(edited.frame_ids) if is_preview else source.clip
         style = StyleLayer(clip, references, edited.frame_filter, spec, config)
 
@@ -112,10 +112,10 @@ def make_layer(source: LayerSource, config: StitchConfig, context: Context, quic
         last_ids = edited.frame_ids[[scene[-1] for scene in references.aligned.scenes]]
 
         def of_scene(number: int) -> tuple[Layer, bool]:
-            own = aligned.scenes[number]
-            scene = own if np.isin(last_ids, aligned.frame_ids[own]).any() else geometry.model_scenes[number]
+            target = aligned.scenes[number]
+            scene = target if np.isin(last_ids, aligned.frame_ids[target]).any() else geometry.model_scenes[number]
             entry = next(entries(int(np.searchsorted(last_ids, aligned.frame_ids[scene[0]]))))
-            return kind.from_arrays(load(entry)), scene == own
+            return kind.from_arrays(load(entry)), scene == target
 
         return SceneLayers(key, aligned, of_scene)
     if style:
@@ -157,7 +157,7 @@ def _paste_faded(paste: replacement.Paste, frame: np.ndarray, amount: float) -> 
 def _store_in_cache(
     make: Callable[[], Iterable[bytes]], depends: dict[str, Any], context: Context
 ) -> tuple[EntryReader, str]:
-    """Store a layer's entries. The key, a digest of all inputs and of this code, also identifies how it is rendered."""
+    """Store a layer's entries. Return their reader and their cache key, a digest of all inputs and of this code."""
 
     def write(folder: Path) -> None:
         with opencv_in_one_thread(), ZipFile(folder / LAYER_FILE, "w") as archive:

@@ -15,7 +15,7 @@ import torch
 
 from tempcons.base.arrays import blur
 from tempcons.base.runtime.allocator import release_freed_memory
-from tempcons.compositing.image_ops import load_crop
+from tempcons.compositing.image_ops import bounding_box, load_crop
 from tempcons.compositing.reference_frames import CropRenderer
 from tempcons.compositing.replacement.regions import SNAP_RADIUS, Region, region_mask
 from tempcons.consistency.edited_video import Rendering
@@ -24,14 +24,16 @@ from tempcons.faces.geometry import Geometry
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.networks.training.settings import Precision, autocast
 
-SIZE = 512  # px
+SIZE = 512  # side of a close-up in px
 LARGE_FACE_RATIO = 1.25  # a face counts as large above this multiple of the inversion's size
-LIGHT_SIGMA = 4.0  # px; finer detail comes only from the last blocks, because the 256 px head renders paler lines
-STYLE_DETAIL_SIGMA = 1.5  # the same for a style: the phases see only the 256 px frames, so coarser detail would flicker
-# px of the feature map; a mask's border may move this far to meet an edge.
+# Detail finer than this blur, in px, comes only from the last blocks, because the 256 px head renders paler lines.
+LIGHT_SIGMA = 4.0
+# A style uses this blur instead. The phases see only the 256 px frames, so coarser detail would flicker.
+STYLE_DETAIL_SIGMA = 1.5
+# The margin around a region, in px of the feature map. A mask's border may move this far to meet an edge.
 MARGIN = round(SNAP_RADIUS * BEFORE_HEAD) + 2
-RELEASE_EVERY = 16  # frames; windows of changing sizes fragment the heap
-MIN_OPACITY = 0.05  # below it, finer detail doesn't show
+RELEASE_EVERY = 16  # frames between releases of freed memory; windows of changing sizes fragment the heap
+MIN_OPACITY = 0.05  # where a mask is less opaque than this, the finer detail wouldn't show
 
 
 def needs_close_up(rendering: Rendering, geometry: Geometry) -> bool:
@@ -87,7 +89,6 @@ def region_window(geometry: Geometry, index: int, region: Region) -> tuple[slice
 def mask_window(mask: np.ndarray, margin: int = 2) -> tuple[slice, slice]:
     """Return the rows and columns, at ``SIZE`` px, that contain a mask (S, S) and a margin in px of the feature map."""
     small = cv2.resize(mask.astype(np.float32), (BEFORE_HEAD, BEFORE_HEAD), interpolation=cv2.INTER_AREA)
-    left, top, width, height = cv2.boundingRect((small > MIN_OPACITY).astype(np.uint8))
-    edges = SIZE // BEFORE_HEAD * np.array([top - margin, top + height + margin, left - margin, left + width + margin])
-    top, bottom, left, right = edges.clip(0, SIZE).tolist()
+    box = bounding_box(small > MIN_OPACITY) + np.array([[-margin], [margin]])
+    (left, top), (right, bottom) = (SIZE // BEFORE_HEAD * box).clip(0, SIZE).tolist()
     return slice(top, bottom), slice(left, right)

@@ -26,12 +26,15 @@ X, Y = np.meshgrid(np.arange(0, 1.2, STEP), np.arange(-0.55, 0.85, STEP))
 PRIOR_STD = LensShape(0.025, 0.08, 0.04, 0.07, 0.8, 0.6, 0.04, 0.02)  # standard deviations of the prior
 LOWER_BOUNDS = LensShape(0.12, 0.0, 0.36, 0.24, 2, 2, 0.04, 0.03)
 UPPER_BOUNDS = LensShape(0.18, 0.13, 0.44, 0.32, 5, 4, 0.16, 0.044)
-START_HEIGHTS, START_TOP = (0.25, 0.28, 0.31), 0.2  # initial half heights of the fit; initial height of the upper rim
+# The fit starts once from each of these half heights of a lens, with the upper rim START_TOP above the eyes.
+START_HEIGHTS, START_TOP = (0.25, 0.28, 0.31), 0.2
 PRIOR_WEIGHT = 0.06  # weight of the prior relative to the data term, whose target has norm 1
-MIN_DARKENING, TINTED_DARKENING = 0.1, 0.45  # log darkening above which a rim counts as visible, and a lens as tinted
-# Transmission of clear lenses, and its range for tinted ones.
+# A rim counts as visible above the first log darkening, and a lens counts as tinted above the second.
+MIN_DARKENING, TINTED_DARKENING = 0.1, 0.45
+# The fraction of the light that passes through clear lenses, and the range of that fraction for tinted lenses.
 CLEAR_TRANSMISSION, TINTED_TRANSMISSION = 0.95, (0.1, 0.3)
-MAX_RIM_BRIGHTNESS = 0.33  # relative to the face's brightness; the generator renders thin rims too pale
+# The rim is at most this bright, relative to the face. The generator renders thin rims too pale.
+MAX_RIM_BRIGHTNESS = 0.33
 
 
 def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = False) -> Glasses:
@@ -48,15 +51,8 @@ def fit_glasses(references: ReferenceFrames, softness_px: float, tinted: bool = 
         first = geometry.aligned.frame_ids.min()
         log.warning("stitch: the generator shows no clear glasses around frame %d; an ordinary pair is used", first)
         lens = LensShape()
-    return _fit_materials(
-        replace(model, lens=lens),
-        nose,
-        before,
-        after,
-        tinted or lens_darkening > TINTED_DARKENING,
-        geometry,
-        softness_px,
-    )
+    materials = _fit_materials(lens, before, after, tinted or lens_darkening > TINTED_DARKENING, geometry)
+    return Glasses(replace(model, lens=lens), nose, *materials, softness_px)
 
 
 def _sample_fronts(references: ReferenceFrames, index: int, model: GlassesModel, nose: np.ndarray) -> list[np.ndarray]:
@@ -101,25 +97,16 @@ def _rim_and_lens_masks(lens: LensShape) -> tuple[np.ndarray, np.ndarray]:
 
 
 def _fit_materials(
-    model: GlassesModel,
-    nose: np.ndarray,
-    before: np.ndarray,
-    after: np.ndarray,
-    is_tinted: bool,
-    geometry: Geometry,
-    softness_px: float,
-) -> Glasses:
-    """Give the model the colours of the generator's glasses, in the light of the first reference frame."""
-    rim, lens = (mask > 0.7 for mask in _rim_and_lens_masks(model.lens))
+    shape: LensShape, before: np.ndarray, after: np.ndarray, is_tinted: bool, geometry: Geometry
+) -> tuple[np.ndarray, np.ndarray, np.ndarray, np.ndarray]:
+    """Return the colour, transmission, white and black of :class:`Glasses`, in the first reference frame's light."""
+    rim, lens = (mask > 0.7 for mask in _rim_and_lens_masks(shape))
     crop, light = geometry.aligned.frames.take(0), geometry.light[0]
     colour = np.percentile(after[rim], 20, axis=0)
-    transmission = (
-        np.median((after[lens] + 1) / (before[lens] + 1), axis=0).clip(*TINTED_TRANSMISSION)
-        if is_tinted
-        else np.full(3, CLEAR_TRANSMISSION)
-    )
+    transmission = np.full(3, CLEAR_TRANSMISSION)
+    if is_tinted:
+        transmission = np.median((after[lens] + 1) / (before[lens] + 1), axis=0).clip(*TINTED_TRANSMISSION)
     if is_monochrome(crop):
         colour, transmission = light * colour.mean() / light.mean(), np.full(3, transmission.mean())
     colour = colour * min(1.0, MAX_RIM_BRIGHTNESS * light.mean() / max(colour.mean(), 1e-6))
-    materials = colour / light, transmission, *scene_colours(crop, light)
-    return Glasses(model, nose, *materials, softness_px)
+    return colour / light, transmission, *scene_colours(crop, light)

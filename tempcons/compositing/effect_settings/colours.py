@@ -10,7 +10,7 @@ from PIL import ImageColor
 from tempcons.compositing.effect_settings.table import Dye, effect_table
 from tempcons.errors import ConfigError
 
-# Each mixes a shade with this fraction of white (positive) or black (negative).
+# Words that may precede a shade. Each mixes in this fraction of white (if positive) or black (if negative).
 MODIFIERS = {"light": 0.22, "pale": 0.4, "dark": -0.35, "deep": -0.25, "medium": 0.0, "bright": 0.0}
 
 
@@ -31,7 +31,7 @@ def find_colour(text: str | None, dye: Dye) -> np.ndarray | None:
 
 
 def parse_colour(text: str | None, dye: Dye = "lipstick") -> np.ndarray:
-    """Like :func:`find_colour`, but raise ConfigError for a text that is no colour."""
+    """Like :func:`find_colour`, but raise ConfigError for a text that isn't a colour."""
     if (colour := find_colour(text, dye)) is None:
         names = [*effect_table().shades[dye], *ImageColor.colormap]
         close = difflib.get_close_matches(str(text).lower(), names, n=1) or ["crimson"]

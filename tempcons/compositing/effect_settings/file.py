@@ -1,4 +1,4 @@
-"""Read the YAML of a file of effects, and name the slips that YAML itself would accept or misreport."""
+"""Read the YAML of a file of effects, and report the mistakes that YAML itself would accept or misreport."""
 
 import re
 from pathlib import Path
@@ -15,7 +15,7 @@ def read_values(path: Path) -> Any:
     """Return the plain values of a file.
 
     Raises:
-        OSError, yaml.YAMLError: the file is missing, or is no YAML.
+        OSError, yaml.YAMLError: the file is missing, or isn't YAML.
         ConfigError: a colour lacks its quotes, or a key is repeated. The message names the line.
     """
     content = path.read_bytes()
@@ -23,7 +23,7 @@ def read_values(path: Path) -> Any:
         if match := UNQUOTED_COLOUR.search(re.sub(r"\"[^\"]*\"|'[^']*'", "''", line)):
             finding = f"line {number}: # starts a comment, so {match['key']} has no value"
             raise ConfigError("config", finding, f'put the colour in quotes: {match["key"]}: "{match["colour"]}"')
-    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # ten times as fast
+    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)  # the C loader is ten times as fast
     _check_keys(yaml.compose(content, loader), set())
     return yaml.load(content, loader) or {}
 

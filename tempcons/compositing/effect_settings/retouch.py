@@ -17,7 +17,7 @@ class Retouch:
 
     kind: str  # the name of an effect
     strength: float = 1.0
-    colour: str | None = None  # of hair, lipstick and eyes; None for the effect's own
+    colour: str | None = None  # the colour of a dye for hair, lips or eyes; None for the effect's default
 
     def __post_init__(self) -> None:
         if self.kind not in (known := effect_table().effects):
@@ -28,7 +28,7 @@ class Retouch:
 
     @property
     def effect(self) -> Effect:
-        """The entry of the table, in this colour."""
+        """The effect's entry in the table of effects, with this retouch's colour."""
         effect = effect_table().effects[self.kind]
         return effect if self.colour is None else replace(effect, colour=self.colour)
 

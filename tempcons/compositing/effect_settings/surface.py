@@ -16,7 +16,7 @@ class SurfaceConfig:
     contrast: float = 1.0  # factor for added structure, such as wrinkles
     keep_tone: bool = False  # leave out the edit's change of the overall skin colour
     relief_only: bool = False  # keep only wrinkles and folds, without any change of colour or of broad shading
-    region: SurfaceRegion = "face"  # nothing changes outside it; "eyes" includes lids and brows
+    region: SurfaceRegion = "face"  # the only part of the face that changes; "eyes" includes lids and brows
 
     def __post_init__(self) -> None:
         check_number("edit.surface.displacement", self.displacement, 0)

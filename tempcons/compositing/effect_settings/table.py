@@ -34,9 +34,9 @@ LAYERS_OF = {
 
 
 class Unit(NamedTuple):
-    """What a number means. Its limit is far beyond useful values, and catches pixels, percentages and 0 to 255."""
+    """The unit of a setting. Its generous limit catches values in a wrong unit, such as pixels or percent."""
 
-    limit: float  # of the magnitude
+    limit: float  # the largest absolute value that is accepted
     meaning: str
     is_signed: bool = True
 
@@ -63,9 +63,9 @@ class Spot:
     """A Gaussian spot and its mirror image."""
 
     centre: Point
-    radius: Point  # at which the opacity has fallen to 1/e
+    radius: Point  # distances along x and y at which the opacity has fallen to 1/e
     opacity: float = 1.0
-    slope: float = 0.0  # by which its outer side rises
+    slope: float = 0.0  # the spot's tilt; a positive slope raises the side away from the nose
 
     def __post_init__(self) -> None:
         PLACE.check("centre", self.centre)
@@ -78,8 +78,8 @@ class Spot:
 class Pigment:
     """A coat on the skin. Its opacity is the sum of the spots and the mask."""
 
-    colour: Rgb | None = None  # relative to the brightness of the skin, so that it follows the light
-    absorption: Rgb | None = None  # fractions of the skin's own colour that it takes
+    colour: Rgb | None = None  # RGB in multiples of the skin's brightness, so that the pigment follows the light
+    absorption: Rgb | None = None  # fractions of the skin's red, green and blue that the pigment absorbs
     spots: list[Spot] = field(default_factory=list)
     mask: str | None = None  # a grey image on the UV chart
 
@@ -122,7 +122,7 @@ class Furrow:
 
     path: list[Point]
     width: float
-    depth: float  # fraction of the light that it takes
+    depth: float  # fraction of the brightness that is lost in the middle of the fold
 
     def __post_init__(self) -> None:
         for point in self.path:
@@ -135,13 +135,14 @@ class Furrow:
 
 @dataclass(frozen=True)
 class Effect:
-    """What one of the general layers renders."""
+    """An entry of the table of effects: a kind of layer, and its parameters."""
 
     layer: EffectLayer = "surface"
-    phrases: list[str] = field(default_factory=list)  # that ask for it; without any, it is only a part of edits
-    colour: str | None = None  # of a dye; None for the default shade
-    absorption: Rgb = 0.0, 0.0, 0.0  # log intensities that a skin tone takes
-    # Of a surface.
+    # Text prompts that select this effect. An effect without any is only used as a part of other edits.
+    phrases: list[str] = field(default_factory=list)
+    colour: str | None = None  # the colour of a dye; None for the default shade
+    absorption: Rgb = 0.0, 0.0, 0.0  # log intensities of red, green and blue that a skin tone subtracts
+    # The remaining fields apply only to the layer "surface".
     pigments: list[Pigment] = field(default_factory=list)  # from bottom to top
     action_units: list[ActionUnit] = field(default_factory=list)
     shifts: list[PointShift] = field(default_factory=list)
@@ -160,26 +161,26 @@ class Effect:
         except ConfigError as error:
             finding = error.what if where in error.what else f"{where}: {error.what}"
             raise ConfigError("config", finding, error.hint) from error
-        given = [key for key in LAYERS_OF if getattr(effect, key) != getattr(cls(), key)]
-        for key in (key for key in given if effect.layer not in LAYERS_OF[key]):
+        set_keys = [key for key in LAYERS_OF if getattr(effect, key) != getattr(cls(), key)]
+        for key in (key for key in set_keys if effect.layer not in LAYERS_OF[key]):
             needed = " or ".join(f"layer: {layer}" for layer in LAYERS_OF[key])
             if "layer" in values:
                 raise ConfigError("config", f"{where}: layer: {effect.layer} ignores {key}", f"it needs {needed}")
             remedy = f"add {needed}, or move {key} into one of pigments"
             raise ConfigError("config", f"{where} has {key}, but lacks the key layer", remedy)
-        if not given and effect.layer in ("surface", "skin_tone"):
+        if not set_keys and effect.layer in ("surface", "skin_tone"):
             keys = " or ".join(key for key, layers in LAYERS_OF.items() if effect.layer in layers)
             raise ConfigError("config", f"{where} changes no pixel", f"give it {keys}")
         return effect
 
     @property
     def displaces(self) -> bool:
-        """Whether it moves the skin, and with it what was painted before."""
+        """Whether the effect moves the skin, together with any layers below."""
         return bool(self.action_units or self.shifts or self.eye_opening) or self.layer == "closed_eyes"
 
     @property
     def dye(self) -> Dye | None:
-        """The shades that its colour is looked up in; None if it has no colour."""
+        """The dye in whose shades the effect's colour is looked up; None for an effect without a colour."""
         return next((dye for dye in DYES if self.layer.removeprefix("grey_") == dye), None)
 
 
@@ -195,7 +196,7 @@ class Combination:
 class EffectTable:
     """The contents of a file of effects, by name."""
 
-    shades: dict[str, dict[str, str]] = field(default_factory=dict)  # for each dye
+    shades: dict[str, dict[str, str]] = field(default_factory=dict)  # for each dye, the hex colours by name
     effects: dict[str, Effect] = field(default_factory=dict)
     combinations: dict[str, Combination] = field(default_factory=dict)
 
@@ -208,9 +209,8 @@ class EffectTable:
                 raise ConfigError("config", f"the shade {name} is {colour!r}", 'write it like "#a01030"')
         for name in (*self.effects, *self.combinations, *dict(shades)):
             if not re.fullmatch("[a-z][a-z0-9_]*", str(name)):
-                raise ConfigError(
-                    "config", f"{name!r} is not a valid name", "use lower-case letters, digits and underscores"
-                )
+                remedy = "use lower-case letters, digits and underscores"
+                raise ConfigError("config", f"{name!r} is not a valid name", remedy)
 
     @property
     def phrases(self) -> dict[str, list[str]]:
@@ -229,16 +229,16 @@ def effect_table() -> EffectTable:
 
 
 @cache
-def _merged_table(own_file: str | None) -> EffectTable:
-    table, own = _read(BUNDLED), _read(Path(own_file).expanduser()) if own_file else EffectTable()
+def _merged_table(user_file: str | None) -> EffectTable:
+    table, user_table = _read(BUNDLED), _read(Path(user_file).expanduser()) if user_file else EffectTable()
 
     def merge(bundled: dict[str, Any], added: dict[str, Any]) -> dict[str, Any]:
         defaults = {name: bundled[name].phrases if name in bundled else [name] for name in added}
         return bundled | {name: replace(item, phrases=item.phrases or defaults[name]) for name, item in added.items()}
 
-    effects = merge(table.effects, own.effects)
-    shades = {dye: colours | own.shades.get(dye, {}) for dye, colours in table.shades.items()}
-    return EffectTable(shades, effects, merge(table.combinations, own.combinations))
+    effects = merge(table.effects, user_table.effects)
+    shades = {dye: colours | user_table.shades.get(dye, {}) for dye, colours in table.shades.items()}
+    return EffectTable(shades, effects, merge(table.combinations, user_table.combinations))
 
 
 def _read(path: Path) -> EffectTable:
@@ -248,9 +248,8 @@ def _read(path: Path) -> EffectTable:
         finding = f"can't read {path} ({' '.join(str(error).split())})"
         raise ConfigError("effects", finding, f"correct it, or unset {OWN_FILE_VARIABLE}") from error
     except ConfigError as error:
-        raise ConfigError(
-            "effects", f"{path}: {error.what}", error.hint.replace("on the command line", "there")
-        ) from error
+        remedy = error.hint.replace("on the command line", "there")
+        raise ConfigError("effects", f"{path}: {error.what}", remedy) from error
     for effect in table.effects.values():
         effect.pigments[:] = [
             replace(coat, mask=coat.mask and str(path.parent / coat.mask)) for coat in effect.pigments

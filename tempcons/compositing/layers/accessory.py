@@ -28,17 +28,21 @@ from tempcons.video.buffer import FrameBuffer
 
 NOSE = [168, 6, 197, 122, 351, 193, 417]  # mesh points that the bridge rests on
 CLEARANCE = 0.07  # distance from the bridge of the nose to the front of the glasses
-ABOVE_EAR = [162, 389]  # mesh points
-EAR_TOP_OFFSET = np.array([0.05, 0.06, 0.45])  # from those points to the top of the ear
+ABOVE_EAR = [162, 389]  # mesh points above the left and the right ear
+EAR_TOP_OFFSET = np.array([0.05, 0.06, 0.45])  # offset from the points ABOVE_EAR to the top of the ear
 MIN_SAMPLES = 300  # minimum number of samples per eye distance, for antialiasing
 DEPTH_TOLERANCE = 0.08, 0.16  # tolerance of the depth test: a part fades out over this depth range behind the mesh
 ARM_FADE = 0.15  # length over which an arm fades out at the ear
-EAR_LOBE_OFFSET = np.array([0.05, 0.45, -0.05])  # from the top of the ear to its lobe
+EAR_LOBE_OFFSET = np.array([0.05, 0.45, -0.05])  # offset from the top of the ear to its lobe
 # Unit vector towards the key light, which is above the camera.
 TO_LIGHT = np.array([-0.3, -0.75, -0.6]) / np.linalg.norm([-0.3, -0.75, -0.6])
-SHININESS, GLOSS, GRAZING = 40.0, 0.4, 0.25  # specular exponent, specular weight, weight at grazing angles
-SHADOW_OPACITY, SHADOW_OFFSET, SHADOW_BLUR = 0.4, 0.07, 0.045  # shadow on the face: darkness, offset, blur sigma
-MINIFICATION, CURVATURE, REFLECTANCE = 0.02, 0.55, 0.16  # of the lenses
+# The rims' specular exponent, the weight of their highlights, and the added reflection at grazing angles.
+SHININESS, GLOSS, GRAZING = 40.0, 0.4, 0.25
+# The shadow of the glasses on the face: its opacity, its downward offset and the sigma of its blur.
+SHADOW_OPACITY, SHADOW_OFFSET, SHADOW_BLUR = 0.4, 0.07, 0.045
+# A lens shrinks the image behind it by the fraction MINIFICATION. Its normal tilts by CURVATURE per eye distance from
+# its centre, and it reflects the fraction REFLECTANCE of the light.
+MINIFICATION, CURVATURE, REFLECTANCE = 0.02, 0.55, 0.16
 LENS_RANGE = LensShape(0.05, -0.3, 0.1, 0.1, 1.5, 1.5, -0.3, 0.005), LensShape(0.4, 0.4, 0.7, 0.6, 8, 8, 0.3, 0.2)
 
 
@@ -69,7 +73,7 @@ class Glasses(Layer):
     model: GlassesModel
     nose: np.ndarray  # (3,) see :func:`glasses_pose`
     colour: np.ndarray  # colour of the rims, bridge and arms
-    transmission: np.ndarray  # of the lenses, in [0, 1]
+    transmission: np.ndarray  # fraction of the light that passes through the lenses
     white: np.ndarray  # colour of the scene's light sources
     black: np.ndarray  # colour of the scene's darkest areas
     softness_px: float  # sigma of the video's blur
@@ -116,7 +120,7 @@ class Glasses(Layer):
         pose, velocity = glasses_pose(head, self.nose), head.velocity
         margin = 4 * SHADOW_BLUR * pose.scale + EXPOSURE_S * float(np.linalg.norm(velocity)) / 2
         view = Viewport.around(pose.to_image(self.model.frame.points), frame.size, margin)
-        if min(view.size) < 4:
+        if view.is_tiny:
             return
         grid = view.coarse(pose.scale)
         occlusion, before = OcclusionMaps.from_head(head, grid, pose, self.model), frame.read(view.slices)
@@ -128,7 +132,7 @@ class Glasses(Layer):
         shadow = cv2.warpAffine(blocked, np.array([[1, 0, 0], [0, 1, SHADOW_OFFSET * pose.scale]]), view.size[::-1])
         shading = 1 - SHADOW_OPACITY * grid.upsample(occlusion.skin) * coarse_blur(shadow, SHADOW_BLUR * pose.scale)
         shifted = cv2.cvtColor(grid.displace(cv2.cvtColor(before, cv2.COLOR_RGB2RGBA), shift), cv2.COLOR_RGBA2RGB)
-        image, shifted = (cv2.multiply(one, cv2.merge([shading] * 3), dtype=cv2.CV_32F) for one in (before, shifted))
+        image, shifted = (cv2.multiply(rgb, cv2.merge([shading] * 3), dtype=cv2.CV_32F) for rgb in (before, shifted))
         black, white = head.light * self.black, head.light * self.white
         tint = np.column_stack([np.diag(self.transmission), black * (1 - self.transmission)])
         refracted = cv2.transform(shifted, tint)
@@ -146,9 +150,8 @@ class Glasses(Layer):
         centroids, normals = centroids[front], normals[front]
         halfway = (TO_LIGHT - [0, 0, 1]) / np.linalg.norm(TO_LIGHT - [0, 0, 1])
         gloss = (normals @ halfway).clip(0) ** SHININESS + GRAZING * (1 + normals[:, 2]).clip(0, 1) ** 4
-        colours = (0.6 + 0.6 * (normals @ TO_LIGHT).clip(0))[:, None] * self.colour + GLOSS * gloss[
-            :, None
-        ] * self.white
+        diffuse = 0.6 + 0.6 * (normals @ TO_LIGHT).clip(0)
+        colours = diffuse[:, None] * self.colour + GLOSS * gloss[:, None] * self.white
         opacity = ((self.model.ear[2] - centroids[:, 2]) / ARM_FADE).clip(0, 1) / samples**2
         values = np.column_stack([light * np.maximum(colours, self.black), np.ones(len(colours))]) * opacity[:, None]
         values *= occlusion.visibility(pose.to_image(centroids), centroids)[:, None]
@@ -173,7 +176,7 @@ class Glasses(Layer):
         normals /= np.linalg.norm(normals, axis=1, keepdims=True)
         reflected = [0, 0, 1] - 2 * normals[:, 2:] * normals
         environment = 0.3 * ramp(-reflected[:, 1], (-0.3, 0.4)) + ramp(reflected @ TO_LIGHT, (0.72, 0.92))
-        # Light inside the glass.
+        # Light that is reflected inside the glass brightens the edge of a lens.
         edge = ramp(self.model.lens.level(np.abs(vertices[:, 0]), vertices[:, 1]), (0.75, 0.95))
         points = pose.to_image(vertices)
         lens = occlusion.visibility(points, vertices)
@@ -192,8 +195,9 @@ class OcclusionMaps:
     depth: np.ndarray  # depth of the face in px
     skin: np.ndarray  # where the face is visible and can receive a shadow
     occluders: np.ndarray  # (h, w, 3) hair, hair in front of the face, other occluders
-    covered_ears: np.ndarray  # (2,) left and right: arms go under long hair, and over short hair
-    scale: float  # px per eye distance
+    # How much (2,) hair covers the left and the right ear. The arms go under such long hair, but over short hair.
+    covered_ears: np.ndarray
+    scale: float  # the distance between the eyes in px, as seen from the front
 
     @classmethod
     def from_head(cls, head: Head, view: Viewport, pose: Pose, model: GlassesModel) -> OcclusionMaps:
@@ -206,7 +210,8 @@ class OcclusionMaps:
         in_crop = transform(source_to_crop(head.quad, len(hair)), lobes).tolist()
         covered = ramp(np.array([cv2.getRectSubPix(hair, (7, 7), lobe).mean() for lobe in in_crop]), (0.2, 0.6))
         skin = view.from_crop(masks.face, head.quad)
-        # The mesh misses some of a turned face. The mask's soft edge lies beyond it, and would cut the far rim.
+        # The mesh doesn't cover all of a turned face, so the parser's face mask fills in. Only its certain part is
+        # used, because its soft edge extends beyond the face and would hide the far rim.
         fallback_depth = np.where(skin > 0.9, np.median(head.points[:, 2]), 1e6)
         depth = np.where(raster.index >= 0, raster.interpolate(head.points[:, 2:])[..., 0], fallback_depth)
         return cls(view, depth, skin, view.from_crop(cv2.merge(occluders), head.quad), covered, pose.scale)

@@ -1,4 +1,4 @@
-"""Age beyond the skin of the face: grey hair, grey brows, and creases on the neck. Lengths are eye distances."""
+"""Signs of age other than facial wrinkles: grey hair, grey brows and a creased neck. Lengths are in eye distances."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from tempcons.compositing.effect_settings.table import BUNDLED
 from tempcons.compositing.image_ops import gray, ramp
 from tempcons.compositing.layer import Order
 from tempcons.compositing.layers.hair_colour import HairColour
-from tempcons.compositing.layers.smooth_skin import BROWS
 from tempcons.compositing.layers.surface import DARK, relief_gain, shade_skin
 from tempcons.compositing.light import black_body
 from tempcons.compositing.viewport import Viewport
@@ -21,16 +20,17 @@ from tempcons.faces.crop import corners, crop_to_source
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front, opacity
 from tempcons.faces.masks.wide_crop import WideCrop
-from tempcons.faces.raster import fill_polygon
+from tempcons.faces.mesh import BROWS
+from tempcons.faces.raster import fill_contours
 from tempcons.video.buffer import FrameBuffer
 
 PARSED_PX = 96  # side at which the wide crop is parsed; a translucent grey needs less exact masks than a dye
-NECK = np.array([0, 1.9, 0.7])  # centre of the neck's texture in head coordinates; its side is 2.4
+NECK = np.array([0, 1.9, 0.7])  # centre of the neck's texture, a square of side 2.4, in head coordinates
 
 
 @dataclass(frozen=True)
 class Ageing(HairColour):
-    """A dye that also reaches the brows, and creases the neck in proportion. All three share one parsed crop."""
+    """A hair dye that also colours the brows and creases the neck. The three steps share one parsed crop."""
 
     order = Order.TEXTURE
     needs_hair = False
@@ -45,14 +45,14 @@ class Ageing(HairColour):
 
 
 def _dye_brows(head: Head, frame: FrameBuffer, colour: np.ndarray, amount: float) -> None:
-    """Mix a colour (3,) into what is darker than the skin around the brows, keeping the contrast of their hairs."""
+    """Mix a colour (3,) into the brow pixels that are darker than the nearby skin, keeping their contrast."""
     scale = head.pose.scale
     view = Viewport.around(head.points[np.ravel(BROWS)], frame.size, 0.12 * scale)
-    if min(view.size) < 4:
+    if view.is_tiny:
         return
     before = frame.read(view.slices)
     grid, visible = view.coarse(2 * scale), opacity(2 * head.masks.face) * (1 - in_front(head.masks, glasses=True))
-    brows = np.maximum(*(fill_polygon(grid.local(head.points[brow]), grid.grid) for brow in BROWS))
+    brows = fill_contours(grid.local(head.points), BROWS, grid.grid)
     brows = grid.upsample(ramp(blur(brows, 0.03 * scale / grid.step), (0.1, 0.6)) * grid.from_crop(visible, head.quad))
     intensity = gray(before) + DARK
     smooth = blur(intensity, 0.02 * scale)
@@ -68,7 +68,7 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
     quad = corners(head.pose.to_image(NECK)[:2], 0.3 * (head.quad[3] - head.quad[0]))
     skin = opacity(crop.masks.skin**2 - crop.masks.face - 2 * crop.masks.occluder)
     view = Viewport.around(quad, frame.size, -0.1 * head.pose.scale)
-    if min(view.size) < 4:
+    if view.is_tiny:
         return
     grid = view.coarse(2 * head.pose.scale)
     skin = grid.from_crop(skin, crop.quad)
@@ -76,7 +76,8 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
     if min(grid.size) < 4:
         return
     before, texture = frame.read(grid.slices), _neck_texture(16 * int(np.ceil(head.pose.scale / 8)))
-    is_collar = ramp(np.arange(256) / head.light.mean(), (1.2, 1.6))  # a neck lies in shadow
+    # A neck lies in shadow, so pixels that are much brighter than the face belong to a collar.
+    is_collar = ramp(np.arange(256) / head.light.mean(), (1.2, 1.6))
     gains = (amount * relief_gain(head) * (1 - is_collar)).astype(np.float32)
     relief = cv2.warpAffine(texture, crop_to_source(quad - [grid.left, grid.top], len(texture)), grid.size[::-1])
     relief = relief * grid.upsample(skin[cells]) * cv2.LUT(cv2.cvtColor(before, cv2.COLOR_RGB2GRAY), gains)
@@ -85,6 +86,6 @@ def _crease_neck(head: Head, frame: FrameBuffer, crop: WideCrop, amount: float) 
 
 @cache
 def _neck_texture(size: int) -> np.ndarray:
-    """Return the relative change of brightness (size, size); the file's mid-grey is none."""
+    """Return the relative change of brightness (size, size); mid-grey in the file means no change."""
     texture = np.asarray(cv2.imdecode(np.fromfile(BUNDLED.with_name("neck.png"), np.uint8), cv2.IMREAD_GRAYSCALE))
     return resized_square((texture - np.float32(128)) / 255, size)[..., 0]

@@ -11,11 +11,11 @@ import numpy as np
 from tempcons.faces import mesh
 from tempcons.faces.template import load_template
 
-STIFFNESS = 12.0  # weight of smoothness against staying in place; sets how far a correction at the lips spreads
+STIFFNESS = 12.0  # weight of smoothness; a higher value spreads a correction at the lips farther over the face
 # Limits on the relative change of the gaps of lips and lids, so that speech isn't weakened and teeth and eyes are
 # hardly stretched.
 GAIN_LIMITS = np.array([0, -0.25, -0.25]), np.array([0.2, 0.1, 0.1])
-MIN_GAP = 0.03  # eye distances; a relative change of smaller gaps is unreliable
+MIN_GAP = 0.03  # smaller gaps, in eye distances, are too narrow to measure a relative change
 
 
 class Displacement(NamedTuple):
@@ -34,11 +34,11 @@ class Displacement(NamedTuple):
     @classmethod
     def from_offsets(cls, offsets: np.ndarray, gains: np.ndarray) -> "Displacement":
         """Create a displacement from offsets (468, 3), whose effect on the gaps is replaced by ``gains`` (3,)."""
-        return cls((offsets - _gap_basis() @ _gaps(offsets))[None], np.zeros((1, 2)), np.ones(1), gains)
+        return cls(_keeping_gaps(offsets)[None], np.zeros((1, 2)), np.ones(1), gains)
 
     def confined(self, weights: np.ndarray) -> "Displacement":
         """Multiply the displacement of each point by a weight (468,) in [0, 1]."""
-        offsets = np.stack([one - _gap_basis() @ _gaps(one) for one in self.offsets * weights[:, None]])
+        offsets = np.stack([_keeping_gaps(weighted) for weighted in self.offsets * weights[:, None]])
         return self._replace(offsets=offsets, gains=self.gains * [weights[contour].mean() for contour in mesh.OPENINGS])
 
     def scaled(self, factor: float) -> "Displacement":
@@ -63,12 +63,11 @@ def fit_displacement(sources: np.ndarray, before: np.ndarray, after: np.ndarray,
     ``weights`` (K,) are the weights of the reference frames.
     """
     template, offsets, gaps = load_template(), [], []
+    _, _, contours = _gap_pairs()
     for old, new in zip(before, after, strict=True):
         old, new = (template.pose_of(points).to_head(points) for points in (old, new))  # an edit doesn't turn the head
-        offsets.append(new - old - _gap_basis() @ _gaps(new - old))
-        gaps.append(
-            [np.bincount(_gap_pairs()[2], _gaps(shape)[:, 1]) / np.bincount(_gap_pairs()[2]) for shape in (old, new)]
-        )
+        offsets.append(_keeping_gaps(new - old))
+        gaps.append([np.bincount(contours, _gaps(shape)[:, 1]) / np.bincount(contours) for shape in (old, new)])
     old_gaps, new_gaps = np.average(gaps, axis=0, weights=weights)
     gains = ((new_gaps - old_gaps) / np.maximum(old_gaps, MIN_GAP)).clip(*GAIN_LIMITS)
     return Displacement(np.stack(offsets), mesh.expression(sources), weights, gains)
@@ -85,6 +84,11 @@ def _gaps(points: np.ndarray) -> np.ndarray:
     """Return the vectors (P, 3) from each point on an upper edge to its opposite."""
     upper, lower, _ = _gap_pairs()
     return points[lower] - points[upper]
+
+
+def _keeping_gaps(offsets: np.ndarray) -> np.ndarray:
+    """Correct offsets (468, 3) smoothly, so that they change no gap between the lips or the lids."""
+    return offsets - _gap_basis() @ _gaps(offsets)
 
 
 @cache

@@ -12,7 +12,7 @@ from tempcons.compositing.light import SKIN_HUE
 from tempcons.errors import ConfigError
 from tempcons.faces.template import load_template
 
-MESH_REACH = 4.0  # eye distances; the chart gives texels without a triangle a larger x
+MESH_REACH = 4.0  # texels whose x exceeds this many eye distances lie outside the mesh
 
 
 def effect_surface(effect: Effect) -> Surface:
@@ -26,7 +26,7 @@ def effect_surface(effect: Effect) -> Surface:
     for pigment in effect.pigments:
         factor = np.array(pigment.colour) / SKIN_HUE if pigment.colour else 1 - np.array(pigment.absorption)
         alpha = _opacity(pigment)[..., None]
-        # Up to the skin's own brightness a pigment multiplies it, which keeps the pores.
+        # A pigment darkens the skin by multiplication, which keeps the pores. Any brightening is added on top.
         kept, added = kept * (1 + alpha * (factor.clip(max=1) - 1)), added + alpha * ((factor - 1).clip(0) - added)
     displacement = _displacement(effect) if effect.displaces else Displacement.none()
     return Surface((kept.clip(0) - 1).astype(np.float32), added.astype(np.float32), displacement)

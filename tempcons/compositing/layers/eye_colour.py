@@ -1,17 +1,16 @@
-"""Eye colour: the irises get another pigment, and keep their pupils and glints. Lengths are eye distances."""
+"""Eye colour: the irises get another pigment, and keep their pupils and glints. Lengths are in eye distances."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from typing import ClassVar
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, pixel_grid
 from tempcons.compositing.image_ops import gray, ramp, weighted_mean
-from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
-from tempcons.compositing.light import LUMA, estimate_light
+from tempcons.compositing.layers.dye import DyeLayer
+from tempcons.compositing.light import estimate_light
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
@@ -20,56 +19,52 @@ from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import FrameBuffer
 
 IRIS_RADIUS = 0.093  # an iris is 11.7 mm wide in nearly all adults, whose eyes are 63 mm apart
-PUPIL_RAMP, RIM_RAMP = (0.3, 0.5), (0.8, 1.05)  # distances from the centre, in radii
-OPENING_RAMP = 0.024, 0.034  # of :func:`mesh.opening`; the tracker leaves a slit between closed lids
-SCLERA_RAMP = 0.4, 0.7  # brightness relative to white, over which a pixel is the sclera or a glint
+# The dye fades in beyond the pupil, and out at the iris's rim, between these distances from the centre in iris radii.
+PUPIL_RAMP, RIM_RAMP = (0.3, 0.5), (0.8, 1.05)
+# The dye fades in between these values of :func:`mesh.opening`. The tracker leaves a slit even between closed lids.
+OPENING_RAMP = 0.024, 0.034
+# The dye fades out between these brightnesses relative to white, which spares the sclera and glints.
+SCLERA_RAMP = 0.4, 0.7
 LID_SHADOW = 0.02  # blur of the eye's outline, along which the dye fades
-COVERAGE = 0.8  # of the dye at strength 1
 
 
 @dataclass(frozen=True)
-class EyeColour(Layer):
+class EyeColour(DyeLayer):
     """One colour on both irises."""
 
-    stored: ClassVar = {"colour": COLOUR, "coats": STRENGTH}
-    colour: np.ndarray  # (3,) sRGB in [0, 1], in white light
-    coats: float = 1.0
-    exposure: float = 1.3  # white, relative to the light on the face
+    exposure: float = 1.3  # the brightness of white, relative to the light on the face
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> EyeColour:
         """Adapt the colour to a scene's light; in monochrome video it becomes grey."""
         white, has_colour = estimate_light(head, frame)
-        colour = self.colour if has_colour else np.full(3, LUMA @ self.colour)
-        return replace(self, colour=colour, exposure=float(white.mean()))
+        return replace(self, colour=self.visible_colour(has_colour), exposure=float(white.mean()))
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Dye the irises of a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale, white = head.pose.scale, self.exposure * head.light.mean()
         for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE):
             view = Viewport.around(head.points[eye], frame.size, IRIS_RADIUS * scale)
-            if min(view.size) < 4:
+            if view.is_tiny:
                 continue
             before, contour = frame.read(view.slices), view.local(head.points[eye])
             source, inside = before.astype(np.float32), fill_polygon(contour, view.size)
             brightness, grid = gray(source), pixel_grid(view.size)
             distance = np.linalg.norm(grid - iris_centre(brightness, contour, scale), axis=2) / (IRIS_RADIUS * scale)
             opacity = ramp(distance, PUPIL_RAMP) * (1 - ramp(distance, RIM_RAMP))
-            opacity *= ramp(blur(inside, LID_SHADOW * scale), (0.45, 0.95)) * (
-                1 - ramp(brightness / white, SCLERA_RAMP)
-            )
-            opacity *= view.from_crop(visible_skin(head.masks), head.quad) * ramp(
-                mesh.opening(head.points, eye), OPENING_RAMP
-            )
+            is_sclera = ramp(brightness / white, SCLERA_RAMP)
+            opacity *= ramp(blur(inside, LID_SHADOW * scale), (0.45, 0.95)) * (1 - is_sclera)
+            is_open = ramp(mesh.opening(head.points, eye), OPENING_RAMP)
+            opacity *= view.from_crop(visible_skin(head.masks), head.quad) * is_open
             shade = np.sqrt((brightness + 10) / (np.average(brightness, weights=opacity + 1e-9) + 10))
             dyed = shade[..., None] * white * self.colour
-            after = source + (amount * (1 - (1 - COVERAGE) ** self.coats) * opacity)[..., None] * (dyed - source)
+            after = source + (amount * self.coverage() * opacity)[..., None] * (dyed - source)
             frame.write(view.slices, before, cv2.convertScaleAbs(after))
 
 
 def iris_centre(brightness: np.ndarray, contour: np.ndarray, scale: float) -> np.ndarray:
     """Return the centre (2,) of the darkest disc in an eye's contour (16, 2+), in px of an image (H, W) float32."""
     inside = fill_polygon(contour, brightness.shape) + np.float32(1e-9)
-    # Without its glint, which would push the centre aside.
+    # Remove the eye's glint, which would push the estimated centre aside.
     matt = np.minimum(brightness, blur(brightness, 0.03 * scale))
     darkness = blur(inside * (np.average(matt, weights=inside) - matt), IRIS_RADIUS * scale / 2).clip(0) ** 4
     grid = pixel_grid(brightness.shape)

@@ -1,4 +1,4 @@
-"""Closed eyes: the person's own upper lids are drawn down, with their lashes. Lengths are eye distances."""
+"""Closed eyes: the person's own upper lids are drawn down, with their lashes. Lengths are in eye distances."""
 
 from __future__ import annotations
 
@@ -20,16 +20,17 @@ from tempcons.video.buffer import FrameBuffer
 
 LASHES = 0.035  # height of the lid's edge, which moves without being stretched
 LID = 0.12  # height of the skin above the eye that is stretched over it
-OVERLAP = 0.022  # below the mesh's lower lid, which can lie a little high
-CORNER = 0.05  # beyond the mesh's corners of the eye
-SKIN_MARGIN = 0.2  # around an eye, where the lid's colour is measured
+OVERLAP = 0.022  # how far the lid closes beyond the mesh's lower lid, which can lie a little too high
+CORNER = 0.05  # how far the lid extends beyond the mesh's corners of the eye
+SKIN_MARGIN = 0.2  # width of the skin around an eye from which the lid's colour is measured
 FLATTENING = 0.8  # fraction of the lid's creases and shadows that stretching removes
-LASH_LINE, LASH_DARKNESS = 0.012, 0.55  # standard deviation of the line where the lids meet, and its depth
+# The dark line where the lids meet has this standard deviation, and removes this fraction of the brightness.
+LASH_LINE, LASH_DARKNESS = 0.012, 0.55
 
 
 @dataclass(frozen=True)
 class ClosedEyes(Layer):
-    """Closes both eyes; below strength 1, partly."""
+    """Closes both eyes. A strength below 1 closes them partly."""
 
     order = Order.EYELIDS
     strength: float = 1.0
@@ -43,7 +44,7 @@ class ClosedEyes(Layer):
 def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: float) -> None:
     scale = head.pose.scale
     view = Viewport.around(contour, frame.size, SKIN_MARGIN * scale)
-    if min(view.size) < 4:
+    if view.is_tiny:
         return
     down = head.pose.rotation[:2, 1] / np.linalg.norm(head.pose.rotation[:2, 1])
     axes, points = np.array([[down[1], -down[0]], down]).T / scale, view.local(contour)[:, :2]
@@ -73,6 +74,6 @@ def _lower_lid(head: Head, frame: FrameBuffer, contour: np.ndarray, amount: floa
 
 
 def _curve(points: np.ndarray, x: np.ndarray) -> np.ndarray:
-    """Return the height of a polyline (K, 2) at ``x``; beyond its ends, theirs."""
+    """Return the height of a polyline (K, 2) at ``x``. Beyond its ends, the height stays constant."""
     order = points[:, 0].argsort()
     return np.interp(x, *points[order].T)

@@ -10,7 +10,6 @@ import numpy as np
 from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.layer import COLOUR, Arrays
-from tempcons.compositing.layers.smooth_skin import BROWS
 from tempcons.compositing.layers.surface import NEGLIGIBLE, Surface, texels_per_eye_distance
 from tempcons.compositing.light import LUMA, black_body, estimate_light
 from tempcons.compositing.viewport import estimate_softness
@@ -18,14 +17,15 @@ from tempcons.faces.head import Head
 from tempcons.faces.masks.hair import CERTAIN
 from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.wide_crop import area
+from tempcons.faces.mesh import BROWS
 from tempcons.faces.mesh_detection import HeadImage
-from tempcons.faces.raster import fill_polygon
+from tempcons.faces.raster import fill_contours
 from tempcons.video.buffer import FrameBuffer
 
 
 @dataclass(frozen=True)
 class FacialHair(Surface):
-    """Its textures have no colour: ``-darken`` is the hair's opacity, and ``brighten`` that times its shading."""
+    """A surface with grey textures: ``-darken`` is the hair's opacity, and ``brighten`` is opacity times shading."""
 
     colour: np.ndarray | None = None  # (3,) sRGB in [0, 1], in white light; None for the person's own
     pigment: np.ndarray | float = 0.0  # (3,) the fitted colour, relative to the ``light`` on the face
@@ -35,9 +35,8 @@ class FacialHair(Surface):
 
     @classmethod
     def from_arrays(cls, arrays: Arrays) -> FacialHair:
-        return replace(
-            super().from_arrays(arrays), colour=COLOUR.read(arrays, "colour") if "colour" in arrays else None
-        )
+        colour = COLOUR.read(arrays, "colour") if "colour" in arrays else None
+        return replace(super().from_arrays(arrays), colour=colour)
 
     def scaled(self, strength: float) -> FacialHair:
         """Return hair that is ``strength`` times as dense, in the same colour."""
@@ -50,13 +49,13 @@ class FacialHair(Surface):
             pigment = natural_colour(head, frame) / head.light
         else:
             white, has_colour = estimate_light(head, frame)
-            light = 0.6 * black_body(white * head.light) / head.light + 0.4  # the rest is reflected by the skin
+            light = 0.6 * black_body(white * head.light) / head.light + 0.4  # 40 % of the light comes from the skin
             pigment = light * (self.colour if has_colour else LUMA @ self.colour)
         sigma = min(estimate_softness(frame, head.points) / 3 * texels_per_eye_distance() / head.pose.scale, 0.8)
         return replace(self, darken=blur(self.darken, sigma), brighten=blur(self.brighten, sigma), pigment=pigment)
 
     def illumination(self, head: Head, blurred: np.ndarray) -> np.ndarray:
-        """Shade the pigment like the skin under it, without the hue of lips or the full contrast of a beard there."""
+        """Shade the pigment by the brightness under it, at reduced contrast so that lips or a beard hardly show."""
         shading = np.minimum(np.arange(256) / head.light.mean(), 1.2) ** 0.75
         table = cv2.convertScaleAbs(np.outer(shading, [*(self.pigment * head.light), 0])[None])
         return cv2.LUT(cv2.merge([cv2.cvtColor(blurred, cv2.COLOR_RGBA2GRAY)] * 4), table)
@@ -65,13 +64,14 @@ class FacialHair(Surface):
 def natural_colour(head: Head, frame: FrameBuffer) -> np.ndarray:
     """Return the intensities (3,) of a person's hair and brows; the less hair shows, the more the brows count."""
     crop = HeadImage.around(frame, head.points).mask_crop(head.quad) + np.float32(1)
-    brows = np.max([fill_polygon(head.in_masks[brow], crop.shape[:2]) for brow in BROWS], axis=0)
+    brows = fill_contours(head.in_masks, BROWS, crop.shape[:2])
     brows, hair = brows * (1 - in_front(head.masks, glasses=True)) > 0.5, head.masks.hair > CERTAIN
-    colours, weights = [head.light / 4], [NEGLIGIBLE]  # with both hidden: dark, as most beards are
-    # Skin shows between the hairs, far more so in brows: only their darkest pixels count, darkened.
+    colours, weights = [head.light / 4], [NEGLIGIBLE]  # if hair and brows are hidden, assume a dark beard
+    # Skin shows between the hairs, especially in the brows. So only the darkest brow pixels are used, and their mean is
+    # darkened further.
     for mask, percentile, factor in ((hair, 95, 1.0), (brows, 25, 0.6)):
         if len(pixels := crop[mask]):
             colours.append(factor * pixels[gray(pixels) <= np.percentile(gray(pixels), percentile)].mean(0))
             weights.append(np.sqrt(area(mask)))
-    # Melanin absorbs blue most and red least, so any other order comes from a dye.
+    # Natural hair has red >= green >= blue. Enforce that order, so that a beard doesn't copy dyed hair.
     return np.minimum.accumulate(np.exp(np.average(np.log(colours), axis=0, weights=weights)))

@@ -8,25 +8,27 @@ from typing import NamedTuple
 
 import numpy as np
 
-WRAP, TILT = 0.13, 0.05  # depth of the front per x squared (to the sides) and per y (towards the cheeks)
+# The front curves back by WRAP * x^2 towards the sides, and by TILT * y towards the cheeks.
+WRAP, TILT = 0.13, 0.05
 RIM_POINTS, SECTION_POINTS = 48, 12
 ARM_POINTS = 32  # occlusion is tested per triangle, so the triangles must be short
-LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)  # points per ring; relative sizes of the rings
-MIN_RIM_DEPTH = 0.04  # of a rim, front to back
+# A lens is made of concentric rings, with this many points each, and these sizes relative to the rim.
+LENS_POINTS, LENS_RINGS = 24, (0, 0.25, 0.5, 0.75, 0.9, 1)
+MIN_RIM_DEPTH = 0.04  # minimum thickness of a rim from front to back
 MIRROR = np.array([-1.0, 1.0, 1.0])
 
 
 class LensShape(NamedTuple):
     """The centre line of the right rim, a superellipse. The defaults describe ordinary glasses."""
 
-    gap: float = 0.14  # from the middle of the bridge to the rim
-    y: float = 0.1  # of the lens centre
+    gap: float = 0.14  # distance from the middle of the bridge to the rim
+    y: float = 0.1  # distance of the lens centre below the eyes
     half_width: float = 0.42
     half_height: float = 0.29
-    top_power: float = 3.6  # 2 is round, more is angular
+    top_power: float = 3.6  # exponent of the upper half: 2 is round, and higher values are more angular
     bottom_power: float = 2.8
     taper: float = 0.1  # how far the inner side slants away from the nose
-    thickness: float = 0.04  # of the rim
+    thickness: float = 0.04  # width of the rim, seen from the front
 
     @property
     def centre(self) -> np.ndarray:

@@ -8,17 +8,17 @@ The constants were set by inspecting the sheets of ``experiments.benchmarks.filt
 
 from __future__ import annotations
 
-import logging
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, coarse_blur, masked_blur
-from tempcons.compositing.image_ops import ramp
-from tempcons.compositing.layer import COLOUR, FLAG, STRENGTH, Layer
+from tempcons.compositing.image_ops import bounding_box, ramp
+from tempcons.compositing.layer import FLAG
+from tempcons.compositing.layers.dye import DyeLayer
 from tempcons.compositing.layers.strands import strand_texture, texture_quad
 from tempcons.compositing.light import LUMA, black_body, estimate_light
 from tempcons.compositing.matting import MATTE_RADIUS, strand_matte
@@ -31,23 +31,21 @@ from tempcons.faces.masks.wide_crop import WideCrop, area
 from tempcons.faces.raster import silhouette
 from tempcons.video.buffer import FrameBuffer
 
-log = logging.getLogger(__name__)
-
-# Probabilities of hair from which a pixel is examined, and from which it may be dyed.
+# A pixel is examined if its probability of hair exceeds MIN_EXAMINED, and may be dyed above MIN_DYED.
 # Lower: more of the frame is processed. Higher: stray hairs stay undyed.
 MIN_EXAMINED, MIN_DYED = 0.03, 0.1
-# Opacity of the dye at strength 1. Lower: dark hair stays muddy. Higher: a larger strength adds nothing.
-COVERAGE = 0.92
 # The dye is fitted again when the visible hair grows by this factor.
 # Lower: its shade steps often. Higher: it keeps a shade that was measured on a few strands.
 REFIT_GROWTH = 2
-# Hair comes to count as grey over these log brightnesses, relative to the face.
+# Hair counts increasingly as grey between these log brightnesses, relative to the face.
 # Lower: dark hair is dyed. Higher: grey is missed.
 GREY_BRIGHTNESS_RAMP = -0.62, -0.3
-# It stops counting as grey over these log ratios of red to blue. Lower: grey is missed. Higher: blond hair is dyed.
+# Hair stops counting as grey between these log ratios of red to blue.
+# Lower: grey is missed. Higher: blond hair is dyed.
 GREY_SATURATION_RAMP = 0.15, 0.3
 
-# Probabilities over which hair beside the skull counts as dense, and the distances at which the skull ends.
+# Hair beside the skull counts increasingly as dense between the probabilities DENSE_RAMP. The skull's mask fades out
+# between the distances SKULL_RAMP from its centre.
 # Lower: an ear or the scalp is dyed. Higher: hair in warm light stays undyed.
 DENSE_RAMP, SKULL_RAMP = (0.9, 1), (1.3, 1.7)
 # Density of a pixel that has exactly the hair's colour. Lower: noise leaves undyed specks. Higher: the scalp is dyed.
@@ -64,76 +62,73 @@ SHADING_CONTRAST, STRAND_CONTRAST = 0.33, 0.2
 # The largest factors on the source's shading and strands.
 # Lower: synthetic strands replace the real ones. Higher: the codec's noise shows.
 MAX_GAINS = 1.2, 2.0
-# Intensity of that noise. Lower: the codec's blocks become blotches. Higher: faint real strands are lost.
+# The intensity of the codec's noise.
+# Lower: the codec's blocks become blotches. Higher: faint real strands are lost.
 CODEC_NOISE = 1.5
 # Log intensity of the brightest highlight. Lower: the hair is dull. Higher: background between the strands glows.
 MAX_HIGHLIGHT = 0.55
-# Values of the blurred mask over which a pixel comes to lie deep in the hair, and over which it leaves the outline.
+# Two thresholds on the blurred hair mask, as ramps. DEPTH_RAMP selects pixels deep inside the hair, and INTERIOR_RAMP
+# selects all pixels but those at the outline.
 # Lower: skin and ringing at the outline count as highlights. Higher: thin locks are flat and dark.
 DEPTH_RAMP, INTERIOR_RAMP = (0.4, 1.0), (0.6, 1.0)
-# Synthetic strands fade with the cosine of a turn, down to this one.
+# Synthetic strands fade with the cosine of the head's rotation since the fit. This is the lowest cosine that is used.
 # Lower: turned hair is flat. Higher: the strands of the front view show in profile.
 MIN_VIEW_COSINE = 0.7
-# Fraction of the depth at which synthetic shading is neutral. Lower: the crown glows. Higher: the outline is too dark.
+# Synthetic shading darkens the hair near its outline, up to this fraction of the full depth, and brightens the rest.
+# Lower: the crown glows. Higher: the outline is too dark.
 NEUTRAL_DEPTH = 0.8
 # Log intensity that hair loses where head and neck hide all light, and the blur of that shadow.
 # Lower: light hair glows beside the neck, or the shadow has an edge. Higher: the hair there looks undyed.
 AMBIENT_OCCLUSION, OCCLUSION_BLUR = 1.0, 0.4
-# Fraction of that shadow that a single lock gets. The effects are the same.
+# The fraction of the head's shadow that falls on a single lock. Lower: the lock glows. Higher: it looks undyed.
 LOCK_OCCLUSION = 0.4
 # How fast log saturation falls with log brightness. Lower: the dye looks like paint. Higher: highlights turn grey.
 DESATURATION = 0.55
-# Highlights roll off from this fraction of white, over this further fraction. Lower: blond is dull. Higher: it clips.
+# Highlights above KNEE are compressed to stay below KNEE + HEADROOM. Both are fractions of white.
+# Lower: blond is dull. Higher: it clips.
 KNEE, HEADROOM = 0.7, 0.4
 
 
 @dataclass(frozen=True)
 class HairModel:
-    """What is measured of one person's hair in one scene."""
+    """Measurements of one person's hair in one scene."""
 
     colour_odds: np.ndarray  # see :func:`colour_odds`
     brightness: float  # median log intensity of the hair, relative to the light on the face
-    gains: list[float]  # of its shading and its strands
-    flatness: float  # the contrast that the shading lacks even then
+    gains: list[float]  # factors on the contrast of the source's shading and of its strands
+    flatness: float  # contrast that the amplified shading still lacks, and that is synthesised
     texture: np.ndarray  # see :func:`strand_texture`
-    view: np.ndarray  # (3,) the ``Pose.view`` that it was made for
-    colour: np.ndarray  # (3,) of the darker half of the hair, relative to the light on the face
-    uptake: float  # factor on the coats: how grey the hair is, if only grey hair is dyed
+    view: np.ndarray  # (3,) the ``Pose.view`` of the frame that the texture was made from
+    colour: np.ndarray  # (3,) mean colour of the darker half of the hair, relative to the light on the face
+    uptake: float  # factor on the number of coats: the hair's greyness in [0, 1] with ``only_grey``, otherwise 1
 
 
 @dataclass(frozen=True)
-class HairColour(Layer):
+class HairColour(DyeLayer):
     """One colour on all of a person's hair."""
 
-    stored: ClassVar = {"colour": COLOUR, "coats": STRENGTH, "only_grey": FLAG}
-    colour: np.ndarray  # (3,) sRGB in [0, 1], in white light
-    coats: float = 1.0
+    stored: ClassVar = DyeLayer.stored | {"only_grey": FLAG}
+    coat_opacity: ClassVar = 0.92  # Lower: dark hair stays muddy. Higher: a larger strength adds nothing.
     only_grey: bool = False  # dye the hair only as far as it is grey
-    # What is fitted to a person.
+    # :meth:`fitted_to` sets the next three fields.
     model: HairModel | None = None  # None without visible hair
     white: np.ndarray | float = 1.0  # (3,) the colour of white, relative to the light on the face
-    seen_area: float = 0.0  # of the hair in the frame that it was fitted to
-    _warnings: set[str] = field(default_factory=set, compare=False, init=False)
-    needs_hair: ClassVar = True  # whether to warn about a person without any
+    hair_area: float = 0.0  # area of the hair in the fitted frame, in square eye distances
+    needs_hair: ClassVar = True  # whether to warn if a person has no visible hair
     grid_px: ClassVar = 30  # maximum samples per eye distance of the grid for smooth quantities
-
-    def coverage(self, uptake: float = 1.0) -> float:
-        """Return the opacity of all coats."""
-        return 1 - (1 - COVERAGE) ** (self.coats * uptake)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> HairColour:
         """Measure a person's hair and light; warn once if no hair is visible."""
         crop, (white, has_colour) = HairCrop.from_frame(head, frame), estimate_light(head, frame)
-        if not crop.shows_hair and self.needs_hair and not self.only_grey and not self._warnings:
-            self._warnings.add("no hair")
-            log.warning("edit: no hair is visible on this person; the dye begins when some comes into view")
-        colour = self.colour if has_colour else np.full(3, LUMA @ self.colour)
+        if not crop.shows_hair and self.needs_hair and not self.only_grey:
+            self.warn_once("edit: no hair is visible on this person; the dye begins when some comes into view")
+        colour = self.visible_colour(has_colour)
         model = self._measure(crop, head, frame, white) if crop.shows_hair else None
-        return replace(self, colour=colour, model=model, white=white, seen_area=area(head.masks.hair > CERTAIN))
+        return replace(self, colour=colour, model=model, white=white, hair_area=area(head.masks.hair > CERTAIN))
 
     def needs_refit(self, head: Head) -> bool:
-        """Return whether a head shows more hair. Once the dye is on, it must be much more, as the shade may step."""
-        return area(head.masks.hair > CERTAIN) > (REFIT_GROWTH if self.model else 1) * self.seen_area + MIN_AREA / 2
+        """Return whether more hair is visible than at the fit. Dyed hair needs much more: a refit shifts its shade."""
+        return area(head.masks.hair > CERTAIN) > (REFIT_GROWTH if self.model else 1) * self.hair_area + MIN_AREA / 2
 
     def _measure(self, crop: HairCrop, head: Head, frame: FrameBuffer, white: np.ndarray) -> HairModel:
         view, small, maps = _surroundings(crop, head, frame, self.grid_px)
@@ -169,7 +164,7 @@ class HairColour(Layer):
         around, small, maps = _surroundings(crop, head, frame, self.grid_px)
         mask, strays = hair_posterior(small, head.light, maps, model.colour_odds)
         view, cells = around.trimmed(cv2.dilate((mask > MIN_DYED).view(np.uint8), np.ones((9, 9), np.uint8)))
-        if min(view.grid) < 4:
+        if view.is_tiny:
             return
         before, coarse, mask = np.ascontiguousarray(frame.read(view.slices)), _intensity(small[cells]), mask[cells]
         intensity, unit = _intensity(before), head.pose.scale / view.step
@@ -178,10 +173,9 @@ class HairColour(Layer):
         slope, offset = strand_matte(coarse, mask, strays, MATTE_RADIUS * unit)
         alpha = (view.upsample(slope) * intensity + view.upsample(offset)).clip(0, 1)
         density = _hair_density(before, model.colour * head.light, head.light)
-        # There is no scalp under loose locks or beside the skull: its colour there is warm light.
-        density += view.upsample(
-            strays * (1 - opacity(probability)) + ramp(probability * mask, DENSE_RAMP) * (1 - _skull(head, view))
-        )
+        # There is no scalp under loose locks or beside the skull, so skin-coloured pixels there are warmly lit hair.
+        beside_skull = ramp(probability * mask, DENSE_RAMP) * (1 - _skull(head, view))
+        density += view.upsample(strays * (1 - opacity(probability)) + beside_skull)
         alpha *= np.square(density.clip(0, 1))
         # Where background or scalp shows between the strands, the hair is as bright as denser hair nearby.
         detail = cv2.log(intensity) - view.upsample(shading)
@@ -197,11 +191,10 @@ def _replace_light(image: np.ndarray, dyed: np.ndarray, alpha: np.ndarray, ratio
 
     ``ratio`` (H, W) is the intensity of the hair relative to the pixel's, which includes what is behind it.
     """
-    added, removed = (
-        cv2.merge([cv2.convertScaleAbs(part, alpha=255)] * 3) for part in (alpha, alpha * ratio.clip(0, 1))
-    )
+    added = cv2.merge([cv2.convertScaleAbs(alpha, alpha=255)] * 3)
+    removed = cv2.merge([cv2.convertScaleAbs(alpha * ratio.clip(0, 1), alpha=255)] * 3)
     after = cv2.add(cv2.multiply(image, 255 - removed, scale=1 / 255), cv2.multiply(dyed, added, scale=1 / 255))
-    # No pixel passes the dye's colour, or the background would get a halo where the matte is too wide.
+    # No pixel is brightened beyond the dye's colour. Otherwise a matte that is too wide would leave a halo.
     return cv2.min(after, cv2.max(image, dyed))
 
 
@@ -217,17 +210,13 @@ def _surroundings(
     """Return a viewport around all that may be hair, and on its grid the pixels (h, w, 3) and the crop's maps."""
     mask, size = crop.probability + crop.reach > MIN_EXAMINED, np.array(frame.size[::-1])
     step = int(np.clip(np.ceil(head.pose.scale / grid_px), 1, size.min()))
-    left, top, width, height = cv2.boundingRect(mask.view(np.uint8))
-    box = transform(crop_to_source(crop.quad, len(mask)), np.array([[left, top], [left + width, top + height]]) - 0.5)
+    box = transform(crop_to_source(crop.quad, len(mask)), bounding_box(mask) - 0.5)
     box[0] = box[0].clip(0, size - step) // (2 * step) * 2 * step  # a grid that moved over the frame would flicker
     view = replace(Viewport.around(np.stack([box[0], np.maximum(box[1], box[0] + step)]), frame.size, 0), step=step)
     small = frame.read(view.slices, step)
     rows, columns = np.subtract(view.grid, small.shape[:2])
-    return (
-        view,
-        cv2.copyMakeBorder(small, 0, rows, 0, columns, cv2.BORDER_REPLICATE),
-        cv2.split(view.from_crop(crop.maps, crop.quad)),
-    )
+    padded = cv2.copyMakeBorder(small, 0, rows, 0, columns, cv2.BORDER_REPLICATE)
+    return view, padded, cv2.split(view.from_crop(crop.maps, crop.quad))
 
 
 def _intensity(image: np.ndarray) -> np.ndarray:
@@ -267,29 +256,28 @@ def _shade(
     shading: np.ndarray,
     strands: np.ndarray,
 ) -> np.ndarray:
-    """Return the log brightness (H, W) of dyed hair, around 0. What contrast the source lacks is synthesised.
+    """Return the log brightness (H, W) of dyed hair, around 0. Contrast that the source lacks is synthesised.
 
     Args:
         hair, reach: (h, w) the mask, and ``HairCrop.reach``.
         shading: (h, w) the source's smooth log intensity in the hair.
-        strands: (H, W) the rest of that log intensity.
+        strands: (H, W) the source's log intensity minus ``shading``.
     """
     unit = head.pose.scale / view.step
     depth = ramp(coarse_blur(hair, 2 * MATTE_RADIUS * unit), DEPTH_RAMP)
     interior = ramp(cv2.blur(hair, (5, 5)), INTERIOR_RAMP)
     energy = coarse_blur(interior * np.square(cv2.resize(strands, hair.shape[::-1])), 3 * STRANDS * unit)
     energy /= coarse_blur(interior, 3 * STRANDS * unit) + np.float32(1e-3)
-    # Wiener's gain, as a light dye on dark hair would amplify the codec's blocks to blotches.
+    # A Wiener filter limits the gain. Otherwise a light dye on dark hair would turn the codec's blocks into blotches.
     gain = model.gains[1] * energy / (energy + CODEC_NOISE**2 * cv2.exp(-2 * shading))
     missing = (STRAND_CONTRAST - gain * np.sqrt(energy)).clip(0, 1)
     missing *= max(float(model.view @ head.pose.view), MIN_VIEW_COSINE) ** 2
     gain *= 0.5 + 0.5 * interior  # the codec rings at the outline
     shading = shading - np.float32(model.brightness + np.log(head.light.mean() + BLACK))
-    # What is brighter at the hair's edge is skin or background, not a highlight.
+    # Brighter pixels at the hair's edge are skin or background, not highlights.
     shading = model.gains[0] * np.minimum(shading, depth * shading)
-    strands = np.minimum(
-        view.upsample(gain) * cv2.GaussianBlur(strands, (3, 3), 0.45), view.upsample(MAX_HIGHLIGHT * interior)
-    )
+    amplified = view.upsample(gain) * cv2.GaussianBlur(strands, (3, 3), 0.45)
+    strands = np.minimum(amplified, view.upsample(MAX_HIGHLIGHT * interior))
     # Hair curves away from the light towards its outline and its roots.
     bulk = cv2.blur(cv2.dilate(depth, np.ones((15, 15), np.uint8)), (9, 9))  # a single lock is lit from all sides
     shading += 2 * model.flatness * (depth - NEUTRAL_DEPTH * bulk)

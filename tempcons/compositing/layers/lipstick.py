@@ -5,18 +5,16 @@ The mesh locates the lips roughly, and the frame's colours refine their edge. Le
 
 from __future__ import annotations
 
-import logging
 from dataclasses import dataclass, field, replace
-from typing import ClassVar
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import gray, ramp
-from tempcons.compositing.layer import COLOUR, STRENGTH, Layer
+from tempcons.compositing.image_ops import gray, masked_mean, ramp
+from tempcons.compositing.layers.dye import DyeLayer
 from tempcons.compositing.layers.surface import DARK
-from tempcons.compositing.light import LUMA, SKIN_HUE, estimate_light
+from tempcons.compositing.light import SKIN_HUE, estimate_light
 from tempcons.compositing.matting import behind_occluders
 from tempcons.compositing.viewport import Viewport, camera_blur
 from tempcons.faces import mesh
@@ -26,9 +24,6 @@ from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import fill_polygon
 from tempcons.video.buffer import FrameBuffer
 
-log = logging.getLogger(__name__)
-
-COVERAGE = 0.8  # opacity of one coat
 SKIN_MARGIN = 0.16  # width of the surrounding skin that the lips are compared with
 EDGE_SIGMA = 0.03  # sets how far colours can move the edge of the lips
 DENOISE_SIGMA = 0.01  # blur that removes noise from the colours
@@ -36,47 +31,44 @@ DENOISE_SIGMA = 0.01  # blur that removes noise from the colours
 EDGE_THRESHOLD = 0.62
 EDGE_SOFTNESS = 0.3  # half the range of mask values over which the edge fades
 SHADING_SIGMA = 0.05  # blur that separates shading from creases
-# Some of the shading is the lips' own pigment, and a strong colour hides creases.
+# Exponents on the lips' shading and creases. Shading is reduced, because part of it is the lips' own pigment. Creases
+# are amplified, because a strong colour would hide them.
 SHADING_POWER, CREASE_POWER = 0.9, 1.4
-GLOSS, HIGHLIGHT_RAMP = 0.9, (0.0, 0.3)  # weight of highlights; relative excess brightness over which they turn white
-# Log loss of redness that excludes a pixel from the lips: next to the mouth opening, and anywhere.
+# GLOSS is the weight of highlights. A pixel becomes a highlight as it exceeds the local brightness by the fractions
+# HIGHLIGHT_RAMP.
+GLOSS, HIGHLIGHT_RAMP = 0.9, (0.0, 0.3)
+# A pixel is left unpainted as its log redness falls short of the lips' by these amounts. TEETH_RAMP applies next to the
+# mouth's opening, and NON_LIP_RAMP everywhere.
 TEETH_RAMP, NON_LIP_RAMP = (0.1, 0.25), (0.25, 0.5)
 
 
 @dataclass(frozen=True)
-class Lipstick(Layer):
+class Lipstick(DyeLayer):
     """A single colour on both lips."""
 
-    stored: ClassVar = {"colour": COLOUR, "coats": STRENGTH}
-    colour: np.ndarray  # (3,) sRGB in [0, 1], in white light
-    coats: float = 1.0
-    white: np.ndarray = field(default_factory=lambda: 1.3 / SKIN_HUE)  # (3,) relative to the ``light`` on the face
-    _warnings: set[str] = field(default_factory=set, compare=False, init=False)
+    # The colour (3,) of white, relative to the light on the face.
+    white: np.ndarray = field(default_factory=lambda: 1.3 / SKIN_HUE)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Lipstick:
         """Adapt the lipstick to a scene's light. In monochrome video it becomes grey, and a warning is logged once."""
         white, has_colour = estimate_light(head, frame)
-        if has_colour:
-            return replace(self, white=white)
-        if not self._warnings:
-            self._warnings.add("monochrome")
-            log.warning("apply: the picture has no colour, so lipstick only makes the lips darker or lighter")
-        return replace(self, colour=np.full(3, LUMA @ self.colour), white=white)
+        if not has_colour:
+            self.warn_once("apply: the picture has no colour, so lipstick only makes the lips darker or lighter")
+        return replace(self, colour=self.visible_colour(has_colour), white=white)
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Paint the lipstick onto a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale = head.pose.scale
         view = Viewport.around(head.points[mesh.OUTER_LIPS], frame.size, SKIN_MARGIN * scale)
-        if min(view.size) < 4:
+        if view.is_tiny:
             return
         before = frame.read(view.slices)
         source = before.astype(np.float32)
         lips = lip_mask(head, view, source)
         brightness = gray(source) + DARK
-        mean = _weighted_mean(brightness, lips).item() + 1e-3
-        smooth = (blur(brightness * lips, SHADING_SIGMA * scale) + 0.01 * mean) / (
-            blur(lips, SHADING_SIGMA * scale) + 0.01
-        )
+        mean = masked_mean(brightness, lips).item() + 1e-3
+        sigma = SHADING_SIGMA * scale
+        smooth = (blur(brightness * lips, sigma) + 0.01 * mean) / (blur(lips, sigma) + 0.01)
         # Brighter pixels at the edge are skin or teeth, not highlights.
         brightness -= (brightness - smooth).clip(0) * (1 - ramp(blur(lips, EDGE_SIGMA * scale / 2), (0.7, 1.0)))
         creases, white = brightness / smooth, (self.white * head.light).astype(np.float32)
@@ -84,7 +76,7 @@ class Lipstick(Layer):
         specular = GLOSS * (brightness - smooth) * ramp(creases - 1, HIGHLIGHT_RAMP)
         painted = diffuse[..., None] * (white * self.colour.astype(np.float32))
         painted += specular[..., None] * (white / white.mean())
-        opacity = np.float32(amount * (1 - (1 - COVERAGE) ** self.coats)) * camera_blur(lips, 0, head.velocity)
+        opacity = np.float32(amount * self.coverage()) * camera_blur(lips, 0, head.velocity)
         change = opacity[..., None] * (painted - source)
         frame.write(view.slices, before, behind_occluders(head, view, before, cv2.add(source, change, dtype=cv2.CV_8U)))
 
@@ -105,15 +97,10 @@ def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
     redness = colours[..., 0] - colours[..., 1]
     # In profile the mesh's lips can lie on the teeth. Real lips are at least as red as the skin.
     red, green, _ = np.log(head.light + DARK).tolist()
-    paler = max(_weighted_mean(redness, core).item(), red - green) - redness
+    paler = max(masked_mean(redness, core).item(), red - green) - redness
     is_turned = float(ramp(np.abs(head.pose.view[0]), TURNED))
     teeth = ramp(paler, TEETH_RAMP) * np.maximum(ramp(opening, (0.05, 0.2)), is_turned)
     return visible * inside * (1 - ramp(opening, (0.35, 0.7))) * (1 - teeth) * (1 - ramp(paler, NON_LIP_RAMP))
-
-
-def _weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
-    """Return the weighted mean (C,) of an image (H, W) or (H, W, C), or 0 if all weights are 0."""
-    return weights.ravel() @ image.reshape(weights.size, -1) / (weights.sum() + 1e-6)
 
 
 def _log_odds(colours: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.ndarray:
@@ -121,7 +108,7 @@ def _log_odds(colours: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.
 
     Uses linear discriminant analysis. The result is near 0 everywhere if both masks have the same colours.
     """
-    means, scatter = [_weighted_mean(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
+    means, scatter = [masked_mean(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
     for mean, mask in zip(means, (first, second), strict=True):
         centred = colours.reshape(-1, 3) - mean
         scatter += (centred.T * mask.ravel()) @ centred / (2 * mask.sum() + 1e-6)

@@ -12,7 +12,8 @@ from tempcons.compositing.layers.surface import Surface
 from tempcons.faces.head import Head
 from tempcons.video.buffer import FrameBuffer, full_window
 
-WHITE_PERCENTILE, WHITE_PX = 98, 128  # percentile of a frame's brightest channel; side at which it is measured
+# White is this percentile of the pixels' brightest channel, in a frame that is reduced to a side of about WHITE_PX.
+WHITE_PERCENTILE, WHITE_PX = 98, 128
 OTHER_SKIN_RAMP = 0.2, 0.5  # log ratio of two skin colours; below this ramp they are the same skin in different light
 PIGMENT_RAMP = 0.2, 0.5  # log ratio of paint to skin; below this ramp the paint is skin-coloured, like a concealer
 MAX_GAIN = 8.0
@@ -41,7 +42,7 @@ class Paint(Surface):
 
     skin: np.ndarray  # (3,) ``Head.light`` of the painted frame
     white: float  # :func:`estimate_white` of the painted frame
-    lip_inset = 0.02  # the mesh's lips end too early, which leaves a bare rim on painted ones
+    lip_inset = 0.02  # the mesh's lips end short of the mouth's opening, which would leave an unpainted rim
 
     def to_arrays(self) -> Arrays:
         return {**super().to_arrays(), "skin": self.skin, "white": np.array([self.white])}

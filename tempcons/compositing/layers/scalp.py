@@ -1,7 +1,7 @@
 """The scalp and background of a head that an edit has made bald.
 
 The generator renders a good scalp, but leaves a halo and tufts where the hair stood beyond its crop or its inversion.
-This layer fills them from the surrounding background and skin. Lengths are eye distances.
+This layer fills them from the surrounding background and skin. Lengths are in eye distances.
 """
 
 from __future__ import annotations
@@ -23,13 +23,16 @@ from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import FrameBuffer
 
-SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])  # in head coordinates
+# The skull is an ellipsoid with this centre and these radii, in head coordinates.
+SKULL_CENTRE, SKULL_RADII = np.array([0, -0.3, 1.15]), np.array([1.1, 1.3, 1.35])
 BETWEEN_EARS = np.array([0, 0, 1.1])
-EARS_Y, SIDEBURNS_Y = (-0.35, -0.05), (0.1, 0.35)  # heights over which the fill fades out, and that of hair alone
-HAIR_MARGIN = 0.3  # around the source's hair, which the halo reaches
+# The fill fades out between the heights EARS_Y. Hair-coloured pixels are removed farther down, to SIDEBURNS_Y.
+EARS_Y, SIDEBURNS_Y = (-0.35, -0.05), (0.1, 0.35)
+HAIR_MARGIN = 0.3  # how far the generator's halo extends beyond the source's hair
 SPARSE = 0.35  # fraction of the background that shows through short hair
-SMOOTHING = 0.05  # blur of masks that come from colours
-EDGE, RIM = 0.012, 0.2  # blur of the skull's outline, and how far inside it the scalp may end
+SMOOTHING = 0.05  # sigma of the blur on masks that are computed from colours
+# EDGE is the blur of the skull's outline. The rendered scalp may end up to RIM inside that outline.
+EDGE, RIM = 0.012, 0.2
 
 
 def _skull_points() -> np.ndarray:
@@ -78,13 +81,16 @@ class ScalpBackground(Layer):
         if not known.any():
             return
         background = fill_holes(small, known.astype(np.float32))
-        # The rendered scalp can be smaller than the skull. Around it lies what looks more like background than skin.
+        # The rendered scalp can be smaller than the skull. The gap is where pixels look more like background than skin.
         is_rim = had_hair * (1 - ramp(blur(skull, RIM * unit), (0.85, 1.0)))
         gap = ramp(blur(is_rim * _is_nearer(small, background, head.light) + 1 - skull, SMOOTHING * unit), (0.35, 0.65))
         outside = blur(np.maximum(1 - skull, gap), EDGE * unit + 0.3)
         hole, after = blur(np.maximum(hair, near_head), 0.04 * unit) * upper, before.astype(np.float32)
         if self.hair_colour is not None:
-            stubble = _remaining_hair(small, background, self.hair_colour * head.light, head.light, hair, points)
+            colour = self.hair_colour * head.light
+            shades = colour, colour + SPARSE * (background - colour)
+            has_hair_colour = np.maximum(*(_is_nearer(small, shade, head.light) for shade in shades))
+            stubble = _remaining_hair(has_hair_colour, hair, points)
             scalp = fill_holes(small, ramp(1 - outside, (0.9, 1.0)) * (1 - stubble) ** 3 * upper)
             after += view.upsample(stubble * ramp(1 - outside, (0.0, 0.1)))[..., None] * (view.upsample(scalp) - after)
             hole = np.maximum(hole, stubble)
@@ -92,28 +98,16 @@ class ScalpBackground(Layer):
         frame.write(view.slices, before, cv2.convertScaleAbs(before + amount * (after - before)))
 
 
-def _remaining_hair(
-    image: np.ndarray,
-    background: np.ndarray,
-    colour: np.ndarray,
-    skin: np.ndarray,
-    near: np.ndarray,
-    points: np.ndarray,
-) -> np.ndarray:
-    """Return a feathered mask (h, w) of what has the hair's colour (3,) rather than the skin's, within a mask ``near``.
+def _remaining_hair(has_hair_colour: np.ndarray, near_hair: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Return a feathered mask (h, w) of the hair beside a mesh (468, 3): the pixels that are in both masks (h, w).
 
-    As it is told apart by its colour, this hair can also be removed right next to the ears.
+    This hair is recognised by its colour, so it can also be removed right next to the ears.
     """
-    template, size = load_template(), near.shape
-    pose, sparse = template.pose_of(points), colour + SPARSE * (background - colour)
-    is_hair = (
-        near
-        * (1 - silhouette(points, size))
-        * np.maximum(*(_is_nearer(image, shade, skin) for shade in (colour, sparse)))
-    )
-    feathered = (2.5 * np.maximum(*(blur(is_hair, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))).clip(
-        0, 1
-    )
+    template, size = load_template(), near_hair.shape
+    pose = template.pose_of(points)
+    is_hair = near_hair * (1 - silhouette(points, size)) * has_hair_colour
+    blurred = np.maximum(*(blur(is_hair, factor * SMOOTHING * pose.scale) for factor in (0.5, 1.6)))
+    feathered = (2.5 * blurred).clip(0, 1)
     features = blur(silhouette(points[template.shape[:, 1] > BROWS_Y], size), EDGE * pose.scale + 0.3)
     return feathered * above_ears(pose, size, SIDEBURNS_Y) * (1 - features)
 

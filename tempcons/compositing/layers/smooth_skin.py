@@ -11,27 +11,30 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import gray, ramp
+from tempcons.compositing.image_ops import gray, masked_mean, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front, opacity
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.mesh import BROWS
+from tempcons.faces.raster import fill_contours, fill_polygon, silhouette
 from tempcons.video.buffer import FrameBuffer
 
 GRID_PX = 48  # maximum samples per eye distance of the grid that smooth quantities are computed on
 BLEMISH_SIGMA, PORE_SIGMA = 0.06, 0.008  # blurs that bound the removed band
-BLEMISH_REMOVED, PORES_KEPT = 0.9, 0.5  # fractions at strength 1: blemishes removed; pore detail kept
-# Local relative contrast over which structure is preserved, and the sigma of its window.
+# At strength 1, this fraction of the blemishes is removed, and this fraction of the pore detail is kept.
+BLEMISH_REMOVED, PORES_KEPT = 0.9, 0.5
+# Smoothing fades out between the relative contrasts CONTRAST_RAMP, measured in a window of CONTRAST_SIGMA.
 CONTRAST_RAMP, CONTRAST_SIGMA = (0.08, 0.19), 0.035
-STRAND_RAMP = 1.3, 2.4  # in the beard area: pore-scale contrast, relative to bare skin, over which it counts as hair
+# In the beard area, fine detail counts increasingly as hair between these multiples of the contrast of bare skin.
+STRAND_RAMP = 1.3, 2.4
 MIN_NOISE = 0.009  # lower bound on the pore-scale contrast of bare skin
 HUE_RAMP, DARKNESS_RAMP = (0.12, 0.28), (0.45, 0.9)  # log differences from the skin colour that indicate hair
-FEATHER, FOREHEAD = 0.025, 0.3  # blur of the features' edges; how far skin may extend above the mesh
+# FEATHER is the blur of the skin mask's edges. The skin may extend FOREHEAD above the mesh.
+FEATHER, FOREHEAD = 0.025, 0.3
 # Closed contours of mesh points.
-BROWS = [70, 63, 105, 66, 107, 55, 65, 52, 53, 46], [300, 293, 334, 296, 336, 285, 295, 282, 283, 276]
 LIDS = (
     [226, 247, 30, 29, 27, 28, 56, 190, 243, 112, 26, 22, 23, 24, 110, 25],
     [446, 467, 260, 259, 257, 258, 286, 414, 463, 341, 256, 252, 253, 254, 339, 255],
@@ -52,11 +55,10 @@ class SmoothSkin(Layer):
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Smooth the skin of a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale, hull = head.pose.scale, points_with_forehead(head)
-        view = Viewport.around(hull, frame.size)
-        grid = Viewport(view.left, view.top, view.size, int(np.ceil(scale / GRID_PX)))
-        if min(grid.grid) < 4:
+        grid = Viewport.around(hull, frame.size).coarse(scale, GRID_PX)
+        if grid.is_tiny:
             return
-        before, unit = frame.read(view.slices), scale / grid.step
+        before, unit = frame.read(grid.slices), scale / grid.step
         source = before.astype(np.float32)
         small = grid.downsample(source)
         skin = _skin_mask(head, grid, hull, small)
@@ -66,7 +68,8 @@ class SmoothSkin(Layer):
         sigma = BLEMISH_SIGMA * unit * depth**0.6
         total = blur(weights, sigma)
         base = blur(small * weights, sigma) / total
-        base += blur((small - base) * weights, sigma) / total  # Tukey's twicing keeps the nose's relief
+        # Adding the blurred residual (Tukey's "twicing") keeps the relief of the nose.
+        base += blur((small - base) * weights, sigma) / total
         detail = source - grid.upsample(base)
         pores = cv2.subtract(source, blur(source, max(PORE_SIGMA * scale, 0.6)))
         edges, strands = (
@@ -81,7 +84,7 @@ class SmoothSkin(Layer):
         weight = np.float32(amount * min(BLEMISH_REMOVED * self.strength, 1)) * skin * is_flat
         change = cv2.scaleAdd(pores, -PORES_KEPT, detail)
         change = cv2.multiply(change, cv2.merge([grid.upsample(weight)] * 3))
-        frame.write(view.slices, before, cv2.subtract(source, change, dtype=cv2.CV_8U))
+        frame.write(grid.slices, before, cv2.subtract(source, change, dtype=cv2.CV_8U))
 
 
 def points_with_forehead(head: Head) -> np.ndarray:
@@ -98,13 +101,13 @@ def beard_area(head: Head, grid: Viewport) -> np.ndarray:
 def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) -> np.ndarray:
     """Segment bare skin inside the hull of points (N, 3), in an image (h, w, 3) on the grid; (h, w) in [0, 1]."""
     points, masks, unit = grid.local(head.points), head.masks, head.pose.scale / grid.step
-    features = np.max([fill_polygon(points[contour], grid.grid) for contour in FEATURES], axis=0)
+    features = fill_contours(points, FEATURES, grid.grid)
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))
     unoccluded = opacity(masks.face) * (1 - in_front(masks, glasses=True))
     skin = grid.from_crop(unoccluded, head.quad) * (1 - 2 * blur(outside, FEATHER * unit)).clip(0)
-    # No parser labels beards, and some miss hair. Both differ in colour from the cheekbones.
+    # No parser labels beards, and some miss hair. Exclude both by their difference from the cheekbones' colour.
     colours = np.log(blur(image, FEATHER * unit) + DARK)
-    sample = (skin * fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3 * skin).ravel()
-    difference = colours - sample @ colours.reshape(-1, 3) / (sample.sum() + np.float32(1e-6))
+    cheeks = skin * fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3 * skin
+    difference = colours - masked_mean(colours, cheeks)
     paler = difference[..., 2] - difference[..., 0]
     return skin * (1 - ramp(paler, HUE_RAMP)) * (1 - ramp(-gray(difference), DARKNESS_RAMP))

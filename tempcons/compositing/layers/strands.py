@@ -15,11 +15,14 @@ from tempcons.faces.mesh_tracking import head_quad
 
 ORIENTATION_SIGMA = 0.16  # eye distances over which the direction is averaged
 OUTLINE_SIGMA = 0.25  # blur of the hair's mask, whose contours the strands follow where the image shows none
-OUTLINE_CONTRAST = 30.0  # intensity that the mask counts as
-CURL_RAMP = 0.52, 0.68  # ratio of the gradients along and across the strands, from straight hair to curls
-MASS_WIDTH, MASS_RAMP = 0.35, (0.05, 0.2)  # eye distances; fraction of the hair that lies inside so wide a mass
-STRAND_LENGTHS = 0.04, 0.9  # eye distances, in curls and in straight hair
-TEXTURE_PX = 576  # largest side of the synthetic strands
+OUTLINE_CONTRAST = 30.0  # contrast in intensity that the mask's outline gets when directions are estimated
+# Hair is straight if the ratio of its gradients along and across the strands is below this range, and curly above it.
+CURL_RAMP = 0.52, 0.68
+# Hair counts as a mass if enough of it survives an erosion by a disc of MASS_WIDTH eye distances. MASS_RAMP gives the
+# surviving fractions for no mass and for a full mass.
+MASS_WIDTH, MASS_RAMP = 0.35, (0.05, 0.2)
+STRAND_LENGTHS = 0.04, 0.9  # lengths of synthetic strands in curly and in straight hair, in eye distances
+TEXTURE_PX = 576  # maximum side of the texture of synthetic strands
 
 
 def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> np.ndarray:
@@ -32,7 +35,8 @@ def strand_directions(intensity: np.ndarray, hair: np.ndarray, unit: float) -> n
     tensor = np.zeros((*hair.shape, 2), np.float32)
     for image, weight in (
         (blur(intensity, 0.025 * unit), hair**2),
-        (OUTLINE_CONTRAST * coarse_blur(np.maximum.accumulate(hair), OUTLINE_SIGMA * unit), 1.0),  # without its ends
+        # Extend the mask downwards, so that the ends of the hair don't count as an outline.
+        (OUTLINE_CONTRAST * coarse_blur(np.maximum.accumulate(hair), OUTLINE_SIGMA * unit), 1.0),
     ):
         x, y = (cv2.Sobel(image, cv2.CV_32F, *order, scale=1 / 8) for order in ((1, 0), (0, 1)))
         weight = weight / (np.sqrt(x * x + y * y) + 0.1)  # otherwise one strong edge would set the direction
@@ -54,7 +58,7 @@ def straightness(intensity: np.ndarray, hair: np.ndarray, unit: float) -> float:
     return float((1 - ramp(along / (across + 1e-3), CURL_RAMP)) * ramp(mass.sum() / inside.sum(), MASS_RAMP))
 
 
-def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes: int = 4) -> np.ndarray:
+def blur_along(image: np.ndarray, directions: np.ndarray, length: float, passes: int) -> np.ndarray:
     """Blur an image (h, w, ...) float32 along ``directions`` (h, w, 2), about ``length`` px to both sides."""
     grid = pixel_grid(image.shape)
     for step in (length / 2 ** np.arange(1, passes + 1)).tolist():
@@ -70,7 +74,7 @@ def texture_quad(head: Head) -> np.ndarray:
 
 
 def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Viewport) -> np.ndarray:
-    """Return synthetic strands (S, S), with a variance below 1, that run like those which a codec has lost.
+    """Return synthetic strands (S, S), with a variance below 1, to replace those lost in compression.
 
     Args:
         intensity, hair: (h, w) on the viewport's grid.
@@ -80,7 +84,7 @@ def strand_texture(intensity: np.ndarray, hair: np.ndarray, head: Head, view: Vi
     unit = head.pose.scale / view.step
     straight, to_texture = straightness(intensity, hair, unit), source_to_crop(quad, size)
     x, y = cv2.split(strand_directions(intensity, hair, unit))
-    # Gravity bends the strands, so that they part where they would run level: on the crown.
+    # Bend the strands downwards, as gravity does. On the crown, where they would be horizontal, this makes a parting.
     side = np.sign(blur(x * y, 2 * OUTLINE_SIGMA * unit))
     slant = cv2.warpAffine(np.arctan2(np.abs(x) * side, np.abs(y) + 0.3), to_texture, (size, size))
     slant = slant - np.float32(np.arctan2(to_texture[1, 0], to_texture[0, 0]))

@@ -32,7 +32,7 @@ from tempcons.video.buffer import FrameBuffer
 CHART = 512  # side of the UV chart in texels
 DARK = 6.0  # intensity added before taking a ratio, because black is noisy
 LIGHT_BLUR = 14.0  # sigma in texels of the blur that measures the light on the face
-DISPLACED_MARGIN = 0.25  # eye distances around the inner ring; there is no visible skin farther out
+DISPLACED_MARGIN = 0.25  # margin around the mesh's inner ring, in eye distances; no skin is visible farther out
 NEGLIGIBLE = 1e-3  # smaller texture values change no intensity
 MAX_BRIGHTEN = 64.0  # upper limit of ``Surface.brighten``
 MAX_REFERENCES = 64
@@ -60,11 +60,15 @@ def chart_points() -> np.ndarray:
 
 
 @cache
+def chart_raster() -> Raster:
+    """Return the template with its rings, rasterised on the UV chart."""
+    return rasterise(chart_points(), load_template().triangles, (CHART, CHART))
+
+
+@cache
 def chart_coordinates() -> tuple[np.ndarray, np.ndarray]:
     """Return the head coordinates x and y (CHART, CHART) of each texel; texels beyond the mesh lie far away."""
-    template = load_template()
-    chart = rasterise(chart_points(), template.triangles, (CHART, CHART))
-    x, y = cv2.split(chart.interpolate(append_rings(template.shape)[:, :2], outside=9.0))
+    x, y = cv2.split(chart_raster().interpolate(append_rings(load_template().shape)[:, :2], outside=9.0))
     return x, y
 
 
@@ -105,7 +109,7 @@ class Surface(Layer):
     displacement: Displacement
     _mip_levels: dict[int, list[np.ndarray]] = field(default_factory=dict, compare=False, init=False)
     lip_inset = 0.0  # see :func:`project_chart`
-    coarseness = 1  # of the grid that the mesh is rasterised on
+    coarseness = 1  # factor on the spacing of the grid that the mesh is rasterised on
 
     @property
     def order(self) -> Order:
@@ -137,7 +141,7 @@ class Surface(Layer):
         return max(float(self.brighten.max()), NEGLIGIBLE)
 
     def textures(self, texels_per_px: float) -> list[np.ndarray]:
-        """Return the textures, low-pass filtered for a face of this size, in steps that are too small to see."""
+        """Return the textures, low-pass filtered for a face of this size. Sizes are rounded to quarter octaves."""
         level = max(0, round(4 * np.log2(texels_per_px)))
         if level not in self._mip_levels:
             sigma = 0.4 * np.sqrt(2 ** (level / 2) - 1)
@@ -170,7 +174,7 @@ class Surface(Layer):
         """Indices of the corners of all triangles on which a texture changes anything."""
         changes = (np.maximum(-self.darken, self.brighten).max(2) > NEGLIGIBLE).view(np.uint8)
         triangles = load_template().triangles
-        touched = rasterise(chart_points(), triangles, (CHART, CHART)).index[cv2.dilate(changes, disc(9)) > 0]
+        touched = chart_raster().index[cv2.dilate(changes, disc(9)) > 0]
         return np.unique(triangles[np.unique(touched[touched >= 0])])
 
     def illumination(self, head: Head, blurred: np.ndarray) -> np.ndarray:
@@ -188,9 +192,9 @@ class Surface(Layer):
             view = Viewport.around(displaced[self._textured_points], frame.size, 0.05 * scale)
         else:
             return
-        if min(view.size) < 4:
+        if view.is_tiny:
             return
-        # A change of shape comes with little more than shading, so on a large face half the resolution is enough.
+        # An edit of shape has only smooth shading in its texture, so half the resolution is enough on a large face.
         step = 2 if offsets.any() and view.coarse(scale).step >= 3 else 1
         grid = view.coarse(self.coarseness * scale)
         grid = replace(grid, step=grid.step + grid.step % step)
@@ -256,7 +260,7 @@ def shade_skin(image: np.ndarray, relief: np.ndarray) -> np.ndarray:
 
 
 def relief_gain(head: Head) -> float:
-    """Return the factor on relative contrast that is as visible on this face as on a mid-grey one.
+    """Return the factor that makes a relative contrast as visible on this face as on a mid-grey one.
 
     The least visible difference grows with the square root of the intensity (the law of de Vries and Rose).
     """

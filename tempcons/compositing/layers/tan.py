@@ -1,4 +1,4 @@
-"""A tan, or another skin tone, on the face, ears and neck alike. Lengths are eye distances."""
+"""A tan, or another skin tone, on the face, ears and neck alike. Lengths are in eye distances."""
 
 from __future__ import annotations
 
@@ -18,10 +18,12 @@ from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.wide_crop import WideCrop
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.raster import fill_contours, silhouette
 from tempcons.video.buffer import FrameBuffer
 
-REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05  # log ratio of red to green, relative to that of the face
+# Redness is the log ratio of red to green. The tan fades in between these fractions of the face's redness, which is
+# taken to be at least MIN_REDNESS.
+REDNESS_RAMP, MIN_REDNESS = (0.3, 0.6), 0.05
 BORDER = 0.1  # fraction of the wide crop over which the tan fades out towards its edge
 
 
@@ -33,7 +35,7 @@ class Tan(Layer):
     stored: ClassVar = {"strength": STRENGTH, "absorption": Bounds(-10, 10, (3,))}
     strength: float = 1.0
     has_colour: bool = True  # false in monochrome video
-    # log intensities of red, green and blue that it takes
+    # The log intensities of red, green and blue that the tan subtracts.
     absorption: Rgb = field(default_factory=lambda: effect_table().effects["tan"].absorption)
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Tan:
@@ -44,7 +46,7 @@ class Tan(Layer):
         """Tan the skin around a head in its frame; ``amount`` in [0, 1] fades the tan."""
         crop, scale = WideCrop.from_frame(head, frame), head.pose.scale
         view = Viewport.around(crop.quad, frame.size).coarse(scale)
-        if min(view.grid) < 4:
+        if view.is_tiny:
             return
         before, unit = frame.read(view.slices), scale / view.step
         source = before.astype(np.float32)
@@ -53,15 +55,12 @@ class Tan(Layer):
         alpha = matte(source, skin, view, scale)
         if self.has_colour:  # the parser's skin is coarse, and a tan would show on a light wall next to it
             redness = np.log((source[..., 0] + DARK) / (source[..., 1] + DARK))
-            is_red = ramp(
-                redness / max(np.log((head.light[0] + DARK) / (head.light[1] + DARK)), MIN_REDNESS), REDNESS_RAMP
-            )
+            face_redness = np.log((head.light[0] + DARK) / (head.light[1] + DARK))
+            is_red = ramp(redness / max(face_redness, MIN_REDNESS), REDNESS_RAMP)
             face = view.upsample(blur(silhouette(view.local(head.points), view.grid), MATTE_RADIUS * unit))
             alpha *= np.maximum(blur(is_red, 0.01 * scale), ramp(face, (0.6, 0.95)))
-        openings = np.max([fill_polygon(view.local(head.points[contour]), view.grid) for contour in mesh.OPENINGS], 0)
-        alpha *= view.upsample(
-            (1 - blur(openings, 0.015 * unit)) * view.from_crop(np.outer(to_edge, to_edge), crop.quad)
-        )
+        openings = blur(fill_contours(view.local(head.points), mesh.OPENINGS, view.grid), 0.015 * unit)
+        alpha *= view.upsample((1 - openings) * view.from_crop(np.outer(to_edge, to_edge), crop.quad))
         pigment = np.array(self.absorption, np.float32)
         absorption = amount * self.strength * (pigment if self.has_colour else np.full(3, pigment.mean()))
         frame.write(view.slices, before, cv2.convertScaleAbs(source * np.exp(-alpha[..., None] * absorption)))

@@ -1,6 +1,6 @@
 """Wrinkle removal: creases and folds are filled up to the skin around them, and the pores stay.
 
-A morphological closing finds what is darker than both of its sides. Lengths are eye distances.
+A morphological closing finds what is darker than both of its sides. Lengths are in eye distances.
 """
 
 from __future__ import annotations
@@ -12,28 +12,33 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, masked_blur
-from tempcons.compositing.image_ops import disc, gray, ramp
+from tempcons.compositing.image_ops import disc, gray, masked_mean, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
-from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, BROWS, beard_area, points_with_forehead
+from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, beard_area, points_with_forehead
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.masks.occlusion import in_front
-from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.faces.raster import fill_contours, fill_polygon, silhouette
 from tempcons.video.buffer import FrameBuffer
 
-GRID_PX = 48  # samples per eye distance, at most
-FOLD_WIDTH, STUD_WIDTH = 0.2, 0.11  # of the widest fold that is filled, and of bright spots that aren't skin
-FORM_SIGMA, TONE_SIGMA = 0.055, 0.16  # blurs that keep the face's form, and the skin's mean tone
-TONE_KEPT = 0.6  # fraction of the brightness gained by filling that is taken back, so that the skin isn't lighter
+GRID_PX = 48  # maximum samples per eye distance of the grid that smooth quantities are computed on
+# Folds up to FOLD_WIDTH are filled. Bright spots up to STUD_WIDTH, such as piercings, don't count as skin.
+FOLD_WIDTH, STUD_WIDTH = 0.2, 0.11
+# The blur FORM_SIGMA keeps the shape of the face, and the wider TONE_SIGMA keeps only the skin's mean tone.
+FORM_SIGMA, TONE_SIGMA = 0.055, 0.16
+TONE_KEPT = 0.6  # filling wrinkles brightens the skin; this fraction of the brightening is undone
 PORE_SIGMA = 0.012  # pores are finer than this blur
-REMOVED = 0.94  # fraction at strength 1
+PORE_CONTRAST = 0.045  # fine detail up to this log intensity is kept; stronger detail is a wrinkle
+REMOVED = 0.94  # fraction of a wrinkle's depth that is removed at strength 1
 FEATHER = 0.025
-EYE_MARGIN = 0.035  # around the eyes, for the lashes
-NOSE = [129, 209, 198, 236, 197, 456, 420, 429, 358, 327, 326, 2, 97, 98]  # its wings look like folds
-# Log differences from the surrounding skin at which something is jewellery or a mark, and from the cheeks, a beard.
+EYE_MARGIN = 0.035  # margin around the eyes that is left unchanged, to keep the lashes
+# The contour of the nose. It is left unchanged, because the sides of the nostrils look like folds.
+NOSE = [129, 209, 198, 236, 197, 456, 420, 429, 358, 327, 326, 2, 97, 98]
+# A spot counts as jewellery or a mark as its log brightness or hue differs from the nearby skin by these amounts.
 BRIGHT_RAMP, HUE_RAMP = (0.16, 0.3), (0.13, 0.24)
+# An area counts as a beard as it gets paler, darker or rougher than the cheeks by these log differences.
 BEARD_PALENESS_RAMP, BEARD_DARKNESS_RAMP = (0.1, 0.25), (0.6, 1.0)
 BEARD_ROUGHNESS_RAMP, MIN_ROUGHNESS = (0.45, 0.75), 0.008
 
@@ -45,21 +50,20 @@ class WrinkleRemoval(Layer):
     order = Order.SKIN
     stored: ClassVar = {"strength": STRENGTH, "may_have_beard": FLAG}
     strength: float = 1.0
-    pore_contrast: float = 0.045  # log intensity up to which fine detail stays; more is a wrinkle
-    may_have_beard: bool = True  # else rough skin is taken for a beard only if it is paler than the cheeks
+    may_have_beard: bool = True  # if false, rough skin counts as a beard only where it is paler than the cheeks
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Fill the wrinkles of a head in its frame, with opacity ``amount`` in [0, 1]."""
         scale, hull = head.pose.scale, points_with_forehead(head)
-        view = Viewport.around(hull, frame.size, FEATHER * scale)
-        grid = Viewport(view.left, view.top, view.size, int(np.ceil(scale / GRID_PX)))
-        if min(grid.grid) < 4:
+        grid = Viewport.around(hull, frame.size, FEATHER * scale).coarse(scale, GRID_PX)
+        if grid.is_tiny:
             return
-        before, unit = frame.read(view.slices), scale / grid.step
+        before, unit = frame.read(grid.slices), scale / grid.step
         source = np.log(before + np.float32(DARK))
         small, pores = grid.downsample(source), gray(source - blur(source, max(PORE_SIGMA * scale, 0.7)))
         skin = _bare_skin(head, grid, hull, small, grid.downsample(np.abs(pores)), self.may_have_beard)
-        # Lighter surroundings, such as teeth or a wall, must not be closed over the skin next to them.
+        # Replace all but the skin with the skin's tone. Otherwise the closing would spread teeth or a light background
+        # onto the skin.
         tone = masked_blur(small, skin, TONE_SIGMA * unit)
         known = tone + cv2.merge([skin] * 3) * (small - tone)
         # Closing at a fixed resolution keeps the disc's size from stepping as the face moves.
@@ -69,11 +73,11 @@ class WrinkleRemoval(Layer):
         smooth = masked_blur(cv2.resize(closed, grid.grid[::-1]), skin, FORM_SIGMA * unit)
         smooth -= TONE_KEPT * (masked_blur(smooth, skin, TONE_SIGMA * unit) - tone)
 
-        target = grid.upsample(smooth) + (pores / (1 + (pores / self.pore_contrast) ** 4))[..., None]
+        target = grid.upsample(smooth) + (pores / (1 + (pores / PORE_CONTRAST) ** 4))[..., None]
         weight = skin * (1 - _ornaments(small - smooth, unit))
         weight = grid.upsample(np.float32(amount * (1 - (1 - REMOVED) ** self.strength)) * weight)
         after = np.exp(source + cv2.merge([weight] * 3) * (target - source)) - DARK
-        frame.write(view.slices, before, cv2.convertScaleAbs(after.clip(0)))
+        frame.write(grid.slices, before, cv2.convertScaleAbs(after.clip(0)))
 
 
 def _bare_skin(
@@ -81,20 +85,20 @@ def _bare_skin(
 ) -> np.ndarray:
     """Segment the skin (h, w) without features and beard, given log colours (h, w, 3) and their finest contrast."""
     points, masks, unit = grid.local(head.points), head.masks, head.pose.scale / grid.step
-    features = np.max([fill_polygon(points[contour], grid.grid) for contour in (*BROWS, NOSE, mesh.OUTER_LIPS)], 0)
-    eyes = np.maximum(*(fill_polygon(points[eye], grid.grid) for eye in (mesh.LEFT_EYE, mesh.RIGHT_EYE)))
+    features = fill_contours(points, (*mesh.BROWS, NOSE, mesh.OUTER_LIPS), grid.grid)
+    eyes = fill_contours(points, (mesh.LEFT_EYE, mesh.RIGHT_EYE), grid.grid)
     outside = np.maximum(features, 1 - silhouette(grid.local(hull), grid.grid))
     skin = (1 - 2 * blur(outside, FEATHER * unit)).clip(0) * (1 - 6 * blur(eyes, EYE_MARGIN * unit)).clip(0)
     skin *= grid.from_crop(1 - in_front(masks, glasses=True), head.quad)
-    cheeks = (skin * (fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3)).ravel()
-    cheek_colour = cheeks @ colours.reshape(-1, 3) / (cheeks.sum() + np.float32(1e-6))
+    cheeks = skin * (fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3)
+    cheek_colour = masked_mean(colours, cheeks)
     difference = masked_blur(colours, skin, 2 * FEATHER * unit) - cheek_colour  # too blurred to show a crease
     paleness = difference[..., 2] - difference[..., 0]
     is_paler = ramp(paleness + 0.1 * gray(difference).clip(max=0), BEARD_PALENESS_RAMP)
     is_darker = ramp(-gray(difference), BEARD_DARKNESS_RAMP)
     # The geometric mean is high only where there is contrast everywhere: in a beard, but not between wrinkles.
     density = masked_blur(np.log(roughness + MIN_ROUGHNESS), skin, 3 * FEATHER * unit)
-    is_rough = ramp(density - cheeks @ density.ravel() / (cheeks.sum() + np.float32(1e-6)), BEARD_ROUGHNESS_RAMP)
+    is_rough = ramp(density - masked_mean(density, cheeks), BEARD_ROUGHNESS_RAMP)
     is_rough *= 1 if may_have_beard else ramp(paleness, (-0.02, 0.03))  # dense wrinkles are redder than the cheeks
     skin *= 1 - is_rough * blur(beard_area(head, grid), 2 * FEATHER * unit)
     return skin * (1 - is_paler * ramp(-gray(difference), (-0.05, 0.1))) * (1 - is_darker)

@@ -12,8 +12,10 @@ from tempcons.faces import mesh
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.openings import OPEN_PERCENTILE
 
-OPENING_RAMP = 0.5, 0.7  # fraction of the normal opening: closed below the first value, open above the second
-EYE_DILATION, FEATHER_SIGMA = 21, 2.5  # px at GRID; an eye that is rendered wide open is larger than the source's
+# An eye is closed below the first fraction of its normal opening, and open above the second.
+OPENING_RAMP = 0.5, 0.7
+# The eyes' mask is dilated and blurred by these px at GRID, because a rendered eye may be larger than the source's.
+EYE_DILATION, FEATHER_SIGMA = 21, 2.5
 
 
 def blink_masks(geometry: Geometry) -> Callable[[int], np.ndarray]:

@@ -28,18 +28,23 @@ from tempcons.compositing.replacement.regions import region_mask
 from tempcons.compositing.replacement.smoothing import GAPS, CropValues, crop_motion, smooth_along_motion
 from tempcons.faces.geometry import Geometry
 
-LIGHT_SIGMA = 12.0  # px; blur that isolates the difference in lighting
+LIGHT_SIGMA = 12.0  # sigma in px of the blur that isolates the difference in lighting
 NOISE_STD = 4.0  # standard deviation of the generator's noise, in intensity (0 to 255)
-CHANGE_RAMP = 2.5, 6.0  # change of structure, in intensity: the source is kept below it and may be replaced above it
-REMAINING_RAMP = 0.4, 0.7  # fraction of the structure that remains: the source is replaced below it and kept above it
-DILATION = 7  # px; the surroundings of removed structure are replaced too
+# The source is kept where the edit changes structure by less than the first intensity, and may be replaced above the
+# second.
+CHANGE_RAMP = 2.5, 6.0
+# The source is replaced where less than the first fraction of its structure survives, and kept above the second.
+REMAINING_RAMP = 0.4, 0.7
+DILATION = 7  # diameter in px of the area around removed structure that is replaced too
 SAMPLED_FRAMES = 5  # frames that are sampled to decide whether an edit changes the eyes
 MAX_EYE_CHANGE = 0.45  # the eyes count as preserved if a smaller fraction of their structure changes
-ROUGHNESS_RAMP = 1.0, 2.0  # excess roughness, in intensity, over which skin counts as stubble
-MIN_BEARD_WIDTH = 15  # px; wider than lips
-BEARD_AREA_RAMP = 500.0, 1000.0  # area in px over which removed stubble counts as a beard
-BEARD_DILATION, BEARD_TOP_ROW = 101, 140  # px: reach around a removed beard; the highest row of a beard
-# Intensity; weaker structure in a change sticks to the generator's pixel grid as the face moves.
+# The mask of stubble rises from 0 to 1 as skin is rougher than the edited image by these intensities.
+ROUGHNESS_RAMP = 1.0, 2.0
+MIN_BEARD_WIDTH = 15  # minimum width of a beard in px, which exceeds the thickness of the lips
+BEARD_AREA_RAMP = 500.0, 1000.0  # removed stubble counts increasingly as a beard between these areas in px
+# Stubble is removed in a square of BEARD_DILATION px around a removed beard, but not above the row BEARD_TOP_ROW.
+BEARD_DILATION, BEARD_TOP_ROW = 101, 140
+# Structure in a change is removed below this intensity, because it sticks to the pixel grid as the face moves.
 STICKING_THRESHOLD = 1.5
 
 
@@ -69,16 +74,13 @@ def detail_patches(
         coarse_new = resized_square(new, GRID)
         change, fallback = new - old, new + resized_square(blur(source - coarse_old, LIGHT_SIGMA), size)
         if removes_glasses:
-            return CropValues(
-                np.dstack(remove_glasses(geometry, index, coarse_old, coarse_new, change, fallback)), index
-            )
-        keep = resized_square(
-            detail_weight(coarse_old, coarse_new) * (1 - removed_stubble_mask(source, coarse_old, coarse_new)), size
-        )
+            terms = remove_glasses(geometry, index, coarse_old, coarse_new, change, fallback)
+            return CropValues(np.dstack(terms), index)
+        stubble = removed_stubble_mask(source, coarse_old, coarse_new)
+        keep = resized_square(detail_weight(coarse_old, coarse_new) * (1 - stubble), size)
         if keep_eyes:  # the generator's eyes have a different gaze
-            eyes = resized_square(
-                blur(region_mask(geometry, index, GRID, "both eyes").astype(np.float32), FINE_SIGMA), size
-            )
+            eye_region = region_mask(geometry, index, GRID, "both eyes").astype(np.float32)
+            eyes = resized_square(blur(eye_region, FINE_SIGMA), size)
             keep, change = np.maximum(keep, eyes), change - eyes * high_pass(change)
         return CropValues(np.dstack([keep, change, fallback]), index)
 
@@ -121,11 +123,8 @@ def removed_stubble_mask(source: np.ndarray, before: np.ndarray, after: np.ndarr
         return blur(abs(gray(image) - blur(gray(image), 1.5)), 3)
 
     roughness_after = roughness(after)
-    shaved = cv2.morphologyEx(
-        ramp(roughness(before) - roughness_after, ROUGHNESS_RAMP),
-        cv2.MORPH_OPEN,
-        np.ones((MIN_BEARD_WIDTH, MIN_BEARD_WIDTH)),
-    )
+    is_smoother = ramp(roughness(before) - roughness_after, ROUGHNESS_RAMP)
+    shaved = cv2.morphologyEx(is_smoother, cv2.MORPH_OPEN, np.ones((MIN_BEARD_WIDTH, MIN_BEARD_WIDTH)))
     if not (weight := ramp(shaved.sum(), BEARD_AREA_RAMP)):
         return np.zeros((GRID, GRID, 1), np.float32)
     stubble = cv2.dilate(ramp(roughness(source) - roughness_after, ROUGHNESS_RAMP), disc(DILATION))

@@ -16,13 +16,19 @@ from tempcons.faces.geometry import Geometry
 from tempcons.faces.raster import silhouette
 from tempcons.faces.template import load_template
 
-RIM_RAMP, RIM_DILATION = (5.0, 12.0), 31  # brightening, in intensity, where a rim was; dilation diameter
-GLINT_SIZE, GLINT_RAMP = (3, 13), (6.0, 14.0)  # sizes just thicker and just shorter than a rim's glint; its intensity
-TINT_RAMP, MIN_LENS_WIDTH = (0.3, 0.6), 13  # log darkening of a tinted lens; a width greater than any rim's
-FRAME_THRESHOLD, FRAME_DILATION = 0.2, 7  # threshold on the parser's probability; dilation diameter
-# log contrast of a line; fraction of the way from the frame's brightness to the skin's
+# A rim was where the edit brightens a line by the intensities RIM_RAMP. Its mask is dilated by a disc of RIM_DILATION.
+RIM_RAMP, RIM_DILATION = (5.0, 12.0), 31
+# A glint on a rim is thinner than the first of GLINT_SIZE and longer than the second. It is brighter than its
+# surroundings by the intensities GLINT_RAMP.
+GLINT_SIZE, GLINT_RAMP = (3, 13), (6.0, 14.0)
+# A tinted lens darkens by the log intensities TINT_RAMP. Unlike a rim, it is at least MIN_LENS_WIDTH wide.
+TINT_RAMP, MIN_LENS_WIDTH = (0.3, 0.6), 13
+# The parser's mask of glasses is thresholded at this probability, and dilated by a disc of this diameter.
+FRAME_THRESHOLD, FRAME_DILATION = 0.2, 7
+# A dark line belongs to the glasses if its log contrast exceeds MIN_LINE_CONTRAST, and its brightness is below
+# MAX_LINE_BRIGHTNESS on a scale from the rims (0) to the skin (1).
 MIN_LINE_CONTRAST, MAX_LINE_BRIGHTNESS = 0.3, 0.45
-FRONT_HALF_WIDTH = 0.85  # eye distances; the temples begin beyond it
+FRONT_HALF_WIDTH = 0.85  # distance from the middle of the face at which the temples begin, in eye distances
 # Boxes in head coordinates, as ranges of x, y and z.
 OUTER_RIM_BOX, ARM_BOX = ((0.7, 1.3), (-0.3, 0.5), (-0.5, -0.2)), ((1.0, 1.4), (-0.3, 0.15), (-0.3, 1.6))
 
@@ -52,21 +58,15 @@ def remove_glasses(
     # Sideburns are lines too, but paler.
     lines *= brightness < frame_brightness + MAX_LINE_BRIGHTNESS * (skin - frame_brightness)
     front = silhouette(points[np.abs(load_template().shape[:, 0]) < FRONT_HALF_WIDTH], grid)
-    holes = cv2.dilate(
-        ((lines > MIN_LINE_CONTRAST) * _frame_search_mask(points, face) * (1 - front) > 0.5).astype(np.uint8),
-        disc(FRAME_DILATION),
-    )
+    is_frame = (lines > MIN_LINE_CONTRAST) * _frame_search_mask(points, face) * (1 - front) > 0.5
+    holes = cv2.dilate(is_frame.astype(np.uint8), disc(FRAME_DILATION))
     inpainted = cv2.inpaint(front_removed, holes, 3, cv2.INPAINT_TELEA).astype(np.float32)
     arms = blur(holes.astype(np.float32), 0.8)
     removed = np.maximum(removed, arms[..., None])
-    fallback = fallback + resized_square(arms[..., None] / (removed + 1e-3), size) * (
-        resized_square(inpainted, size) - fallback
-    )
-    return (
-        resized_square(1 - removed, size).clip(0, 1),
-        (change - high_pass(change)) * resized_square(face, size),
-        fallback,
-    )
+    arm_weight = resized_square(arms[..., None] / (removed + 1e-3), size)
+    fallback = fallback + arm_weight * (resized_square(inpainted, size) - fallback)
+    keep = resized_square(1 - removed, size).clip(0, 1)
+    return keep, (change - high_pass(change)) * resized_square(face, size), fallback
 
 
 def _frame_search_mask(points: np.ndarray, face: np.ndarray) -> np.ndarray:
@@ -87,13 +87,12 @@ def tinted_lens_mask(before: np.ndarray, after: np.ndarray) -> np.ndarray:
     """Return a mask (GRID, GRID) in [0, 1] around lenses that hid the eyes, from two images (GRID, GRID, 3)."""
     old, new = (np.log(blur(gray(image).clip(0), 1) + LOG_OFFSET) for image in (before, after))
     lenses = cv2.morphologyEx(ramp(new - old, TINT_RAMP), cv2.MORPH_OPEN, disc(MIN_LENS_WIDTH))
-    return blur(
-        cv2.dilate(cv2.morphologyEx(lenses, cv2.MORPH_CLOSE, disc(RIM_DILATION)), disc(RIM_DILATION)), FINE_SIGMA
-    )
+    closed = cv2.morphologyEx(lenses, cv2.MORPH_CLOSE, disc(RIM_DILATION))
+    return blur(cv2.dilate(closed, disc(RIM_DILATION)), FINE_SIGMA)
 
 
 def lid_glint_mask(source: np.ndarray, eyes: np.ndarray) -> np.ndarray:
-    """Return a mask (GRID, GRID) in [0, 1] of metal rims across an eye: bright lines longer than its white."""
+    """Return a mask (GRID, GRID) in [0, 1] of metal rims across an eye: bright lines longer than the sclera."""
     lines = cv2.morphologyEx(gray(source), cv2.MORPH_TOPHAT, np.ones((GLINT_SIZE[0], 1)))
     long_lines = cv2.morphologyEx(cv2.dilate(lines, np.ones((3, 1))), cv2.MORPH_OPEN, np.ones((1, GLINT_SIZE[1])))
     glints = cv2.dilate(ramp(long_lines, GLINT_RAMP), np.ones((GLINT_SIZE[0], 2 * GLINT_SIZE[1])))

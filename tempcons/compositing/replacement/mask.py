@@ -7,7 +7,7 @@ import numpy as np
 
 from tempcons.base.arrays import blur
 from tempcons.base.frames import Frames, evenly_spaced
-from tempcons.compositing.image_ops import GRID, disc, load_crop, ramp
+from tempcons.compositing.image_ops import GRID, channel_max, disc, load_crop, ramp
 from tempcons.compositing.layers.scalp import above_ears
 from tempcons.compositing.replacement.detail import removed_stubble_mask
 from tempcons.compositing.replacement.regions import (
@@ -20,18 +20,17 @@ from tempcons.compositing.replacement.regions import (
     snap_to_edges,
     soften,
 )
-from tempcons.compositing.replacement.smoothing import channel_max
 from tempcons.compositing.settings import LayerSpec, StitchConfig
 from tempcons.faces.geometry import Geometry
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.parsing import background_mask
 from tempcons.faces.template import load_template
 
-OUTLINE_GRID = 128  # px; the face's outline is fitted at this size
-JAW_MARGIN = 0.03  # fraction of the crop's side
+OUTLINE_GRID = 128  # side in px at which the face's outline is fitted
+JAW_MARGIN = 0.03  # width of the soft border at the jaw, as a fraction of the crop's side
 MAX_JAW_CHANGE = 11.0  # mean change of intensity outside the jaw below which the surroundings count as unchanged
-MAX_JAW_CHANGE_SHAVED = 18.0  # the same when the edit removes a beard, which stuck out beyond the jaw
-PERSON_MARGIN = 5  # diameter in px of the parser's masks
+MAX_JAW_CHANGE_SHAVED = 18.0  # replaces MAX_JAW_CHANGE if the edit removes a beard, which extended beyond the jaw
+PERSON_MARGIN = 5  # diameter of the disc that dilates the person's mask, in px of the parser's masks
 HAIR_TOLERANCE = 60.0  # largest difference in intensity from the hair's median colour
 SAMPLED_FRAMES = 5  # frames of a clip that the decisions about jaw and hair are based on
 LONG_HAIR_FRACTION = 0.4  # hair counts as long if this fraction of its colour change also appears next to the jaw
@@ -47,14 +46,11 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         before, after: the generator's frames before and after the edit, one per frame of ``geometry``.
     """
     region: Region = config.region
+    protects_face = spec.protected_region in ("face", "face_and_ears")
     if config.region == "face" and config.tuning is None:
         region = spec.part
-        if (
-            spec.domain == "in"
-            and region == "head"
-            and spec.protected_region not in ("face", "face_and_ears")
-            and recolours_long_hair(geometry, before, after)
-        ):
+        may_recolour_hair = spec.domain == "in" and region == "head" and not protects_face
+        if may_recolour_hair and recolours_long_hair(geometry, before, after):
             region = "face"
     is_face = spec.domain == "in" and region == "face"
     outlines = jaw_reference_frames(geometry, before, after) if is_face else [geometry.aligned.frames, after]
@@ -63,7 +59,7 @@ def edit_mask(geometry: Geometry, before: Frames, after: Frames, spec: LayerSpec
         # The generator would turn a hat into hair.
         keeps_hat = spec.domain == "in" and (config.region, region) == ("face", "head") and geometry.wears(index, "hat")
         opacity = blend_mask(geometry, outlines, "below hat" if keeps_hat else region, config, index, size)
-        if spec.protected_region in ("face", "face_and_ears"):
+        if protects_face:
             opacity = opacity * (1 - soften(region_mask(geometry, index, size, "features"), JAW_MARGIN))
             opacity *= person_mask([geometry.aligned.frames, after], index, size)
         if spec.protected_region == "face_and_ears":
@@ -80,9 +76,8 @@ def person_mask(versions: Sequence[Frames], index: int, size: int) -> np.ndarray
 
     Along with a hairstyle the generator changes the light on the background, which would show as a halo.
     """
-    background = np.min(
-        [background_mask(load_crop(frames, index, MASK_PX).clip(0, 255).astype(np.uint8)) for frames in versions], 0
-    )
+    crops = (load_crop(frames, index, MASK_PX).clip(0, 255).astype(np.uint8) for frames in versions)
+    background = np.min([background_mask(crop) for crop in crops], 0)
     return cv2.resize(blur(cv2.dilate(1 - ramp(background, (0.5, 0.9)), disc(PERSON_MARGIN)), 1.0), (size, size))
 
 
@@ -104,9 +99,9 @@ def blend_mask(
     elif region != "crop":
         inside, guides = region_mask(geometry, index, OUTLINE_GRID, region), outlines or [geometry.aligned.frames]
         fitted = np.prod([snap_to_edges(inside, load_crop(frames, index, OUTLINE_GRID)) for frames in guides], axis=0)
-        mask *= (
-            fitted if outlines else np.maximum(fitted, soften(region_mask(geometry, index, grid[0], "jaw"), JAW_MARGIN))
-        )
+        if not outlines:
+            fitted = np.maximum(fitted, soften(region_mask(geometry, index, OUTLINE_GRID, "jaw"), JAW_MARGIN))
+        mask *= fitted
     return cv2.resize(mask, (size, size))
 
 
@@ -122,11 +117,8 @@ def jaw_reference_frames(geometry: Geometry, before: Frames, after: Frames) -> l
         old, new = (load_crop(frames, index, OUTLINE_GRID) for frames in (before, after))
         face, jaw = (region_mask(geometry, index, OUTLINE_GRID, region) for region in ("face", "jaw"))
         changes.append(channel_max(abs(new - old))[jaw & ~dilated(face, JAW_MARGIN)])
-        shaved |= bool(
-            removed_stubble_mask(
-                *(load_crop(frames, index, GRID) for frames in (geometry.aligned.frames, before, after))
-            ).any()
-        )
+        crops = (load_crop(frames, index, GRID) for frames in (geometry.aligned.frames, before, after))
+        shaved |= bool(removed_stubble_mask(*crops).any())
     if np.concatenate(changes).sum() < (MAX_JAW_CHANGE_SHAVED if shaved else MAX_JAW_CHANGE) * sum(map(len, changes)):
         return []
     return [geometry.aligned.frames, after]

@@ -3,9 +3,10 @@
 import cv2
 import numpy as np
 
+from tempcons.compositing.image_ops import bounding_box
 from tempcons.compositing.replacement.smoothing import DIS, warp_image
 
-MARGIN_PX = 16  # around the changed pixels; also the smallest image that DIS accepts
+MARGIN_PX = 16  # margin around the changed pixels; DIS flow also needs images of at least this size
 
 
 def morph(source: np.ndarray, edited: np.ndarray, amount: float) -> np.ndarray:
@@ -14,16 +15,13 @@ def morph(source: np.ndarray, edited: np.ndarray, amount: float) -> np.ndarray:
     Blending alone would show the lips and eyes of both. Pixels that are the same in both frames keep their values.
     """
     changed = (source != edited).any(2)
-    left, top, width, height = cv2.boundingRect(changed.view(np.uint8))
-    window = np.s_[
-        max(top - MARGIN_PX, 0) : top + height + MARGIN_PX, max(left - MARGIN_PX, 0) : left + width + MARGIN_PX
-    ]
+    (left, top), (right, bottom) = bounding_box(changed)
+    window = np.s_[max(top - MARGIN_PX, 0) : bottom + MARGIN_PX, max(left - MARGIN_PX, 0) : right + MARGIN_PX]
     images = [np.ascontiguousarray(frame[window]) for frame in (source, edited)]
     if min(images[0].shape[:2]) >= 2 * MARGIN_PX:
         flow = DIS.estimate(*(cv2.cvtColor(image, cv2.COLOR_RGB2GRAY) for image in images))
         images = [warp_image(images[0], -amount * flow), warp_image(images[1], (1 - amount) * flow)]
     result = source.copy()
-    np.copyto(
-        result[window], cv2.addWeighted(images[0], 1 - amount, images[1], amount, 0), where=changed[window][..., None]
-    )
+    blended = cv2.addWeighted(images[0], 1 - amount, images[1], amount, 0)
+    np.copyto(result[window], blended, where=changed[window][..., None])
     return result

@@ -11,12 +11,15 @@ from functools import cached_property
 import cv2
 import numpy as np
 
+from tempcons.compositing.image_ops import bounding_box
+from tempcons.compositing.viewport import Viewport
 from tempcons.faces.crop import crop_to_source, side_px, transform
 
-MARGIN_PX = 2  # in the frame
-BICUBIC_RADIUS_PX = 2  # in the crop; the support of bicubic interpolation
-STORED_SCALE = np.array([255, 1, 1, 1], np.float32)  # of ``keep`` and the three colours
-STORED_ZERO = 1152  # offset in 16 bits; halfway between multiples of 256, so that the high byte rarely changes
+MARGIN_PX = 2  # margin around a pasted quad, in frame pixels
+BICUBIC_RADIUS_PX = 2  # reach of bicubic interpolation, in crop pixels
+STORED_SCALE = np.array([255, 1, 1, 1], np.float32)  # factors on ``keep`` and the three colours in a stored patch
+# The 16-bit value that stands for 0. It lies halfway between multiples of 256, so that the high byte rarely changes.
+STORED_ZERO = 1152
 
 
 @dataclass(frozen=True)
@@ -46,16 +49,7 @@ class Patch:
     def box(self) -> np.ndarray:
         """The bounding box (left, top, right, bottom) in px of all changed pixels; the centre if there are none."""
         changes = (self.keep != 1) | cv2.transform(np.abs(self.add), np.ones((1, 3))).astype(bool)
-        left, top, width, height = cv2.boundingRect(changes.astype(np.uint8))
-        return np.array([left, top, left + width, top + height]) if width else np.full(4, len(changes) // 2)
-
-
-def quad_window(quad: np.ndarray, size: tuple[int, int]) -> tuple[slice, slice]:
-    """Return the rows and columns that a quad can touch in a frame of ``size`` (H, W); empty if it is outside."""
-    low = np.floor(quad.min(0)).astype(int) - MARGIN_PX
-    high = np.ceil(quad.max(0)).astype(int) + MARGIN_PX + 1
-    (left, top), (right, bottom) = np.clip([low, high], 0, size[::-1]).tolist()
-    return slice(top, bottom), slice(left, right)
+        return bounding_box(changes).ravel() if changes.any() else np.full(4, len(changes) // 2)
 
 
 def unalign(image: np.ndarray, quad: np.ndarray, window: tuple[slice, slice]) -> np.ndarray:
@@ -72,7 +66,7 @@ def paste(frame: np.ndarray, quad: np.ndarray, patch: Patch) -> np.ndarray:
     """Return a copy of the frame (H, W, 3) uint8 with a patch applied in its quad (4, 2)."""
     box = patch.box + BICUBIC_RADIUS_PX * np.array([-1, -1, 1, 1])
     corners = transform(crop_to_source(quad, len(patch.keep)), box[[[0, 1], [0, 3], [2, 3], [2, 1]]])
-    window = quad_window(corners, frame.shape[:2])
+    window = Viewport.around(corners, frame.shape, MARGIN_PX).slices
     result = frame.copy()
     if not frame[window].size:
         return result
@@ -93,7 +87,7 @@ def paste_poisson(frame: np.ndarray, quad: np.ndarray, image: np.ndarray, mask: 
 
     Source: Perez et al. 2003 (OpenCV).
     """
-    window = quad_window(quad, frame.shape[:2])
+    window = Viewport.around(quad, frame.shape, MARGIN_PX).slices
     result = frame.copy()
     if min(frame[window].shape[:2]) < 3:
         return result

@@ -44,7 +44,7 @@ def reference_patches(
     config: StitchConfig,
     is_every_frame: bool,
 ) -> Iterator[Patch]:
-    """Yield a patch for each reference frame. If the rendered face replaces the source's, it holds only its mask.
+    """Yield a patch for each reference frame. If the rendered face replaces the source's, a patch is only a mask.
 
     Args:
         frames: the generator's frames before and after the edit.
@@ -57,7 +57,7 @@ def reference_patches(
         zeros = np.zeros((*after.size, 3), np.float32)
         yield from (Patch(1 - mask(index, len(zeros)), zeros) for index in range(len(after)))
         return
-    if spec.protected_region == "skin_tone":  # a lighter or darker band would show
+    if spec.protected_region == "skin_tone":  # a change of tone would show as a lighter or darker band
         renderers = renderers[0], partial(_render_in_same_tone, renderers[0], renderers[1])
     keep_eyes = spec.removes_glasses or spec.leaves_eyes_unchanged or preserves_eyes(references, before, after)
     blink_mask, gaps = blink_masks(references), GAPS if is_every_frame else REFERENCE_GAPS
@@ -82,9 +82,8 @@ def plan_pastes(
 ) -> Iterator[Paste]:
     """Yield a paste function per aligned frame, from :func:`reference_patches` and their edited frames ``after``."""
     if keeps_detail(spec, config):
-        for quad, patch in zip(
-            aligned.quads, prefetch(propagate(prefetch(patches), references, aligned)), strict=False
-        ):
+        propagated = prefetch(propagate(prefetch(patches), references, aligned))
+        for quad, patch in zip(aligned.quads, propagated, strict=False):
             yield partial(paste, quad=quad, patch=patch)
     else:
         blend = paste_poisson if config.mode == "poisson" else paste_feathered

@@ -20,9 +20,10 @@ from tempcons.faces.region import EYES, MOUTH, Part, Rectangle, rectangle
 
 MAX_INTERVAL_S = {"eyes": 1 / 6, "face": 1 / 8, "head": 1 / 8}  # longest interval between reference frames
 MAX_CHANGE = 8.0  # intensity by which the eyes or the mouth may change between reference frames
-CHANGE_PX = 128  # side at which that change is measured
-MIN_VISIBILITY = 0.2  # where neither reference frame shows a pixel, their distance in time decides
-MOTION_MARGIN = 0.04  # fraction of the crop's side; more than a face moves between two reference frames
+CHANGE_PX = 128  # side in px at which the change of eyes and mouth is measured
+# Added to each visibility. Where neither reference frame shows a pixel, they are then weighted by time alone.
+MIN_VISIBILITY = 0.2
+MOTION_MARGIN = 0.04  # upper bound on the motion between two reference frames, as a fraction of the crop's side
 
 
 def dense_references(aligned: Aligned, fps: float, part: Part = "face", sparser: float = 1.0) -> np.ndarray:
@@ -86,7 +87,7 @@ def _interpolate_patches(ends: dict[int, Patch], frames: Frames) -> Iterator[Pat
             flow, visible = (cv2.resize(part, (size, size))[window] for part in correspond(source, sources[index]))
             warped.append(sample(films[index], grid + flow * (size / GRID), cv2.INTER_CUBIC))
             weights.append(abs(other - current) * (visible + MIN_VISIBILITY))
-        film = blend_films(warped, weights, morph=False)  # the phases have made them agree
+        film = blend_films(warped, weights, morph=False)  # the phases have already aligned the two edits
         patch = Patch(np.ones((size, size), np.float32), np.zeros((size, size, 3), np.float32))
         patch.keep[window], patch.add[window] = 1 - film[..., 3], film[..., :3]
         yield patch

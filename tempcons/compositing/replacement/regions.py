@@ -15,14 +15,14 @@ from tempcons.faces.template import load_template
 
 Region = Literal["crop", "head", "face", "below hat", "features", "jaw", "eyes", "both eyes"]
 
-FOREHEAD = 0.2  # eye distances above the mesh, which ends below the hairline
+FOREHEAD = 0.2  # how far the face extends above the mesh, in eye distances; the mesh ends below the hairline
 EYE_BAND = -0.55, 0.7  # vertical extent of the region "eyes", in eye distances
-EAR_OFFSET = np.array([0.55, 0, 0.8])  # offset from that band out and back to the ears, in eye distances
-HAT_BRIM_Y, EAR_Y = -0.65, 0.3  # eye distances below the eyes at which a hat ends, and the jaw begins
+EAR_OFFSET = np.array([0.55, 0, 0.8])  # offset from EYE_BAND outwards and back to the ears, in eye distances
+HAT_BRIM_Y, EAR_Y = -0.65, 0.3  # the y of a hat's brim and of the ears, in head coordinates
 NOSE_BASE = 2  # index of the mesh point between the nostrils
 JAW_DILATION, LID_DILATION = 0.07, 0.012
 HAIR_SCALE = 1.2, 1.33  # width and height of the head with its hair, relative to the face
-SNAP_EPS = 65.0  # squared intensity; weaker edges don't move a border
+SNAP_EPS = 65.0  # the guided filter's regularisation in squared intensity; weaker edges don't move a border
 SNAP_RADIUS = 0.06  # how far a mask's border may move to meet an edge
 
 

@@ -7,21 +7,21 @@ neighbours get less weight there, because the teeth would blur otherwise.
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import lru_cache, partial
+from functools import lru_cache
 from itertools import chain, repeat
 from typing import NamedTuple
 
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import warp
+from tempcons.base.arrays import blur, luma, warp
 from tempcons.base.frames import Frames
-from tempcons.compositing.image_ops import channel_max, gray_crop
+from tempcons.compositing.image_ops import GRID, channel_max, load_crop
 from tempcons.networks.flow import DISFlow
 
 GAPS = (2, 1)  # frame distance of each pass; together they form a triangle filter over 3 frames on each side
-REFERENCE_GAPS = (1,)  # the same when only about every third frame is a reference frame
-MAX_DIFFERENCE = 25.0  # intensity; a neighbour that differs by more gets almost no weight
+REFERENCE_GAPS = (1,)  # replaces GAPS when only about every third frame is a reference frame
+MAX_DIFFERENCE = 25.0  # a neighbouring frame gets almost no weight where it differs by more than this intensity
 FLOW_CACHE_SIZE = 128  # a second smoothing pass needs the same flows a few frames later
 
 DIS = DISFlow(upscale=1)
@@ -36,15 +36,14 @@ class CropValues(NamedTuple):
     position: int
 
 
-def estimate_motion(gray: Callable[[int], np.ndarray], cache_size: int = FLOW_CACHE_SIZE) -> Motion:
+def estimate_motion(gray: Callable[[int], np.ndarray]) -> Motion:
     """Return a function from two frame positions to the flow (H, W, 2) in px between those frames.
 
     Args:
         gray: maps a frame position to its grey image (H, W) uint8.
-        cache_size: number of flows to cache.
     """
 
-    @lru_cache(cache_size)
+    @lru_cache(FLOW_CACHE_SIZE)
     def motion(source: int, target: int) -> np.ndarray:
         return DIS.estimate(gray(source), gray(target))
 
@@ -53,7 +52,7 @@ def estimate_motion(gray: Callable[[int], np.ndarray], cache_size: int = FLOW_CA
 
 def crop_motion(crops: Frames) -> Motion:
     """Return the flow function of aligned crops."""
-    return estimate_motion(partial(gray_crop, crops))
+    return estimate_motion(lambda index: luma(load_crop(crops, index, GRID).astype(np.uint8)))
 
 
 def smooth_along_motion(
@@ -72,9 +71,7 @@ def _smoothing_pass(frames: Iterable[CropValues], motion: Motion, gap: int) -> I
         window.append(frame)
         middle = window[gap] if len(window) == window.maxlen else None
         if middle is not None:
-            neighbours = [
-                warp_to_frame(other, middle.position, motion) for other in (window[0], window[-1]) if other is not None
-            ]
+            neighbours = [warp_to_frame(other, middle.position, motion) for other in (window[0], window[-1]) if other]
             weights = [_agreement(middle.values, other) for other in neighbours]
             total = sum((weight * other for weight, other in zip(weights, neighbours, strict=True)), 2 * middle.values)
             yield middle._replace(values=total / sum(weights, np.float32(2)))
@@ -82,7 +79,7 @@ def _smoothing_pass(frames: Iterable[CropValues], motion: Motion, gap: int) -> I
 
 def _agreement(first: np.ndarray, second: np.ndarray) -> np.ndarray:
     """Return the similarity (N, N, 1) in [0, 1] of two arrays (N, N, C) of intensities."""
-    difference = cv2.GaussianBlur(channel_max(cv2.absdiff(first, second).reshape(first.shape)) ** 2, (0, 0), 2)
+    difference = blur(channel_max(cv2.absdiff(first, second).reshape(first.shape)) ** 2, 2)
     return np.exp(-((difference / MAX_DIFFERENCE**2) ** 2))[..., None]
 
 

@@ -65,11 +65,8 @@ def tune_borders(
 
     def load_batch(positions: range) -> Batch:
         size, indices = frames.size[0], list(positions)
-        regions = [region_mask(geometry, i, size, config.region) for i in indices]
-        masks = [
-            border_masks(region, aligned.quads[i], clip.frames.size, tuning)
-            for region, i in zip(regions, indices, strict=True)
-        ]
+        regions = {i: region_mask(geometry, i, size, config.region) for i in indices}
+        masks = [border_masks(regions[i], aligned.quads[i], clip.frames.size, tuning) for i in indices]
         border, content = (torch.from_numpy(np.stack(kind)[:, None]).float() for kind in zip(*masks, strict=True))
         return Batch(codes[indices], aligned.frames.images(indices), frames.images(indices), border, content)
 

@@ -1,4 +1,4 @@
-"""The one image filter through which hair, body and background follow any style.
+"""The image filter that applies a style to hair, body and background.
 
 The generator's training targets get the same filter, so both match at the border of the face. It is a continuous
 function of one frame, without any statistics of that frame.
@@ -10,7 +10,7 @@ import numpy as np
 from tempcons.base.arrays import blur
 from tempcons.base.settings.frame_filter import FrameFilter
 
-CROP_PX = 512  # side of the face crop on which the filter's unit is 1 px
+CROP_PX = 512  # the filter's lengths are in pixels of a face crop of this side
 LUMA = np.array([0.299, 0.587, 0.114], np.float32)
 GRAPHITE, PAPER = np.array([0.10, 0.10, 0.11], np.float32), np.array([0.98, 0.97, 0.945], np.float32)
 BLACK_LEVEL = 0.08  # added before a logarithm, because dark areas are noisy
@@ -68,6 +68,7 @@ def _lines(brightness: np.ndarray, unit: float) -> np.ndarray:
 
 
 def _shading(brightness: np.ndarray, unit: float) -> np.ndarray:
-    # Dividing by the surroundings keeps the modelling of a face in dim footage, and leaves dark skin darker than light.
+    # Dividing by the root of the local brightness keeps a face's shading in dim footage, while dark skin stays darker
+    # than light skin.
     tone = blur(brightness, 1.5 * unit) / np.sqrt(blur(brightness, 30 * unit) + 0.02)
     return 0.9 * (1 - tone / 0.9).clip(0) ** 1.5

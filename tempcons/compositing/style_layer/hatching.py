@@ -18,9 +18,12 @@ from tempcons.compositing.image_ops import ramp
 from tempcons.compositing.style_layer.frame_filter import GRAPHITE, PAPER, darkness_of
 from tempcons.networks.flow import DISFlow
 
-TILE, CELL = 512, 40  # period of the strokes and distance between cells, in units of the frame filter
+# The side of the repeating stroke texture, and the distance between cells, in pixels of a 512 px face crop.
+TILE, CELL = 512, 40
 FLOW_PX = 384  # longer side of the frames on which the flow is estimated
-STILL_RAMP = 0.1, 0.6  # mean change of intensity in a cell; flow on a plain wall is a guess, and the wall doesn't move
+# A cell stays still below the first mean change of intensity, and follows the flow above the second. This ignores the
+# unreliable flow on a plain background.
+STILL_RAMP = 0.1, 0.6
 # Layers of strokes: direction in degrees, and the range of darkness over which the layer appears.
 LAYERS = (52, (0.0, 0.08)), (-35, (0.28, 0.55))
 
@@ -80,7 +83,7 @@ def _tile() -> np.ndarray:
     for angle, _ in LAYERS:
         cos, sin = np.cos(np.radians(angle)), np.sin(np.radians(angle))
         along, across = cos * x - sin * y, sin * x + cos * y
-        band = np.exp(-((along / 0.022) ** 2) - ((np.abs(across) - 0.2) / 0.14) ** 2) + 0.05  # the rest is paper grain
+        band = np.exp(-((along / 0.022) ** 2) - ((np.abs(across) - 0.2) / 0.14) ** 2) + 0.05  # 0.05 adds paper grain
         noise = np.fft.ifft2(np.fft.fft2(np.random.default_rng(abs(angle)).standard_normal((TILE, TILE))) * band).real
         layers.append(noise / noise.std())
     return np.dstack(layers).astype(np.float32)

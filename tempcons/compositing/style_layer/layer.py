@@ -23,13 +23,14 @@ from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
 from tempcons.video.clip_frames import Clip
 
-MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # grid of the tone correction, and its blur on that grid
+MEMBRANE_PX, MEMBRANE_SIGMA = 64, 8.0  # side of the grid for the tone correction, and the sigma of its blur
 MARGIN = 0.03  # fraction of the crop's side that is stored around the mask, for interpolation
-MIN_UNIT = 0.7  # px; finer lines and strokes would alias
-CHANGE_RAMP = 0.2, 0.35  # of logarithms of the colours: more is something that the style added or moved
-SMOOTHED_FRAMES = 8  # before and after a frame, over which that change and the tone correction are averaged
-SHARPENING_SIGMA = 1.5  # px of an unsharp mask, against the resampling into the crop and back
-GROWTH_STEPS = 36  # px at OUTLINE_GRID: how far the mask follows that change away from the face
+MIN_UNIT = 0.7  # lower limit in px on the frame filter's unit of length; finer lines and strokes would alias
+# A pixel counts increasingly as added or moved by the style between these changes of its log colour.
+CHANGE_RAMP = 0.2, 0.35
+SMOOTHED_FRAMES = 8  # masks and tone corrections are averaged over this many frames before and after a frame
+SHARPENING_SIGMA = 1.5  # sigma in px of an unsharp mask, which offsets the blur of resampling into the crop and back
+GROWTH_STEPS = 36  # how far the mask may grow from the face into changed areas, in px at OUTLINE_GRID
 
 CloseUp = Callable[[Callable[[int], np.ndarray]], CropRenderer]
 
@@ -39,7 +40,7 @@ class StyleLayer:
 
     Args:
         clip: the frames that the strokes of a drawing follow.
-        geometry: of the frames that the generator has rendered.
+        geometry: the head geometry of the frames that the generator has rendered.
     """
 
     def __init__(
@@ -58,16 +59,15 @@ class StyleLayer:
 
         Args:
             after: the frames of the last phase.
-            close_up: for a large face, creates a renderer of the same at a higher resolution, within the given masks.
-            shown: frames with other ids get no bytes; None for all.
+            close_up: for a large face, creates a renderer of ``after`` at a higher resolution, within the given masks.
+            shown: the ids of the frames to encode, or None for all. Other frames yield empty bytes.
         """
         assert direct.unedited is not None
         geometry, size = self.geometry, max(after.size[0], CROP_PX)
         sharpening = self.filter.sharpening if close_up or after.size[0] >= CROP_PX else FULL_SHARPENING
         face_mask = edit_mask(geometry, direct.unedited.frames, after, self.spec, self.config)
-        change_at = smooth_over_time(
-            partial(self._change, direct.unedited.frames, direct.frames), geometry.aligned.scenes
-        )
+        change = partial(self._change, direct.unedited.frames, direct.frames)
+        change_at = smooth_over_time(change, geometry.aligned.scenes)
 
         @lru_cache(2 * SMOOTHED_FRAMES + 1)
         def mask_at(index: int) -> np.ndarray:
@@ -127,12 +127,12 @@ class StyleLayer:
 
     def _change(self, unedited: Frames, direct: Frames, index: int) -> np.ndarray:
         """Return a mask at ``OUTLINE_GRID`` of where the style does more to a frame than its filter does."""
-        index = int(np.searchsorted(unedited.positions, unedited.positions[index]))  # where a held frame starts
+        # ``unedited`` repeats each rendered frame several times. Compare at the frame that was rendered.
+        index = int(np.searchsorted(unedited.positions, unedited.positions[index]))
         crops = self._filter_crop(unedited, index), load_crop(direct, index, OUTLINE_GRID)
         sigma = 1 + 4 * self.filter.lines  # the generator draws each line a little differently
-        filtered, styled = (
-            np.log(blur(resized_square(crop, OUTLINE_GRID), sigma).clip(0) + LOG_OFFSET) for crop in crops
-        )
+        blurred = (blur(resized_square(crop, OUTLINE_GRID), sigma) for crop in crops)
+        filtered, styled = (np.log(crop.clip(0) + LOG_OFFSET) for crop in blurred)
         return ramp(abs(styled - filtered).max(2), CHANGE_RAMP)
 
 

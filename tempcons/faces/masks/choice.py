@@ -3,7 +3,7 @@
 from collections.abc import Callable
 
 from tempcons.faces import detection, lids, mesh
-from tempcons.faces.masks import hands, open_parser
+from tempcons.faces.masks import hands, open_parser, person
 from tempcons.faces.masks.trained_parser import trained_parser
 from tempcons.faces.mesh_detection import Parser
 from tempcons.networks.weights.fetch import fetch_packaged
@@ -12,7 +12,7 @@ from tempcons.networks.weights.fetch import fetch_packaged
 def tracking_weights(commercial_use: bool) -> tuple[str, ...]:
     """Return the names of the downloads that the tracker needs."""
     shared = mesh.WEIGHTS, lids.WEIGHTS, detection.WEIGHTS, hands.PALM_WEIGHTS, hands.HAND_WEIGHTS
-    return (*shared, open_parser.PERSON_WEIGHTS) if commercial_use else shared
+    return (*shared, person.PERSON_WEIGHTS) if commercial_use else shared
 
 
 def choose_parser(commercial_use: bool) -> Callable[[], Parser]:

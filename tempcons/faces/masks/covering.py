@@ -19,9 +19,11 @@ from tempcons.faces.template import append_rings
 SKIN = np.array([[151, 108, 337, 9], [8, 168, 193, 417], [23, 24, 110, 22], [253, 254, 339, 252]])
 NOSE, CHEEKS = [1, 2, 4, 60, 64, 98, 290, 294, 327], [205, 207, 214, 216, 425, 427, 434, 436]
 COVERED = np.concatenate([mesh.OUTER_LIPS, mesh.INNER_LIPS, NOSE, CHEEKS])
-WEIGHTS = np.array([[0.4], [1], [1]])  # of brightness, which shading changes too, and of the two hues
-MIN_DIFFERENCE = 0.15  # between the covering and the skin
-# Of the covering's own colours, relative to that difference. 1,779 ordinary portraits and frames had 0.68 or more.
+# Weights of the brightness and the two hues. Brightness counts less, because shading changes it too.
+WEIGHTS = np.array([[0.4], [1], [1]])
+MIN_DIFFERENCE = 0.15  # minimum distance between the log colours of a covering and of the skin
+# The maximum spread of a covering's colours, relative to their distance from the skin's colour. In 1,779 portraits and
+# frames without a covering, this ratio was 0.68 or more.
 MAX_SPREAD = 0.4
 
 
@@ -35,7 +37,8 @@ def find_covering(crop: np.ndarray, points: np.ndarray) -> np.ndarray | None:
 
     samples = log_colours(crop[y, x])
     cloth, skins = np.median(samples[COVERED], axis=0), np.median(samples[SKIN], axis=1)
-    difference = np.linalg.norm(skins - cloth, axis=1).min()  # hair, a shadow or sunglasses may hide the other patches
+    # Compare with the most similar patch of skin, because hair, a shadow or sunglasses may hide the others.
+    difference = np.linalg.norm(skins - cloth, axis=1).min()
     spread = np.percentile(np.linalg.norm(samples[COVERED] - cloth, axis=1), 90)
     if difference < MIN_DIFFERENCE or spread > MAX_SPREAD * difference:
         return None

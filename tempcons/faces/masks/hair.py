@@ -21,26 +21,28 @@ from tempcons.faces.mesh_tracking import TURNED
 from tempcons.faces.raster import silhouette
 from tempcons.video.buffer import FrameBuffer
 
-CERTAIN = 0.7  # probability from which the parser's hair is a sample of its colour
-CONNECTED = 0.25  # probability down to which hair continues from the scalp
-GAP = 9  # px between regions that still count as joined
-MIN_AREA = 0.25  # square eye distances of certain hair; with less the person is bald
-MIN_HEADWEAR_AREA = 1.3  # the parser is also unsure of a thin fringe of hair
-MIN_CONFIDENCE = 0.6  # mean probability of what is marked as hair
-BEARD = np.array([[x, y, z] for x in (-0.6, 0.6) for y in (1.2, 2.15) for z in (-0.1, 0.5)])  # in head coordinates
-BINS, RANGES = [16, 20, 20], [-3.2, 2.4, -0.8, 1.2, -1.2, 0.8]  # of log brightness, red/green and blue/green
+CERTAIN = 0.7  # pixels with a higher probability of hair are used to learn the hair's colour
+CONNECTED = 0.25  # pixels above this probability count as hair if they are connected to the scalp
+GAP = 9  # regions up to this many px apart count as connected
+MIN_AREA = 0.25  # a person with less certain hair than this, in square eye distances, counts as bald
+MIN_HEADWEAR_AREA = 1.3  # minimum area of headwear in square eye distances; less may be a thin fringe of hair
+MIN_CONFIDENCE = 0.6  # a large area of hair with a lower mean probability is taken for a headscarf
+# The corners of a box around the beard, in head coordinates.
+BEARD = np.array([[x, y, z] for x in (-0.6, 0.6) for y in (1.2, 2.15) for z in (-0.1, 0.5)])
+# The colour histogram's bin counts and ranges, for the logarithms of brightness, red/green and blue/green.
+BINS, RANGES = [16, 20, 20], [-3.2, 2.4, -0.8, 1.2, -1.2, 0.8]
 BLACK = 10.0  # intensity that is added before a logarithm
 MAX_COLOUR_ODDS = 55.0
-REACH = 25  # px across the neighbourhood in which loose locks are followed
+REACH = 25  # width in px of the neighbourhood in which loose locks are followed
 
 
 @dataclass(frozen=True)
 class HairCrop:
     """The parser's hair on a wide crop. Masks are (MASK_PX, MASK_PX) float32."""
 
-    quad: np.ndarray  # (4, 2) px of the frame
-    probability: np.ndarray  # 0 outside the frame and where hair isn't connected to this head
-    nearby: np.ndarray  # the probability of hair around that, as the parser's ends early and has holes
+    quad: np.ndarray  # (4, 2) the crop's corners in frame pixels
+    probability: np.ndarray  # probability of hair; 0 outside the frame, and for hair not connected to this head
+    nearby: np.ndarray  # a low probability around the hair, because the parser's mask is too small and has holes
     reach: np.ndarray  # where a loose lock can be: near the hair, and not on skin or an object
     surroundings: np.ndarray  # background, clothes and objects, clear of the head
     headwear: np.ndarray
@@ -56,12 +58,12 @@ class HairCrop:
         masks, to_crop = wide.masks, source_to_crop(wide.quad, MASK_PX)
         # The head crop's masks are finer and averaged over time, but only the wide crop shows long hair whole.
         to_wide = to_crop @ np.vstack([crop_to_source(head.quad, MASK_PX), [0, 0, 1]])
-        face, hair, occluder, weight = cv2.split(
-            cv2.warpAffine(cv2.merge([*head.masks[:3], _interior()]), to_wide, (MASK_PX, MASK_PX))
-        )
+        head_masks = cv2.merge([*head.masks[:3], _interior()])
+        face, hair, occluder, weight = cv2.split(cv2.warpAffine(head_masks, to_wide, (MASK_PX, MASK_PX)))
         probability = np.maximum(masks.hair + 0.6 * weight * (hair - masks.hair), weight * hair) * wide.in_frame
         scalp, mouth = transform(to_crop, head.pose.to_image(np.array([[0, -0.7, 0.6], [0, 1.0, 0.6]]))[:, :2])
-        headwear = masks.headwear * (np.arange(MASK_PX) < mouth[1])[:, None] * wide.in_frame  # not a collar
+        # Headwear below the mouth is a collar, and is ignored.
+        headwear = masks.headwear * (np.arange(MASK_PX) < mouth[1])[:, None] * wide.in_frame
         beard = cv2.blur(silhouette(transform(to_crop, head.pose.to_image(BEARD)[:, :2]), face.shape), (3, 3))
         beard *= np.interp(abs(head.pose.view[0]), TURNED, (1, 0))  # in profile, long hair shows below the chin
         is_open = (1 - beard) * (1 - face * face) * (1 - opacity(2 * masks.occluder + occluder))
@@ -104,7 +106,7 @@ def colour_odds(pixels: np.ndarray, light: np.ndarray, probability: np.ndarray) 
 
     Args:
         pixels, probability: (h, w, 3) uint8 around the hair, and the parser's hair (h, w) in them.
-        light: (3,) on the face.
+        light: (3,) the light on the face.
     """
     bins = _colour_bins(pixels, light)
     odds = _density(bins[probability > CERTAIN]) / _density(bins[probability < CONNECTED])
@@ -138,7 +140,7 @@ def hair_posterior(
 
 
 def _reconstruct(seeds: np.ndarray, mask: np.ndarray) -> np.ndarray:
-    """Keep of a mask (h, w) in [0, 1] what a short path within it joins to the seeds, by geodesic dilation."""
+    """Keep the parts of a mask (h, w) in [0, 1] that a short path joins to the seeds, by geodesic dilation."""
     seeds, mask = (cv2.convertScaleAbs(image, alpha=255) for image in (seeds, mask))
     square = np.ones((3, 3), np.uint8)
     for _ in range(REACH):
@@ -165,9 +167,8 @@ def hair_below_eyes(head: Head) -> float:
 
 def _connected_to(probability: np.ndarray, face: np.ndarray, scalp: np.ndarray) -> np.ndarray:
     """Keep the hair that is joined, also by way of the face, to certain hair near a point (2,) of the scalp."""
-    count, labels = cv2.connectedComponents(
-        cv2.dilate((probability + face > CONNECTED).view(np.uint8), np.ones((GAP, GAP), np.uint8))
-    )
+    joined = cv2.dilate((probability + face > CONNECTED).view(np.uint8), np.ones((GAP, GAP), np.uint8))
+    count, labels = cv2.connectedComponents(joined)
     rows, columns = np.nonzero(probability > CERTAIN)
     is_near = np.hypot(columns - scalp[0], rows - scalp[1]) < 1.6 * MASK_PX / (2 * HALF_SIDE)
     kept = (np.bincount(labels[rows[is_near], columns[is_near]], minlength=count) > 0).take(labels.astype(np.intp))
@@ -175,7 +176,7 @@ def _connected_to(probability: np.ndarray, face: np.ndarray, scalp: np.ndarray) 
 
 
 def _colour_bins(pixels: np.ndarray, light: np.ndarray) -> np.ndarray:
-    """Quantise colours relative to the light (3,) on the face, so that a change of exposure moves none."""
+    """Quantise colours relative to the light (3,) on the face, so that the bins don't depend on the exposure."""
     low, high = np.reshape(RANGES, (3, 2)).T
     offsets = low + np.array([np.log(light + BLACK).mean(), 0, 0])
     matrix = np.column_stack([[[1 / 3] * 3, [1, -1, 0], [0, -1, 1]], -offsets]) * (BINS / (high - low))[:, None]

@@ -8,7 +8,7 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.faces.crop import rot90, transform
+from tempcons.faces.crop import rot90, sample_affine, transform
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import SUBPIXEL_BITS
 from tempcons.networks.weights.lite import load_lite
@@ -16,8 +16,8 @@ from tempcons.networks.weights.lite import load_lite
 PALM_WEIGHTS, HAND_WEIGHTS = "palm-detector", "hand-landmarks"
 PALM_PX, HAND_PX = 192, 224  # sides of the networks' inputs
 ANCHORS = (8, 2), (16, 6)  # for each grid: stride in px, anchors per cell
-MIN_PALM_SCORE = 0.3  # for the palm detector's candidates
-MIN_PRESENCE = 0.5  # for the landmark network, which confirms them
+MIN_PALM_SCORE = 0.3  # minimum score of a candidate from the palm detector
+MIN_PRESENCE = 0.5  # minimum score with which the landmark network confirms a candidate
 # Scale of the landmark network's window and its shift towards the fingers, as in the network's training.
 PALM_WINDOW, HAND_WINDOW = (2.6, 0.5), (2.0, 0.1)
 MAX_HANDS = 2
@@ -46,11 +46,8 @@ class HandTracker:
             points, presence = _predict_landmarks(image.pixels, window)
             points = transform(image.to_frame, points)
             is_near = np.linalg.norm(points - centre, axis=1).min() < radius
-            if (
-                presence > MIN_PRESENCE
-                and is_near
-                and not any(_is_on_hand(hand, points[PALM].mean(0)) for hand in hands)
-            ):
+            is_new = not any(_is_on_hand(hand, points[PALM].mean(0)) for hand in hands)
+            if presence > MIN_PRESENCE and is_near and is_new:
                 hands.append(points)
 
         for hand in self.hands:
@@ -76,11 +73,10 @@ def hand_mask(points: np.ndarray, size: int, finger_px: float) -> np.ndarray:
 
     hulls = [cv2.convexHull(to_fixed_point(part)) for part in (np.concatenate([points[PALM], wrist]), arm)]
     for hull in hulls:
-        cv2.fillConvexPoly(mask, hull, 1, cv2.LINE_8, SUBPIXEL_BITS)
-    cv2.polylines(mask, hulls, True, 1, width, cv2.LINE_8, SUBPIXEL_BITS)
-    return cv2.polylines(
-        mask, [to_fixed_point(points[finger]) for finger in FINGERS], False, 1, width, cv2.LINE_8, SUBPIXEL_BITS
-    )
+        cv2.fillConvexPoly(mask, hull, color=1, shift=SUBPIXEL_BITS)
+    cv2.polylines(mask, hulls, isClosed=True, color=1, thickness=width, shift=SUBPIXEL_BITS)
+    fingers = [to_fixed_point(points[finger]) for finger in FINGERS]
+    return cv2.polylines(mask, fingers, isClosed=False, color=1, thickness=width, shift=SUBPIXEL_BITS)
 
 
 def finger_width(points: np.ndarray) -> float:
@@ -107,7 +103,7 @@ def _hand_window(points: np.ndarray, up: np.ndarray, scale: float, shift: float)
 
 
 def _predict_landmarks(image: np.ndarray, window: np.ndarray) -> tuple[np.ndarray, float]:
-    pixels = cv2.warpAffine(image, window, (HAND_PX, HAND_PX), flags=cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP)
+    pixels = sample_affine(image, window, (HAND_PX, HAND_PX), cv2.BORDER_CONSTANT)
     points, presence, *_ = load_lite(HAND_WEIGHTS)(pixels * np.float32(1 / 255))
     return transform(window, points.reshape(-1, 3)[:, :2].astype(np.float64)), presence.item()
 

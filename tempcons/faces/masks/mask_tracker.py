@@ -1,4 +1,4 @@
-"""What both parsers share: when to parse again, and the hand tracker."""
+"""The base class of both parsers. It decides when to parse again, and tracks the hands."""
 
 from typing import NamedTuple
 
@@ -15,14 +15,16 @@ from tempcons.faces.template import load_template
 HAND_RADIUS = 2.2  # hands are tracked within this many eye distances of the face's centre
 HALO_WIDTH = 1.9  # width of the mask that may be hand, in finger widths
 MOTION_THRESHOLD = 0.08  # change of a log colour that counts as motion
-SEARCH_MOTION, REPARSE_MOTION = 0.025, 0.004  # moving fractions around the outline that trigger a search; new masks
+# Hands are searched for when the fraction SEARCH_MOTION of the pixels along the face's outline has moved. The masks are
+# computed again at the fraction REPARSE_MOTION.
+SEARCH_MOTION, REPARSE_MOTION = 0.025, 0.004
 SEARCH_FRAMES = 15  # maximum frames between searches for hands
-SECOND_HAND_FRAMES = 6  # minimum frames between them while a hand is tracked
+SECOND_HAND_FRAMES = 6  # minimum frames between searches while one hand is already tracked
 MAX_REUSE_FRAMES = 3  # frames that reuse the masks while nothing crosses the outline
 
 
 class Snapshot(NamedTuple):
-    """A frame that later ones are compared with; by default, one long ago."""
+    """A frame that later ones are compared with. The default is old enough to be stale."""
 
     frame: int = -SEARCH_FRAMES
     colours: np.ndarray = np.empty(0)  # see :func:`log_colours`
@@ -47,7 +49,7 @@ class MaskTracker:
         return self._parsed
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
-        """Return what a parser does, for the current frame."""
+        """Return the masks and the head's silhouette in the current frame; see ``Parser``."""
         raise NotImplementedError
 
     def is_stale(self, earlier: Snapshot, frames: int, motion: float = SEARCH_MOTION) -> bool:

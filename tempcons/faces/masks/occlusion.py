@@ -3,6 +3,7 @@
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur
 from tempcons.faces.head import Masks
 
 FACE_MARGIN = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (11, 11))  # how far a beard may extend beyond the face
@@ -20,5 +21,5 @@ def in_front(masks: Masks, hair: bool = True, glasses: bool = False) -> np.ndarr
 
 def visible_skin(masks: Masks, glasses: bool = False) -> np.ndarray:
     """Return a mask of the face and its margin, without what is :func:`in_front`."""
-    near_face = cv2.GaussianBlur(cv2.dilate(opacity(1.6 * masks.face), FACE_MARGIN), (0, 0), 2)
+    near_face = blur(cv2.dilate(opacity(1.6 * masks.face), FACE_MARGIN), 2)
     return near_face * (1 - in_front(masks, glasses=glasses))

@@ -7,29 +7,30 @@ The face mask is the mesh's silhouette within the person's mask, minus hands (:m
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import blur
 from tempcons.faces import mesh
-from tempcons.faces.crop import crop_to_source, source_to_crop, transform
+from tempcons.faces.crop import crop_to_source, transform
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.covering import find_covering
 from tempcons.faces.masks.mask_tracker import MaskTracker, Snapshot
+from tempcons.faces.masks.person import PERSON_SIZE, segment_view
+from tempcons.faces.masks.person import PERSON_WEIGHTS as PERSON_WEIGHTS
 from tempcons.faces.masks.skin_model import DISC, SkinModel
 from tempcons.faces.mesh_detection import HeadImage, MeshDetection
-from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.mesh_tracking import mesh_in_crop
 from tempcons.faces.raster import rasterise, silhouette
 from tempcons.faces.template import append_rings, load_template
-from tempcons.networks.weights.lite import load_lite
 
-PERSON_WEIGHTS = "person-segmenter"
-PERSON_SIZE = (256, 144)  # (W, H) of the segmenter's input
-PERSON_CROP_PX = 96  # side of the head crop at its centre
+PERSON_CROP_PX = 96  # side of the head crop in the middle of the person segmenter's input
 PERSON_FRAMES = 8  # crops follow the head, so the person's mask is reused for this many frames
-PERSON_ROTATION = 0.05  # or until the head has rotated by this many radians
-HALO_THRESHOLD = 1.5  # difference from the face that makes a hand's halo an occluder, in the skin model's tolerances
+PERSON_ROTATION = 0.05  # the person's mask is also renewed when the head has rotated by this many radians
+# A pixel next to a hand is occluded if it differs from the skin model by this many of the model's tolerances.
+HALO_THRESHOLD = 1.5
 FEATHER_PX = 0.8
 
 
 class OpenParser(MaskTracker):
-    """It finds no glasses, and marks as hair whatever is neither face nor a known occluder, the background too."""
+    """A parser that finds no glasses. Its hair mask is all that isn't face or occluder, including the background."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -37,8 +38,8 @@ class OpenParser(MaskTracker):
 
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         template, in_frame = load_template(), detection.measurement.points
-        view, points = template.pose_of(in_frame).view, map_mesh(source_to_crop(quad, MASK_PX), in_frame)
-        # The person's mask has a hole where an object was, which must not outlast the object.
+        view, points = template.pose_of(in_frame).view, mesh_in_crop(in_frame, quad, MASK_PX)
+        # An object leaves a hole in the person's mask, so the mask is renewed when something moves.
         if self.is_stale(self._last_segmentation, PERSON_FRAMES) or np.linalg.norm(view - self._view) > PERSON_ROTATION:
             self._last_segmentation, self._view, self._person = self.now, view, _segment_person(detection.image, quad)
         # The mesh ends below the hairline; its first ring covers the rest of the forehead.
@@ -53,7 +54,7 @@ class OpenParser(MaskTracker):
         moving, hidden = hand | comparison.entered, hand | comparison.entered | comparison.non_skin
         self.is_occluded = bool(moving.any())
         self._skin.update(comparison, points, face & (1 - (halo | hidden)))
-        occluder, hidden = (cv2.GaussianBlur(mask.astype(np.float32), (0, 0), FEATHER_PX) for mask in (moving, hidden))
+        occluder, hidden = (blur(mask.astype(np.float32), FEATHER_PX) for mask in (moving, hidden))
         visible *= 1 - hidden
         return np.dstack([visible, 1 - visible - occluder, occluder, 0 * visible]), self._person
 
@@ -67,9 +68,6 @@ def _segment_person(image: HeadImage, quad: np.ndarray) -> np.ndarray:
     quad = transform(image.from_frame, quad)
     matrix = crop_to_source(quad, PERSON_CROP_PX)
     matrix[:, 2] -= matrix[:, :2] @ [left, top]
-    flags, smooth = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP, cv2.blur(image.pixels, (3, 3))  # anti-aliasing
-    pixels = cv2.warpAffine(smooth, matrix, PERSON_SIZE, flags=flags, borderMode=cv2.BORDER_REPLICATE) * np.float32(
-        1 / 255
-    )
-    mask = load_lite(PERSON_WEIGHTS)(pixels)[0][top : top + PERSON_CROP_PX, left : left + PERSON_CROP_PX, 0]
+    smooth = cv2.blur(image.pixels, (3, 3))  # anti-aliasing
+    mask = segment_view(smooth, matrix)[top : top + PERSON_CROP_PX, left : left + PERSON_CROP_PX]
     return cv2.resize(mask, (MASK_PX, MASK_PX))

@@ -23,7 +23,7 @@ class WideMasks(NamedTuple):
     hair: np.ndarray
     occluder: np.ndarray
     glasses: np.ndarray
-    skin: np.ndarray  # outside the face mesh: the upper forehead, ears, neck and hands
+    skin: np.ndarray  # skin outside the face mesh: the upper forehead, ears, neck and hands
     headwear: np.ndarray
     background: np.ndarray
 

@@ -6,10 +6,12 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import shrunk
+from tempcons.faces.crop import sample_affine
 from tempcons.networks.weights.lite import load_lite
 
-WEIGHTS, WIDTH, HEIGHT = "person-segmenter", 256, 144
-MAX_EYES_PX = 80  # the network sees far less, so a larger image is reduced first
+PERSON_WEIGHTS = "person-segmenter"
+PERSON_SIZE = WIDTH, HEIGHT = 256, 144  # size of the network's input in px
+MAX_EYES_PX = 80  # an image with a larger eye distance is reduced first, because the network's input is small
 
 
 def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: bool = False) -> np.ndarray:
@@ -24,17 +26,20 @@ def segment_person(image: np.ndarray, eyes: np.ndarray, scale: float, thorough: 
     if scale > MAX_EYES_PX:
         half = shrunk(image, 0.5)
         return cv2.resize(segment_person(half, eyes / 2, scale / 2, thorough), size)
-    views = [
-        (eyes + np.array([0, scale * (span - 7) / 3]), span * scale) for span in ((7, 9, 12) if thorough else (10,))
-    ]
+    spans = (7, 9, 12) if thorough else (10,)  # heights of the views, in eye distances
+    views = [(eyes + np.array([0, scale * (span - 7) / 3]), span * scale) for span in spans]
     views += [(np.divide(size, 2), max(size[1], size[0] * HEIGHT / WIDTH))] * thorough
     margin = cv2.blur(np.pad(np.ones((HEIGHT - 14, WIDTH - 14), np.float32), 7), (15, 15))
     total = np.full((*image.shape[:2], 2), [5e-7, 1e-6], np.float32)
     for (centre, span), stretch in product(views, (1, -1, 1.5, -1.5) if thorough else (1.25,)):
         x, y = span / HEIGHT / stretch, span / HEIGHT
         matrix = np.array([[x, 0, centre[0] - x * WIDTH / 2], [0, y, centre[1] - y * HEIGHT / 2]])
-        smooth, flags = cv2.blur(image, (int(y) | 1,) * 2), cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        pixels = cv2.warpAffine(smooth, matrix, (WIDTH, HEIGHT), flags=flags, borderMode=cv2.BORDER_REPLICATE)
-        mask = load_lite(WEIGHTS)(pixels * np.float32(1 / 255))[0][..., 0]
+        mask = segment_view(cv2.blur(image, (int(y) | 1,) * 2), matrix)
         total += cv2.warpAffine(cv2.merge([mask * margin, margin]) * np.float32(scale / span), matrix, size)
     return total[..., 0] / total[..., 1]
+
+
+def segment_view(image: np.ndarray, matrix: np.ndarray) -> np.ndarray:
+    """Return the probability (HEIGHT, WIDTH) of a person in a view; ``matrix`` (2, 3) maps the view to the image."""
+    pixels = sample_affine(image, matrix, (HEIGHT, WIDTH))
+    return load_lite(PERSON_WEIGHTS)(pixels * np.float32(1 / 255))[0][..., 0]

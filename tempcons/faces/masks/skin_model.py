@@ -18,10 +18,10 @@ from typing import NamedTuple
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import sample, shrunk
+from tempcons.base.arrays import blur, sample, shrunk
 from tempcons.faces import mesh
 from tempcons.faces.head import MASK_PX
-from tempcons.faces.raster import Raster, fill_polygon, rasterise, signed_areas
+from tempcons.faces.raster import Raster, fill_contours, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 
 # Side of the chart. Lower: the model lacks the face's detail. Higher: it is slower, and gains nothing on such masks.
@@ -39,30 +39,34 @@ DARK_TOLERANCE, BRIGHT_TOLERANCE, HUE_TOLERANCE = 0.35, 0.09, 0.05
 # Log darkness and log hue by which a pixel must differ from skin to be something else.
 # Lower: deep shadows and blush count as occluders. Higher: hair and cloth are missed.
 NON_SKIN_DARKNESS, NON_SKIN_HUE = 0.9, 0.27
-# That log hue where a beard may grow. Lower: a beard counts as an occluder. Higher: a flower at the chin is missed.
+# Replaces NON_SKIN_HUE where a beard may grow.
+# Lower: a beard counts as an occluder. Higher: a flower at the chin is missed.
 BEARD_HUE = 0.5
 
 # Fraction of the running mean that each frame replaces.
 # Lower: a new expression counts as a change for long. Higher: a slow occluder is learned as skin.
 RATE = 0.15
-# Factor of that rate in changed pixels, which may turn out to be occluded later. The effects are the same.
+# Factor on RATE in changed pixels, which may turn out to be occluded later. It has the same trade-off as RATE.
 CHANGED_RATE_FACTOR = 0.2
 # Blur of the estimated change of lighting. Lower: it explains occluders away. Higher: it misses the shading of a turn.
 LIGHT_PX = 8.0
-# That change fades out where less than this fraction of the pixels is usable. The effects are the same.
+# The estimated change of lighting fades out where less than this fraction of the pixels is usable. It has the same
+# trade-off as LIGHT_PX.
 MIN_LIGHT_SUPPORT = 0.02
 
 # Log colour per pixel that counts as an edge. Lower: shadows count as occluders. Higher: blurred hands are missed.
 MIN_EDGE = 0.025
-# Fraction of a new occluder's boundary that must be an edge. The effects are the same.
+# Fraction of a new occluder's boundary that must be an edge. It has the same trade-off as MIN_EDGE.
 MIN_EDGE_FRACTION = 0.75
-# A region continues an occluder of the previous frame if this fraction of it overlaps that one. It then needs only this
-# fraction of MIN_EDGE, along this fraction of its boundary. Lower: false occluders persist. Higher: real ones flicker.
+# A region continues an occluder of the previous frame if the fraction KEPT_OVERLAP of it overlaps that occluder. Its
+# edges then need only KEPT_EDGE times the usual strength, along KEPT_EDGE_FRACTION of its boundary.
+# Lower: false occluders persist. Higher: real ones flicker.
 KEPT_OVERLAP, KEPT_EDGE, KEPT_EDGE_FRACTION = 0.25, 0.7, 0.55
 # A frame's typical change and typical edge are this percentile. An occluder must exceed them by these factors.
 # Lower: a grimace or noise counts as an occluder. Higher: occluders are missed in such frames.
 TYPICAL_PERCENTILE, CHANGE_FACTOR, EDGE_FACTOR = 60, 3.0, 1.8
-# One of the tried outlines needs this multiple of the change. Lower: it leaks into a shadow. Higher: it has holes.
+# Three outlines are tried for each occluder. The strictest multiplies the threshold on the change by this factor.
+# Lower: that outline leaks into a shadow. Higher: it has holes.
 STRICT_FACTOR = 2
 # Fraction of an occluder that must differ from the face behind it.
 # Lower: an outline that has leaked into the face stays. Higher: a hand in the skin's colour is missed.
@@ -75,7 +79,8 @@ DETAIL_PX = 1.5
 # A region that keeps this fraction of the face's detail is a shadow.
 # Lower: occluders count as shadows by chance. Higher: shadows count as occluders.
 MAX_TRANSMISSION = 0.3
-# Log brightness of detail that is too weak to be evidence. The effects are the same.
+# Detail below this log brightness is too weak to show that a region is a shadow. It has the same trade-off as
+# MAX_TRANSMISSION.
 MIN_DETAIL = 0.012
 
 # Eye distances around brows and lids in which dark pixels are expected.
@@ -87,7 +92,6 @@ BEARD_LINE = 0.1
 # Eye distances from the middle of the face within which it is plain skin.
 # Lower: few pixels give the skin's colour. Higher: sideburns and hair tint it.
 PLAIN_HALF_WIDTH = 0.75
-BROWS = [70, 63, 105, 66, 107, 46, 53, 52, 65, 55, 300, 293, 334, 296, 336, 276, 283, 282, 295, 285]
 # Structuring elements. The border is wide, because the model learns nothing next to the outline.
 SQUARE, BORDER_KERNEL, GROWTH_KERNEL = (np.ones((side, side), np.uint8) for side in (3, 9, 21))
 DISC = cv2.getStructuringElement(cv2.MORPH_ELLIPSE, (5, 5))
@@ -125,7 +129,7 @@ class SkinModel:
 
     def __init__(self) -> None:
         self._state = np.zeros((CHART_PX, CHART_PX, 4), np.float32)  # colours, and their confidence in [0, 1]
-        self._non_skin, self._entered = np.zeros((2, MASK_PX, MASK_PX), np.uint8)  # previous frame's
+        self._non_skin, self._entered = np.zeros((2, MASK_PX, MASK_PX), np.uint8)  # the previous frame's masks
 
     def compare(self, crop: np.ndarray, raster: Raster, face: np.ndarray) -> Comparison:
         """Find the occluders in a head crop (MASK_PX, MASK_PX, 3) uint8.
@@ -141,23 +145,15 @@ class SkinModel:
         expected = cv2.cvtColor(state, cv2.COLOR_RGBA2RGB) / cv2.merge([np.maximum(confidence, 1e-3)] * 3)
         colours, grey = _relative_colours(crop, was_visible & (regions.plain | (confidence > 0.5)), expected)
         gradient = _gradient(colours)
-        is_blackened = (
-            regions.closed
-            & (confidence > 0.5)
-            & (colours[..., 0] < np.minimum(expected[..., 0], 0) - NON_SKIN_DARKNESS)
-        )
-        unlike_skin = (
-            _close_and_open(
-                (_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8) | (1 - face), SQUARE
-            )
-            & face
-        )
-        non_skin = _keep_edge_bounded(
-            unlike_skin, cv2.dilate(gradient, SQUARE) / MIN_EDGE, face, _border_mask(face), self._non_skin
-        )
+        is_modelled = regions.closed & (confidence > 0.5)
+        is_blackened = is_modelled & (colours[..., 0] < np.minimum(expected[..., 0], 0) - NON_SKIN_DARKNESS)
+        unlike_skin = (_is_unlike_skin(colours, grey, regions) | is_blackened).view(np.uint8)
+        candidates = _close_and_open(unlike_skin | (1 - face), SQUARE) & face
+        edges = cv2.dilate(gradient, SQUARE) / MIN_EDGE
+        non_skin = _keep_edge_bounded(candidates, edges, face, _border_mask(face), self._non_skin)
 
         expected += _lighting_change(colours - expected, was_visible * confidence)
-        change = _colour_distance(colours, expected) * (regions.closed & (confidence > 0.5))
+        change = _colour_distance(colours, expected) * is_modelled
         remaining = face & (1 - non_skin)
         # In profile, lips and eyelids lie on the outline, where their motion resembles an entering occluder.
         entry = _border_mask(remaining) & cv2.erode(regions.skin_coloured.view(np.uint8), BORDER_KERNEL)
@@ -183,32 +179,22 @@ class SkinModel:
         seeds = _close_and_open((change > threshold).view(np.uint8) & face, DISC)
         if not seeds.any():
             return seeds
-        # Ignore the face's own edges, and those of ghosts in the model.
+        # Ignore the face's own edges, and the edges that earlier occluders have left in the model.
         edges = cv2.dilate(np.minimum(gradient - _gradient(expected) / 2, _gradient(colours - expected)), SQUARE)
         edges[:] = edges / max(MIN_EDGE, EDGE_FACTOR * _typical_value(edges[was_visible]))
         details = [cv2.extractChannel(image, 0) for image in (colours, expected)]
-        observed_detail, expected_detail = (image - cv2.GaussianBlur(image, (0, 0), DETAIL_PX) for image in details)
+        observed_detail, expected_detail = (image - blur(image, DETAIL_PX) for image in details)
         # Try several outlines: if one leaks into the face, another may be bounded by edges.
-        outlines = (
-            _grow_to_edges(seeds, colours, face),
-            seeds,
-            _close_and_open((change > STRICT_FACTOR * threshold).view(np.uint8) & face, DISC),
-        )
-        return np.max(
-            [
-                _keep_opaque(
-                    _keep_edge_bounded(outline, edges, face, entry, self._entered), observed_detail, expected_detail
-                )
-                for outline in outlines
-            ],
-            axis=0,
-        )
+        strict_seeds = _close_and_open((change > STRICT_FACTOR * threshold).view(np.uint8) & face, DISC)
+        outlines = _grow_to_edges(seeds, colours, face), seeds, strict_seeds
+        bounded = (_keep_edge_bounded(outline, edges, face, entry, self._entered) for outline in outlines)
+        return np.max([_keep_opaque(mask, observed_detail, expected_detail) for mask in bounded], axis=0)
 
     def update(self, comparison: Comparison, points: np.ndarray, visible: np.ndarray) -> None:
         """Update the running mean within the mask ``visible``; ``points`` (468, 3) is the mesh in mask pixels."""
         chart, points = _chart().raster, append_rings(points)
         weight = cv2.erode(visible * np.where(comparison.change > 1, CHANGED_RATE_FACTOR, 1).astype(np.float32), SQUARE)
-        positions = chart.interpolate(points[:, :2], -1)
+        positions = chart.interpolate(points[:, :2], outside=-1)
         colours, weight = (sample(image, positions, padding="zeros") for image in (comparison.colours, weight))
         weight *= chart.per_triangle(signed_areas(points, chart.triangles) > 0)
         rate = weight * (1 - (1 - RATE) * self._state[..., 3])
@@ -242,7 +228,7 @@ def _lighting_change(change: np.ndarray, weights: np.ndarray) -> np.ndarray:
     """Return the smooth part of a change (S, S, 3), estimated where the change is too small for an occluder."""
     small, weights = (shrunk(image, 0.25) for image in (change, weights))
     weights *= np.exp(-((small / (2 * np.array([BRIGHT_TOLERANCE, HUE_TOLERANCE, HUE_TOLERANCE]))) ** 2).sum(2))
-    small = cv2.GaussianBlur(np.dstack([small * weights[..., None], weights]), (0, 0), LIGHT_PX / 4)
+    small = blur(np.dstack([small * weights[..., None], weights]), LIGHT_PX / 4)
     return cv2.resize(small[..., :3] / (small[..., 3:] + MIN_LIGHT_SUPPORT), change.shape[1::-1])
 
 
@@ -313,9 +299,8 @@ def _keep_opaque(candidates: np.ndarray, observed: np.ndarray, expected: np.ndar
         return candidates
     (count, labels), inside = cv2.connectedComponents(candidates), cv2.erode(candidates, DISC) > 0
     observed, expected = observed[inside], expected[inside]
-    covariance, variance = (
-        np.bincount(labels[inside], product, count) for product in (observed * expected, expected**2 + MIN_DETAIL**2)
-    )
+    covariance = np.bincount(labels[inside], observed * expected, count)
+    variance = np.bincount(labels[inside], expected**2 + MIN_DETAIL**2, count)
     return (covariance < MAX_TRANSMISSION * variance).take(labels.astype(np.intp)).view(np.uint8)
 
 
@@ -327,9 +312,10 @@ def _chart() -> Chart:
     shape = raster.interpolate(append_rings(template.shape)[:, :2])
 
     def within(*contours: np.ndarray) -> np.ndarray:
-        return cv2.dilate(np.max([fill_polygon(points[contour], size) for contour in contours], axis=0), DISC) > 0
+        return cv2.dilate(fill_contours(points, contours, size), DISC) > 0
 
-    eyes, sideways = template.shape[np.concatenate([BROWS, mesh.LEFT_EYE, mesh.RIGHT_EYE]), :2], np.abs(shape[..., 0])
+    eyes = template.shape[np.concatenate([*mesh.BROWS, mesh.LEFT_EYE, mesh.RIGHT_EYE]), :2]
+    sideways = np.abs(shape[..., 0])
     near_eyes = (np.linalg.norm(shape[:, :, None] - eyes, axis=3).min(2) < BROW_RADIUS) & (sideways < eyes[:, 0].max())
     hairless = ~near_eyes & (shape[..., 1] < template.shape[mesh.NOSE_TIP, 1] - BEARD_LINE)
     plain = within(mesh.OUTLINE) & hairless & (sideways < PLAIN_HALF_WIDTH) & (shape[..., 1] > eyes[:, 1].min())

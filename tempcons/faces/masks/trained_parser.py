@@ -3,19 +3,19 @@
 import cv2
 import numpy as np
 
-from tempcons.faces.crop import source_to_crop
 from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks import parsing
 from tempcons.faces.masks.covering import find_covering
 from tempcons.faces.masks.mask_tracker import MAX_REUSE_FRAMES, MaskTracker
 from tempcons.faces.mesh_detection import MeshDetection
-from tempcons.faces.mesh_tracking import map_mesh
+from tempcons.faces.mesh_tracking import mesh_in_crop
 
-HAND_ODDS = 8.0  # factor on the odds of an occluder in the halo of a tracked hand, and again on its skeleton
+# The odds of an occluder are multiplied by this factor near a tracked hand, and by its square on the hand itself.
+HAND_ODDS = 8.0
 
 
 class TrainedParser(MaskTracker):
-    """The network's masks. Tracked hands are only a prior, as they may be behind the head, or a mistaken face."""
+    """The trained network's masks. Tracked hands are only a prior: they may be behind the head, or false detections."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -25,8 +25,8 @@ class TrainedParser(MaskTracker):
     def parse(self, detection: MeshDetection, quad: np.ndarray, crop: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
         masks = parsing.parse(self._network, crop)
         face, _, occluder, _ = cv2.split(masks)
-        if self.now.frame > self._prior_expiry:  # the hand networks take longer than this one
-            if (face * occluder).max() > 1 / HAND_ODDS:  # both are uncertain where they touch
+        if self.now.frame > self._prior_expiry:  # reuse the hands' masks, which cost more than the parser
+            if (face * occluder).max() > 1 / HAND_ODDS:  # the product is high where an occluder touches the face
                 self._prior, self._prior_expiry = self.hand_masks(detection, quad), self.now.frame + MAX_REUSE_FRAMES
             else:
                 self._prior, self._hands.hands = np.zeros(0), []
@@ -34,7 +34,7 @@ class TrainedParser(MaskTracker):
             odds = HAND_ODDS ** cv2.blur(self._prior.sum(0, np.float32), (3, 3))
             masks /= (1 + (odds - 1) * occluder)[..., None]
             masks[..., 2] *= odds
-        points = map_mesh(source_to_crop(quad, MASK_PX), detection.measurement.points)
+        points = mesh_in_crop(detection.measurement.points, quad, MASK_PX)
         if (covering := find_covering(crop, points)) is not None:
             masks[covering > 0, :3] = 0, 0, 1
         return masks, (masks[..., 0] + masks[..., 1]).clip(0, 1)

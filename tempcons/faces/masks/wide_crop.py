@@ -18,7 +18,7 @@ from tempcons.faces.masks.parsing import WideMasks
 from tempcons.faces.mesh_tracking import CROP_HALF_SIDE
 from tempcons.video.buffer import FrameBuffer
 
-HALF_SIDE = 3.75  # eye distances
+HALF_SIDE = 3.75  # half the side of the wide crop, in eye distances
 DROP = 0.7  # eye distances by which the wide crop lies lower than the head crop, as hair hangs down
 
 
@@ -26,7 +26,7 @@ DROP = 0.7  # eye distances by which the wide crop lies lower than the head crop
 class WideCrop:
     """An upright crop around one head in one frame."""
 
-    quad: np.ndarray  # (4, 2) px of the frame
+    quad: np.ndarray  # (4, 2) the crop's corners in frame pixels
     pixels: np.ndarray  # (MASK_PX, MASK_PX, 3) uint8
     in_frame: np.ndarray  # (MASK_PX, MASK_PX) float32: 0 where the crop lies outside the frame
     masks: WideMasks
@@ -50,9 +50,8 @@ class WideCrop:
 
 def wide_quad(head: Head) -> np.ndarray:
     """Return the corners (4, 2) of the wide crop around a head."""
-    return corners(
-        head.quad.mean(0) + np.array([0, DROP * head.pose.scale]), np.array([HALF_SIDE * head.pose.scale, 0])
-    )
+    centre = head.quad.mean(0) + np.array([0, DROP * head.pose.scale])
+    return corners(centre, np.array([HALF_SIDE * head.pose.scale, 0]))
 
 
 def area(mask: np.ndarray, half_side: float = CROP_HALF_SIDE) -> float:

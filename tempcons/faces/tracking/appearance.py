@@ -9,7 +9,7 @@ from functools import cache
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import sample
+from tempcons.base.arrays import blur, sample
 from tempcons.faces import mesh
 from tempcons.faces.mesh_detection import MeshDetection
 from tempcons.faces.mesh_tracking import CROP_PX, head_quad, map_mesh
@@ -19,13 +19,13 @@ from tempcons.faces.template import load_template
 # Threshold on the cosine similarity. In 19 clips, pairs of frames from one clip scored above 0.91, and 99 % of the
 # pairs from different clips below 0.8.
 SAME_PERSON = 0.87
-SAME_SHADING = 0.9  # the same for the shading alone; different people in 28 clips scored up to 0.88
-MAX_SKIN_CHANGE = 0.06  # of the log colours of unoccluded skin, from one frame to the next
+SAME_SHADING = 0.9  # threshold on the similarity of the shading alone; different people in 28 clips scored up to 0.88
+MAX_SKIN_CHANGE = 0.06  # largest change in the log colours of one person's unoccluded skin between two frames
 CHART_PX = 64
 BLUR_PX = 1.2
 LOG_OFFSET = 20.0  # intensity that is added before taking the logarithm
 BANDS = 4  # horizontal bands of the head crop, each with its own histogram
-SIDE_MARGIN_PX = 48  # ignored at the left and right of the crop
+SIDE_MARGIN_PX = 48  # width of the strips at the left and right of the crop that the histograms ignore
 BINS, RANGES = [8, 12, 12], [0, 256, 104, 200, 80, 176]  # histogram bins and ranges of Y, Cr and Cb
 
 
@@ -46,19 +46,19 @@ def similarity_in_any_light(first: np.ndarray, second: np.ndarray) -> float:
 
 def is_replaced(before: MeshDetection, after: MeshDetection) -> bool:
     """Return whether consecutive frames show different people. An occluder leaves part of the face as it was."""
-    changes = np.abs(_log_chart(before) - _log_chart(after)).max(2)[_chart_raster().index >= 0]
+    changes = np.abs(_log_chart(before) - _log_chart(after)).max(2)[_face_raster().index >= 0]
     descriptors = map(appearance_descriptor, (before, after))
     return np.percentile(changes, 25) > MAX_SKIN_CHANGE and similarity_in_any_light(*descriptors) < SAME_PERSON
 
 
 def _log_chart(detection: MeshDetection) -> np.ndarray:
     points = map_mesh(detection.image.from_frame, detection.measurement.points)
-    image = cv2.GaussianBlur(detection.image.pixels, (0, 0), BLUR_PX)
-    return np.log(sample(image, _chart_raster().interpolate(points[:, :2]), padding="zeros") + LOG_OFFSET)
+    image = blur(detection.image.pixels, BLUR_PX)
+    return np.log(sample(image, _face_raster().interpolate(points[:, :2]), padding="zeros") + LOG_OFFSET)
 
 
 def _shading_features(detection: MeshDetection) -> np.ndarray:
-    unwrapped, on_face = _log_chart(detection), _chart_raster().index >= 0
+    unwrapped, on_face = _log_chart(detection), _face_raster().index >= 0
     symmetric = (unwrapped + unwrapped[:, ::-1])[on_face & on_face[:, ::-1]].ravel()
     return symmetric - symmetric.mean()
 
@@ -73,7 +73,8 @@ def _colour_histograms(detection: MeshDetection) -> np.ndarray:
 
 
 @cache
-def _chart_raster() -> Raster:
+def _face_raster() -> Raster:
+    """Rasterise the face, without the rings around it, so that it fills a chart of ``CHART_PX``."""
     template = load_template()
     uv = template.uv[: mesh.POINTS].astype(np.float64)
     points = (uv - uv.min(0)) / np.ptp(uv, axis=0) * (CHART_PX - 1)

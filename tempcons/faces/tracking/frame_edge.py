@@ -16,8 +16,9 @@ from tempcons.faces.mesh_tracking import (
 )
 from tempcons.video.buffer import FrameBuffer
 
-MIN_POINTS = 6  # that must agree on the motion
-CONFIDENCE = 0.7  # of the result: enough for the smoother to follow it, too little for a reference frame
+MIN_POINTS = 6  # minimum number of points that must agree on the motion
+# The confidence of a mesh that is moved by flow alone. The smoother follows it, but it won't become a reference frame.
+CONFIDENCE = 0.7
 
 
 def follow_past_edge(frame: FrameBuffer, last: MeshDetection, shift: np.ndarray) -> Measurement | None:

@@ -15,13 +15,7 @@ import numpy as np
 
 from tempcons.faces.head import MASK_PX, Head, Masks
 from tempcons.faces.mesh_detection import MeshDetection, Parser, log_colours
-from tempcons.faces.mesh_tracking import (
-    Measurement,
-    MeshSmoother,
-    correct_yaw,
-    head_quad,
-    track_step,
-)
+from tempcons.faces.mesh_tracking import Measurement, MeshSmoother, correct_yaw, head_quad, track_step
 from tempcons.faces.template import load_template
 
 MASK_RADIUS = 3  # masks are averaged over this many frames before and after
@@ -36,11 +30,12 @@ class _Observation:
     quad: np.ndarray
     light: np.ndarray
     gray: np.ndarray  # the head crop for optical flow
-    colours: np.ndarray  # its log colours, at half the size of the masks
+    colours: np.ndarray  # the head crop's log colours, at half the size of the masks
     masks: np.ndarray  # the parser's output
     mask_sum: np.ndarray  # weighted sum of the masks of nearby frames
     weight_sum: np.ndarray
-    lid_offsets: np.ndarray  # added after the smoothing, so that a blink neither lags nor moves the rest of the head
+    # Corrections of the lids. They are added after smoothing, so that a blink neither lags nor moves the whole head.
+    lid_offsets: np.ndarray
 
 
 class HeadTracker:

@@ -8,7 +8,7 @@ import numpy as np
 from tempcons.faces.mesh_detection import MeshDetection
 from tempcons.faces.tracking.appearance import SAME_PERSON, appearance_descriptor
 
-GALLERY_SIZE = 24  # appearance descriptors that are kept of a person
+GALLERY_SIZE = 24  # number of appearance descriptors that are kept for each person
 Similarity = Callable[[np.ndarray, np.ndarray], float]
 
 
@@ -16,7 +16,8 @@ class People:
     """The people of a clip, numbered from 0 as they appear, and by size among those who appear together.
 
     Args:
-        similarity: of two appearance descriptors, when a face is first seen. Later tries, which are many, are strict.
+        similarity: compares two appearance descriptors when a face first appears. :meth:`reconsider` uses the stricter
+            dot product instead, because it runs on many frames and so has many chances of a false match.
         known: descriptors of person 0, from an earlier pass.
 
     Attributes:
@@ -26,7 +27,8 @@ class People:
     def __init__(self, similarity: Similarity, known: Sequence[np.ndarray]) -> None:
         self.in_scene: dict[int, MeshDetection] = {}
         self._similarity, self._known = similarity, known
-        self._rivals = defaultdict[int, set[int]](set)  # those who have been in one frame with a person
+        # For each person, the people who have shared a frame with them, and so can't be the same person.
+        self._rivals = defaultdict[int, set[int]](set)
         self._galleries = [deque[np.ndarray](maxlen=GALLERY_SIZE)] if known else []
 
     def remember(self, person: int, face: MeshDetection) -> None:
@@ -48,7 +50,8 @@ class People:
             for person in absent
         ]
         for score, index, person in sorted(scores, reverse=True):
-            # People often come back in a new pose, but to where they were, or to a scene of their own.
+            # A person who returns in a new pose may look different. So also match a face that appears where they were
+            # last seen, or in a scene that has shown nobody else.
             last, is_alone = self.in_scene.get(person), len(self.in_scene) == len(faces) == 1
             is_back = last is not None and (is_alone or faces[index].is_at(last))
             if (score > SAME_PERSON or is_back) and index not in matched and person not in matched.values():
@@ -63,7 +66,7 @@ class People:
         return [matched[index] for index in range(len(faces))]
 
     def reconsider(self, person: int, face: MeshDetection) -> int:
-        """Return who a tracked face is, after all: somebody who comes back half hidden is first taken for new."""
+        """Identify a tracked face again, and return its person. A half-hidden face may have been mistaken for new."""
         if not (earlier := set(range(person)) - self._rivals[person]):
             return person
         descriptor = appearance_descriptor(face)
@@ -71,7 +74,7 @@ class People:
         if score <= SAME_PERSON:
             return person
         self._galleries[person].clear()
-        if person == len(self._galleries) - 1:  # the next newcomer gets the number
+        if person == len(self._galleries) - 1:  # free this person's id for the next new person
             self._galleries.pop()
         self._rivals[known] |= self._rivals.pop(person) - {person}
         for rival in self._rivals[known] - {known}:

@@ -12,8 +12,8 @@ from tempcons.faces.mesh_tracking import LOST
 from tempcons.video.buffer import FrameBuffer
 
 MIN_PRESENCE = 0.5  # presence score above which the mesh network confirms a face
-CONFIDENT = 0.9  # confidence from which the mesh network sees an image and its mirror image alike
-TURN_MARGIN = 1.2  # how many times better a face must be in another orientation
+CONFIDENT = 0.9  # above this confidence, the meshes of an image and of its mirror image agree
+TURN_MARGIN = 1.2  # another orientation is chosen only if the face's quality is this many times higher there
 TURNS = (0, 1, 3, 2)  # counter-clockwise quarter turns, the most likely first
 
 
@@ -52,15 +52,14 @@ def search_thoroughly(frame: FrameBuffer, quarters: int, min_confidence: float) 
     """Search for small faces too and, if there is none, in the other orientations.
 
     Args:
-        min_confidence: required of the mesh in those, where faces are rare and false detections aren't.
+        min_confidence: the confidence that a mesh needs in the other orientations, where false detections are common.
     """
     if candidates := search(frame, quarters, small=True):
         return candidates
     for turn in (turn for turn in TURNS if turn != quarters):
         present = [candidate for candidate in search(frame, turn) if candidate.mesh.presence > LOST]
-        if candidates := [
-            candidate for candidate in present if candidate.mesh.measurement.confidence >= min_confidence
-        ]:
+        candidates = [candidate for candidate in present if candidate.mesh.measurement.confidence >= min_confidence]
+        if candidates:
             return candidates
     return []
 

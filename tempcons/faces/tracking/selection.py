@@ -75,36 +75,39 @@ class Selector:
         self._watched: Deformation | None = None  # the selected face, once this scene has shown it
 
     def start_scene(self) -> None:
-        """Forget what holds only until a cut."""
+        """Stop watching the previous scene's face for movement."""
         self._watched = None
 
     def watch(self, frame: FrameBuffer) -> None:
-        """Look whether the selected face has moved."""
+        """Check whether the selected face has moved."""
         if self.may_be_portrait and self._watched is not None:
             self._watched.update(frame)
             self.may_be_portrait = self._watched.amount <= STILL
 
     def update(
-        self, faces: Mapping[int, Detection], frame: FrameBuffer, coming: Callable[[], Iterable[FrameBuffer]]
+        self, faces: Mapping[int, Detection], frame: FrameBuffer, upcoming_frames: Callable[[], Iterable[FrameBuffer]]
     ) -> None:
         """Reconsider the selection, given all faces of a frame by person. Raises as :func:`choose` does.
 
         Args:
-            coming: yields this frame and the rest of its scene; they are read only to choose among faces.
+            upcoming_frames: yields this frame and the rest of its scene; they are read only to choose among faces.
         """
         is_absent = self._watched is None and self.person not in faces
         is_vacant = self.person is None or (is_absent and self._each_scene)
         if is_vacant or self.may_be_portrait:
             people: list[int | None] = [*faces] if is_vacant or self.person in faces else [*faces, self.person]
             if len(people) > 1 and not self._choice.is_named:
-                amounts = [*deformations(list(faces.values()), coming()), 0.0]  # the last is of an absent still face
+                amounts = [
+                    *deformations(list(faces.values()), upcoming_frames()),
+                    0.0,
+                    # The final 0 stands for the selected face if it is absent from this frame; that face hasn't moved.
+                ]
                 people = [people[index] for index in without_portraits(amounts[: len(people)])]
             if is_vacant or self.person not in people:
                 alive = {person: face for person, face in faces.items() if person in people}
                 for portrait in faces.keys() - alive.keys():
-                    log.info(
-                        "align: a face that doesn't move is left out; align.face_box=%s selects it", faces[portrait]
-                    )
+                    message = "align: a face that doesn't move is left out; align.face_box=%s selects it"
+                    log.info(message, faces[portrait])
                 self.person, self._watched = choose(alive, self._choice), None
                 self.may_be_portrait = not self._choice.is_named
         if self._watched is None and self.person is not None and self.person in faces:

@@ -12,12 +12,13 @@ import numpy as np
 from tempcons.faces.detection import Detection
 from tempcons.video.buffer import FrameBuffer
 
-WATCHED_FRAMES, STRIDE = 24, 3  # a face is watched for this many frames, in steps of that many
+WATCHED_FRAMES, STRIDE = 24, 3  # a face is watched for WATCHED_FRAMES, and compared once in STRIDE frames
 FACE_PX = 48  # side of a face's box while it is compared; noise averages out at this size
-MARGIN_PX = 24  # around the box, within which it is searched for in the next step
-PERCENTILE = 99  # of the differences; about the area of the eyelids
-# Differences relative to the face's contrast: a picture stays below the first, and only a person exceeds the second.
-# In 28 clips, people reached 0.44 or more, and their first frames, panned, noisy and compressed, 0.16 at most.
+MARGIN_PX = 24  # margin around the face's box within which the face is searched for in the next step
+PERCENTILE = 99  # percentile of the pixel differences that is measured; the eyelids cover about the remaining 1 %
+# Thresholds on the difference, relative to the face's contrast. A picture stays below STILL, and only a living face
+# exceeds MOVING. In 28 clips, people reached 0.44 or more. Still frames of those clips reached at most 0.16, with added
+# panning, noise and compression.
 STILL, MOVING = 0.2, 0.35
 ECC_CRITERIA = cv2.TERM_CRITERIA_COUNT | cv2.TERM_CRITERIA_EPS, 20, 1e-5
 

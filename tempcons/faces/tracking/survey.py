@@ -24,7 +24,8 @@ from tempcons.networks.weights.assets import load_asset
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip_frames import Clip
 
-MIN_PROMINENCE = 0.1  # size times duration, relative to the most prominent person's; anyone below is a passer-by
+# A person is a passer-by if their size times their duration is below this fraction of the most prominent person's.
+MIN_PROMINENCE = 0.1
 
 
 @dataclass(frozen=True)
@@ -32,11 +33,11 @@ class Survey:
     """The N heads of the selected people in a clip of T frames."""
 
     heads: HeadSequence
-    positions: np.ndarray  # (N,) of their frames in the clip, ascending
+    positions: np.ndarray  # (N,) the position in the clip of each head's frame, ascending
     tracks: np.ndarray  # (N,) track ids
     people: np.ndarray  # (N,) person ids
     cuts: np.ndarray  # positions that begin a new scene
-    shows_others: np.ndarray  # (T,) bool
+    shows_others: np.ndarray  # (T,) bool: whether a frame has faces, but no selected one
 
     @property
     def main_people(self) -> list[int]:

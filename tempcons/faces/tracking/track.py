@@ -16,7 +16,7 @@ from tempcons.faces.tracking.search import CONFIDENT, MIN_PRESENCE, is_near
 from tempcons.video.buffer import FrameBuffer
 from tempcons.video.cuts import NEIGHBOURS, PEAK_RATIO
 
-MAX_STEP = 0.75  # in box sides; a face moves less than this between consecutive frames
+MAX_STEP = 0.75  # a face moves by less than this fraction of its box's side between consecutive frames
 MIRROR_INTERVAL = 3  # frames between the mesh network's passes on the mirror image, while it is confident
 
 
@@ -32,7 +32,7 @@ class Track:
         self.person, self.last, self.missed = person, first, 0
         self.output: tuple[int, HeadTracker] | None = None
         self._previous, self._shift, self._age = first, np.zeros(3), 0
-        self._jumps, self._unseen = deque[float](maxlen=NEIGHBOURS), 0
+        self._jumps, self._missed_at_delivery = deque[float](maxlen=NEIGHBOURS), 0
         self._pending = deque[list[TrackedHead]]()
 
     @property
@@ -70,17 +70,17 @@ class Track:
         """Append the latest head to the list of its frame, as soon as it is smoothed."""
         if self.output:
             self._pending.append(heads)
-            self._unseen = self.missed
+            self._missed_at_delivery = self.missed
             self._emit(self.output[0], self.output[1].add(self.last))
 
     def flush(self) -> None:
         """Deliver the buffered heads, up to the last frame in which the face was seen, and end the output."""
         if self.output:
             heads = self.output[1].finish()
-            self._emit(self.output[0], heads[: len(heads) - self._unseen])
+            self._emit(self.output[0], heads[: len(heads) - self._missed_at_delivery])
         self.output = None
         self._pending.clear()
 
-    def _emit(self, number: int, heads: list[Head]) -> None:
+    def _emit(self, track_id: int, heads: list[Head]) -> None:
         for head in heads:
-            self._pending.popleft().append(TrackedHead(head, number))
+            self._pending.popleft().append(TrackedHead(head, track_id))

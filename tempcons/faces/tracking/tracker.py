@@ -27,10 +27,12 @@ from tempcons.faces.tracking.track import Track
 from tempcons.video.buffer import Frame, FrameBuffer
 from tempcons.video.cuts import mark_cuts
 
-LAG = 10  # frames of delay by default; shorter losses of the face are bridged by optical flow
+LAG = 10  # default delay in frames; optical flow bridges a loss of the face that is shorter than this
 SEARCH_INTERVAL = 6  # frames between searches for new faces
-GALLERY_INTERVAL = 12  # frames between the views that are remembered of a person
-FULL_SEARCH_INTERVAL = 30  # searches between those for small and rotated faces, while the person is missing
+GALLERY_INTERVAL = 12  # frames between the appearance descriptors that are stored for a person
+# While the person is missing, one in this many searches also looks for small and rotated faces. This is also the number
+# of frames between searches while the selected person is alone.
+FULL_SEARCH_INTERVAL = 30
 
 
 @dataclass
@@ -96,7 +98,7 @@ class Tracker:
         """Move the tracks on to a frame, and return whether it is a cut that changes only the person."""
         for track in self._tracks:
             track.follow(frame, partial(self._untracked_faces, frame, track))
-        pairs = [(a, b) for a, b in combinations(self._tracks, 2) if is_near(a.last, b.face, 0.8)]
+        pairs = [(a, b) for a, b in combinations(self._tracks, 2) if is_near(a.last, b.face, max_distance=0.8)]
         self._end([hidden for pair in pairs if (hidden := self._hidden(*pair))])
         self._end([track for track in self._tracks if track.missed >= np.clip(self.lag, 1, LAG)])
         if self.finds_cuts and not pairs and any(track.has_changed_person for track in self._tracks):
@@ -130,9 +132,8 @@ class Tracker:
         """Search for untracked faces if that is due, and return whether the selection must be reconsidered."""
         is_missing = not any(track.output for track in self._tracks)
         may_change = self._selector.may_be_portrait or self._selector.person is None
-        is_due = (
-            index % (SEARCH_INTERVAL if may_change or len(self._people.in_scene) > 1 else FULL_SEARCH_INTERVAL) == 0
-        )
+        interval = SEARCH_INTERVAL if may_change or len(self._people.in_scene) > 1 else FULL_SEARCH_INTERVAL
+        is_due = index % interval == 0
         if not is_missing and not is_due:
             return False
         faces = self._search(frame, is_missing and self._failed_searches % FULL_SEARCH_INTERVAL == 0)
@@ -161,8 +162,8 @@ class Tracker:
                 self.people.append(track.person)
                 self.appearances.append(appearance_descriptor(track.last))
             track.deliver(heads)
-        seen = [track for track in self._tracks if not track.missed]
-        self.shows_others.append(bool(seen) and not any(track.output for track in seen))
+        visible = [track for track in self._tracks if not track.missed]
+        self.shows_others.append(bool(visible) and not any(track.output for track in visible))
 
     def _end(self, tracks: list[Track]) -> None:
         for track in tracks:

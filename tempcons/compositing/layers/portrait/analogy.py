@@ -1,7 +1,7 @@
-"""An image analogy: what a restyled keyframe makes of a pixel's neighbourhood, for pixels that it doesn't show.
+"""An image analogy: it predicts the restyled colour of pixels that the keyframe doesn't show, from their surroundings.
 
-A small perceptron is fitted to the one pair of source and picture. Unlike a search for patches, it is continuous, so
-its result is as steady as the video.
+A small perceptron is fitted to one pair: the keyframe's source, and the user's restyled picture of it. Unlike a search
+for patches, the perceptron is continuous, so its result is as steady as the video.
 
 Sources: Hertzmann et al., "Image Analogies", 2001; Texler et al., "Interactive Video Stylization Using Few-Shot
 Patch-Based Training", 2020.
@@ -24,29 +24,32 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
 
-GRID_PX = 272  # longer side of the grid of the flow and of the masks, at most
-SIGMAS = 0.8, 1.6, 3.2  # px of the blurs that describe a neighbourhood
-HIDDEN = 48, 32  # widths of the layers
+GRID_PX = 272  # maximum number of samples along the longer side of the grid for flow and masks
+SIGMAS = 0.8, 1.6, 3.2  # sigmas in px of the blurs that describe a pixel's neighbourhood
+HIDDEN = 48, 32  # widths of the perceptron's hidden layers
 SAMPLES, STEPS, BATCH, RATE, DECAY = 200_000, 1500, 1024, 8e-3, 0.02
-# What is new in a frame lies beside the place where the keyframe has its like, and masks are unsteady. So the
-# context is trained with noise, and counts only roughly.
+# Standard deviations of the noise that is added to the context features in training. The perceptron must rely on them
+# only roughly, because content moves away from its position in the keyframe, and because masks jitter.
 JITTER = np.array([0.16, 0.16, 0.25, 0.15, 0.1, 0.1], np.float32)
-CONTEXT = 6  # channels: x and y in the keyframe, and the masks of the person, the face, the lips and the eyes and mouth
-DETAILS, DETAIL_CONTRAST = 5, 0.05  # three bands of the brightness and two gradients; stronger ones are compressed
-FEATURES = CONTEXT + 6 + DETAILS  # also the colour, and its local mean
+# The number of context features: x and y in the keyframe, and four masks (person, face, lips, eye and mouth openings).
+CONTEXT = 6
+# There are five detail features: three frequency bands of the brightness, and two gradients. Their values are
+# compressed above DETAIL_CONTRAST.
+DETAILS, DETAIL_CONTRAST = 5, 0.05
+FEATURES = CONTEXT + 6 + DETAILS  # the other six features are the pixel's colour and the local mean colour
 OPPONENT = np.array([[1 / 3, 1 / 3, 1 / 3, -128], [3, -3, 0, 0], [1.5, 1.5, -3, 0]]) / 128
 SHAPES = list(pairwise([FEATURES, *HIDDEN, 3]))
 MAX_WEIGHT = 1000
-CHUNK = 2048  # pixels at once, which stay in the processor's cache
+CHUNK = 2048  # pixels that are evaluated at once; this many fit into the processor's cache
 
 
 class View(NamedTuple):
     """A frame at the keyframes' size."""
 
     pixels: np.ndarray  # (H, W, 3) uint8
-    grid: Viewport  # all of it
-    small: np.ndarray  # (h, w, 3) float32 on that grid
-    person: np.ndarray  # (h, w) the segmenter's probability
+    grid: Viewport  # a coarse grid over the whole frame
+    small: np.ndarray  # (h, w, 3) float32: the frame, reduced to the grid
+    person: np.ndarray  # (h, w) probability that a sample shows a person
     heads: Sequence[Head]
 
     @property
@@ -61,7 +64,7 @@ def grid_of(size: tuple[int, ...]) -> Viewport:
 
 
 def _context(view: View, field: np.ndarray) -> list[np.ndarray]:
-    """Return ``CONTEXT`` maps (h, w) for a frame whose grid lies at ``field`` in the keyframe."""
+    """Return ``CONTEXT`` maps (h, w) of a frame; ``field`` holds each grid sample's position in the keyframe."""
     size, masks = view.grid.grid, np.zeros((3, *view.grid.grid), np.float32)
     for points in (view.grid.local(head.points) for head in view.heads):
         masks[0] += silhouette(points, size)
@@ -72,7 +75,7 @@ def _context(view: View, field: np.ndarray) -> list[np.ndarray]:
 
 
 def describe(view: View, field: np.ndarray, index: np.ndarray | slice) -> np.ndarray:
-    """Return the features (N, FEATURES) of a frame's pixels at flat indices; its grid lies at ``field`` (h, w, 2)."""
+    """Return the features (N, FEATURES) of a frame's pixels at flat indices; ``field`` is as in :func:`_context`."""
     channels = cv2.split(cv2.transform(view.pixels.astype(np.float32), OPPONENT))
     greys = [channels[0], *(blur(channels[0], sigma) for sigma in SIGMAS)]
     maps = chain(
@@ -94,28 +97,28 @@ class Analogy:
 
     weights: list[np.ndarray]
     biases: list[np.ndarray]
-    gain: float  # of the pixel's brightness, which is added to the result: a style that keeps it does so exactly
+    # The pixel's own brightness times this factor is added to the output, so that a style can preserve it exactly.
+    gain: float
 
     @classmethod
     def fit(cls, view: View, picture: np.ndarray, is_alike: np.ndarray, gain: float) -> Analogy:
         """Fit to a frame and its picture (H, W, 3) float32, within a bool mask (H, W) where both show the same."""
         features, colours = describe(view, view.positions, slice(None)), picture.reshape(-1, 3)
-        # Edges and the face are what it will have to render; the face counts half as much as all the rest.
+        # Sample edges and the face more often, because the analogy mostly renders those. The face's extra weight is
+        # half that of the whole frame.
         face, lips, openings = features[:, 3:CONTEXT].T
-        importance = (
-            is_alike.ravel() * (1 + face / (2 * face.mean() + 1e-3)) * (0.5 + features[:, -2] + lips + openings)
-        )
+        face_weight = 1 + face / (2 * face.mean() + 1e-3)
+        importance = is_alike.ravel() * face_weight * (0.5 + features[:, -2] + lips + openings)
         random = np.random.default_rng(0)
         weights = [random.standard_normal(size, np.float32) / size[0] ** 0.5 for size in SHAPES]
-        weights[0] *= (features[::7].std(0) > 1e-3)[
-            :, None
-        ]  # nothing is known of, say, the hues that a grey frame lacks
+        # Ignore the features that are constant in this frame, such as the hue of a grey one.
+        weights[0] *= (features[::7].std(0) > 1e-3)[:, None]
         analogy = cls(weights, [np.zeros(size[1], np.float32) for size in SHAPES], gain)
         parameters = analogy.weights + analogy.biases
         moments = [np.zeros((2, *parameter.shape), np.float32) for parameter in parameters]
         chances = importance.astype(np.float64) + 1e-9
-        drawn = random.choice(len(features), SAMPLES, p=chances / chances.sum())
-        features, targets = np.ascontiguousarray(features[drawn]), colours[drawn] / np.float32(128) - 1
+        sampled = random.choice(len(features), SAMPLES, p=chances / chances.sum())
+        features, targets = np.ascontiguousarray(features[sampled]), colours[sampled] / np.float32(128) - 1
         for step, batch in enumerate(random.integers(SAMPLES, size=(STEPS, BATCH)), 1):
             inputs = np.take(features, batch, 0)
             inputs[:, :CONTEXT] += JITTER * random.standard_normal((BATCH, CONTEXT), np.float32)

@@ -8,21 +8,23 @@ import numpy as np
 from tempcons.faces.head import Head
 
 MIN_COVERAGE = 0.5  # fraction of the edited part that must pass the forward-backward check
-MIN_POOR_FRAMES = 3  # a shorter stretch is a blur or a blink of the tracker, which no keyframe helps
-MOTION_COST = 0.05  # for a speed of one eye distance per second, as a blurred frame is hard to edit
-FACELESS_COST = 0.5  # a keyframe with a face serves more frames
+MIN_POOR_FRAMES = 3  # fewer poor frames in a row are motion blur or a tracking error, which no keyframe would fix
+# A frame's cost as the next keyframe grows by this much per eye distance per second: blurred frames are hard to edit.
+MOTION_COST = 0.05
+FACELESS_COST = 0.5  # cost of a frame without a face, because a keyframe with a face serves more frames
 
 
 @dataclass
 class Coverage:
     """Collects the coverage of the frames that are rendered."""
 
-    by_frame: dict[int, float] = field(default_factory=dict)  # in [0, 1], by frame id
-    _costs: dict[int, float] = field(default_factory=dict)  # of the poorly covered frames, as the next keyframe
+    by_frame: dict[int, float] = field(default_factory=dict)  # the coverage in [0, 1] of each frame, by frame id
+    # The cost of each poorly covered frame, by frame id. The cheapest frame is suggested as the next keyframe.
+    _costs: dict[int, float] = field(default_factory=dict)
 
     @property
     def next_frame_id(self) -> int | None:
-        """A sharp frame among the least covered."""
+        """The id of the frame to edit next: a sharp one among the least covered. None if all are well covered."""
         return min(sorted(self._costs), key=self._costs.__getitem__, default=None)
 
     def add(self, frame_id: int, heads: Sequence[Head], coverage: float) -> None:

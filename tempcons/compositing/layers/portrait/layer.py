@@ -24,38 +24,32 @@ from tempcons.faces.masks.occlusion import in_front
 from tempcons.faces.masks.person import segment_person
 from tempcons.video.buffer import FrameBuffer
 
-MARGIN = 0.6  # eye distances around the sprites in which the flow is measured
+MARGIN = 0.6  # margin around the sprites within which the flow is measured, in eye distances
 MAX_SPRITES, MAX_STORED_PX = 256, 4096
-FILM_RANGE = [-512, -512, -512, -1e-4], [512, 512, 512, 1]  # rounding can leave an opacity just below 0
-MAX_STORED_AREA = 1_500_000  # px of all films, which then take 12 MB of a filter file
+# The lowest and highest RGBA values of a stored sprite. Rounding can leave an opacity just below 0.
+FILM_RANGE = [-512, -512, -512, -1e-4], [512, 512, 512, 1]
+MAX_STORED_AREA = 1_500_000  # maximum number of pixels in all stored sprites; this many take 12 MB
 
 
 @dataclass(frozen=True)
 class Portrait(Layer):
     """The edits of several keyframes beyond the face mesh."""
 
+    order = Order.REPLACEMENT  # this layer is rendered first, because the flow needs the unedited frame
     sprites: tuple[Sprite, ...]
-    worn: tuple[Sprite, ...] = ()  # those for other takes, which a filter file holds
+    worn: tuple[Sprite, ...] = ()  # the sprites that can be applied to other clips; a filter file stores only these
     strength: float = 1.0
     coverage: Coverage = field(default_factory=Coverage, compare=False)  # copies of the layer share it
-
-    @property
-    def order(self) -> Order:
-        """First, because the flow needs the unedited frame."""
-        return Order.REPLACEMENT
 
     def fitted_to(self, head: Head, frame: FrameBuffer) -> Portrait:
         """Keep the colours of stored sprites on darker or lighter skin."""
         white = estimate_white(frame)
-        sprites = (
-            sprite
-            if sprite.scene
-            else replace(
-                sprite, light=sprite.light / np.exp(skin_difference(sprite.light / head.light, sprite.white / white))
-            )
-            for sprite in self.sprites
-        )
-        return replace(self, sprites=tuple(sprites))
+
+        def relit(sprite: Sprite) -> Sprite:
+            difference = skin_difference(sprite.light / head.light, sprite.white / white)
+            return replace(sprite, light=sprite.light / np.exp(difference))
+
+        return replace(self, sprites=tuple(sprite if sprite.scene else relit(sprite) for sprite in self.sprites))
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Render the body's sprites, then the head's; each part chooses its own keyframes."""
@@ -65,16 +59,16 @@ class Portrait(Layer):
             softness = estimate_softness(frame, head.points[SHARP_POINTS])
             for on_body in True, False:
                 sprites = [sprite for sprite in self.sprites if sprite.on_body == on_body]
-                if sprites and (seen := _observe(sprites, head, frame, person, softness)):
-                    parts.append((seen, _choose(sprites, seen)))
-        coverages = [render_part(chosen, seen, frame, amount * min(self.strength, 1)) for seen, chosen in parts]
+                if sprites and (observed := _observe(sprites, head, frame, person, softness)):
+                    parts.append((observed, _choose(sprites, observed)))
+        coverages = [render_part(chosen, observed, frame, amount * min(self.strength, 1)) for observed, chosen in parts]
         if coverages and self.sprites[0].scene:
-            # A speck beside the main edit needs no keyframes of its own.
+            # Ignore the coverage of a part that is tiny next to the main edit.
             areas = np.array([chosen[0][0].film.size for _, chosen in parts])
             self.coverage.add(head.frame_id, [head], float(np.min(np.compress(areas > 0.1 * areas.max(), coverages))))
 
     def to_arrays(self) -> Arrays:
-        """Return the sprites for other takes."""
+        """Return the arrays of the sprites in ``worn``."""
         arrays = {"strength": np.array([self.strength]), "count": np.array([len(self.worn)])}
         factor = min(1, np.sqrt(MAX_STORED_AREA / (1 + sum(sprite.film[..., 0].size for sprite in self.worn))))
         for index, sprite in enumerate(sprite.resized(factor) for sprite in self.worn):
@@ -120,7 +114,7 @@ def _observe(
 ) -> Observation | None:
     """Read the part of a frame that the sprites may change; None if that is outside the frame."""
     scale, scene = head.pose.scale, sprites[0].scene
-    # The grid keeps its step and its phase while the head moves; otherwise the flow would jitter.
+    # The grid keeps its spacing and its alignment to the frame while the head moves; otherwise the flow would jitter.
     zoom = 2.0 ** round(np.log2(scale / sprites[0].pose.scale))
     step = max(1, round(zoom * (scene.step if scene else sprites[0].pose.scale / GRID_EYES_PX)))
     box = Viewport.around(np.concatenate([sprite.bounds(head.pose) for sprite in sprites]), frame.size, MARGIN * scale)
@@ -134,15 +128,16 @@ def _observe(
     return Observation(head, view, image, mask, view.from_crop(occluders, head.quad), softness)
 
 
-def _choose(sprites: Sequence[Sprite], seen: Observation) -> list[tuple[Sprite, float]]:
+def _choose(sprites: Sequence[Sprite], observed: Observation) -> list[tuple[Sprite, float]]:
     """Weigh keyframes by how alike their pose and their source are to the frame. The weights sum to 1."""
     if len(sprites) == 1:
         return [(sprites[0], 1.0)]
-    costs = np.array([np.linalg.norm(sprite.pose.view - seen.head.pose.view) + 0.01 for sprite in sprites])
+    costs = np.array([np.linalg.norm(sprite.pose.view - observed.head.pose.view) + 0.01 for sprite in sprites])
     for index, sprite in enumerate(sprites):
         if sprite.scene:
-            posed = sprite.posed_field(seen.head, seen.view)
+            posed = sprite.posed_field(observed.head, observed.view)
             source, weights = sample(sprite.scene.source, posed), sample(sprite.scene.masks, posed)[..., 3] + 1e-3
-            error = np.average(gray(np.abs(seen.image - source)) / (gray(seen.image + source) + 30), weights=weights)
+            difference = gray(np.abs(observed.image - source)) / (gray(observed.image + source) + 30)
+            error = np.average(difference, weights=weights)
             costs[index] += (6 if sprite.on_body else 1) * error
     return [(sprite, float(weight)) for sprite, weight in zip(sprites, keyframe_weights(costs), strict=True) if weight]

@@ -8,14 +8,16 @@ from functools import cached_property
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur
+from tempcons.base.arrays import blur, luma
 from tempcons.compositing.image_ops import channel_max, fill_holes, ramp
 from tempcons.compositing.viewport import Viewport
+from tempcons.faces.crop import sample_affine
 from tempcons.video.buffer import FrameBuffer, full_window
 
 TRACKING_PX = 320  # longer side at which the camera is tracked
 MIN_CORNERS = 6
-MISMATCH_RAMP = 10.0, 25.0  # intensity by which a frame's background differs if the plate doesn't show it
+# The plate fades out as the frame's background differs from it by these intensities.
+MISMATCH_RAMP = 10.0, 25.0
 
 
 @dataclass(frozen=True)
@@ -24,13 +26,13 @@ class Plate:
 
     pixels: np.ndarray  # (H, W, 3) uint8
     grey: np.ndarray  # the unedited keyframe at ``TRACKING_PX``
-    corners: np.ndarray | None  # (N, 1, 2) on its background
+    corners: np.ndarray | None  # (N, 1, 2) feature points on the background of ``grey``; None if there are none
 
     @classmethod
     def of(cls, frame: np.ndarray, is_background: np.ndarray) -> Plate:
         """Start a plate from a frame (H, W, 3) uint8 and a bool mask (H, W)."""
         size = [max(1, side * TRACKING_PX // max(frame.shape)) for side in frame.shape[1::-1]]
-        grey = cv2.resize(cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY), size, interpolation=cv2.INTER_AREA)
+        grey = cv2.resize(luma(frame), size, interpolation=cv2.INTER_AREA)
         mask = cv2.erode(cv2.resize(is_background.view(np.uint8), size), np.ones((15, 15), np.uint8))
         return cls(frame, grey, cv2.goodFeaturesToTrack(grey, 60, 0.02, 12, mask=mask))
 
@@ -42,9 +44,8 @@ class Plate:
         """Return the map (2, 3) from a frame's pixels to the plate's. A featureless background counts as still."""
         matrix: np.ndarray = np.eye(2, 3)
         if self.corners is not None and len(self.corners) >= MIN_CORNERS:
-            grey = cv2.cvtColor(
-                frame.read(full_window(frame), 1 + (min(frame.size) > 2 * TRACKING_PX)), cv2.COLOR_RGB2GRAY
-            )
+            step = 2 if min(frame.size) > 2 * TRACKING_PX else 1
+            grey = luma(frame.read(full_window(frame), step))
             grey = cv2.resize(grey, self.grey.shape[::-1], interpolation=cv2.INTER_AREA)
             ends, is_found, _ = cv2.calcOpticalFlowPyrLK(
                 self.grey, grey, self.corners, self.corners.copy(), winSize=(15, 15)
@@ -59,19 +60,18 @@ class Plate:
     def behind(self, frame: FrameBuffer, view: Viewport, image: np.ndarray, is_background: np.ndarray) -> np.ndarray:
         """Return the background (H, W, 3) uint8 in a viewport, without a seam to the frame's own.
 
-        Where the plate doesn't match the surroundings, as after a cut, these are continued instead.
+        Where the plate doesn't match the surroundings, as after a cut, the surroundings are extended inwards instead.
 
         Args:
             image, is_background: the frame (h, w, 3) and a weight (h, w), float32 on the viewport's grid.
         """
         matrix = self.locate(frame) @ [[1, 0, view.left], [0, 1, view.top], [0, 0, 1]]
-        flags = cv2.INTER_LINEAR | cv2.WARP_INVERSE_MAP
-        plate = cv2.warpAffine(self._rgba, matrix, view.size[::-1], flags=flags, borderMode=cv2.BORDER_REPLICATE)
-        plate = cv2.cvtColor(plate, cv2.COLOR_RGBA2RGB)
+        plate = cv2.cvtColor(sample_affine(self._rgba, matrix, view.size), cv2.COLOR_RGBA2RGB)
         small = view.downsample(plate).astype(np.float32)
-        mismatch = (channel_max(cv2.absdiff(image, small)) * is_background).sum() / (is_background.sum() + 1)
+        difference = channel_max(cv2.absdiff(image, small))
+        mismatch = (difference * is_background).sum() / (is_background.sum() + 1)
         trust = 1 - float(ramp(mismatch, MISMATCH_RAMP))
         # Leave out what the mask has missed of the person, such as stray hair.
-        is_alike = 1 - trust * ramp(blur(channel_max(cv2.absdiff(image, small)), 1) - mismatch, MISMATCH_RAMP)
+        is_alike = 1 - trust * ramp(blur(difference, 1) - mismatch, MISMATCH_RAMP)
         correction = view.upsample(fill_holes(image - trust * small, is_background * is_alike))
         return cv2.addWeighted(plate, trust, correction, 1, 0, dtype=cv2.CV_8U)

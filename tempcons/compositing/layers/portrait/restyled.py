@@ -1,7 +1,8 @@
 """Place a keyframe that is restyled as a whole in another frame.
 
-Its background moves with the camera, and each person with their pose; optical flow refines both. Where the frame
-doesn't look like the keyframe's source there, the analogy renders it.
+The keyframe's background moves with the camera, and each person with their pose; optical flow refines both. The image
+analogy (:mod:`.analogy`) renders the parts of the frame that don't match the keyframe's source. The "picture" is the
+user's restyled version of that source.
 """
 
 from __future__ import annotations
@@ -25,12 +26,14 @@ from tempcons.faces.head import Head
 from tempcons.video.buffer import RgbBuffer
 
 # Lengths are in samples of the grid.
-# Passes of the flow: the blur below which detail counts, the finest level of its pyramid, and the stiffness.
+# Each pass of the flow has three values: the sigma of the structure to match, the finest pyramid level to search, and
+# the stiffness with which the flow is smoothed.
 PERSON_PASSES, BACKGROUND_PASSES = ((12, 1, 6.0), (3, 0, 3.0), (3, 0, 2.0)), ((3, 1, 10.0),)
-MISMATCH_RAMP = 1.0, 2.5  # difference of frame and source, in tolerances, over which the analogy takes over
-LIGHT_CHANGE = 10.0  # intensity; a smooth difference up to this is no mismatch
-OTHER_COLOUR = 30.0  # intensity by which a background differs that the keyframe doesn't cover
-EDGE_CONTRAST = 50.0  # intensity across an edge at which the tolerance doubles, as the flow may be slightly off
+# The analogy takes over as the frame differs from the keyframe's source by these multiples of the local tolerance.
+MISMATCH_RAMP = 1.0, 2.5
+LIGHT_CHANGE = 10.0  # a smooth difference up to this intensity is a change of light, not a mismatch
+OTHER_COLOUR = 30.0  # background that differs from the keyframe's by more than this intensity isn't covered
+EDGE_CONTRAST = 50.0  # the tolerance doubles at an edge of this intensity, because the flow may be slightly off
 BEYOND_RAMP = 0.5, 6.0  # distance beyond the keyframe's border over which a person fades out
 
 
@@ -44,7 +47,8 @@ class Cel:
 
     colour: np.ndarray  # (H, W, 4) float32: the offset, and the gain
     source: np.ndarray  # (h, w, 3) the unedited keyframe on the grid
-    # (h, w, 3): where that shows this part; what the picture adds to it; the tolerance, in intensities
+    # Three maps (h, w, 3): this part's mask in the source, the mask of what the picture adds to the part, and the
+    # tolerance for differences from the source, as an intensity.
     maps: np.ndarray
 
 
@@ -53,7 +57,7 @@ class Figure:
     """A person in a restyled keyframe."""
 
     cel: Cel
-    sprite: Sprite  # with the source's mesh; its film is only the opacity (H, W)
+    sprite: Sprite  # holds the source's mesh, and the person's opacity (H, W) in place of a film
     face: DrawnFace
 
 
@@ -73,29 +77,31 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     camera = cv2.transform(view.positions, key.plate.locate(RgbBuffer(view.pixels)))
     is_free = blur(1 - grown(view.person > 0.3, 2).astype(np.float32), 1)
     field, _ = _refined(key.background, view, camera, is_free, BACKGROUND_PASSES)
-    mirrored = limits - np.abs(limits - np.abs(field))  # which continues a texture without streaks
+    mirrored = limits - np.abs(limits - np.abs(field))  # mirroring extends a texture without streaks
     colour = sample(key.background.colour, grid.upsample_field(mirrored), cv2.INTER_CUBIC)
-    # Where the keyframe hides the background, a white shirt would pass for the white wall that is assumed there.
+    # The background behind the keyframe's person is a guess. A person there never counts as a match, or a white shirt
+    # could be mistaken for a white wall.
     is_hidden = 1 - _on_grid(key.background.maps, mirrored, grid)[..., 0]
-    new = np.maximum(_mismatch(key.background, view, mirrored), is_hidden * ramp(view.person, (0.7, 0.95)))
-    # Most of a plain wall fails the forward-backward check, so its colour has to tell whether it is the same.
+    unmatched = np.maximum(_mismatch(key.background, view, mirrored), is_hidden * ramp(view.person, (0.7, 0.95)))
+    # A plain background mostly fails the forward-backward check, so its coverage is judged by colour instead.
     is_same = channel_max(np.abs(view.small - _on_grid(key.background.source, mirrored, grid))) < OTHER_COLOUR
     coverage = float(((is_same * is_free).sum() + 0.1 * is_free.size) / (is_free.sum() + 0.1 * is_free.size))
     for figure, head in (people := _paired(key.people, view.heads)):
-        own, drawn, shown = _person_fields(figure, head, view, camera)
-        positions, beyond = grid.upsample_field(drawn), channel_max(np.maximum(-own, own - limits)) / grid.step
+        to_source, to_picture, person_coverage = _person_fields(figure, head, view, camera)
+        positions = grid.upsample_field(to_picture)
+        beyond = channel_max(np.maximum(-to_source, to_source - limits)) / grid.step
         opacity = sample(figure.sprite.film, positions) * grid.upsample(1 - ramp(beyond, BEYOND_RAMP))
-        mismatch = _mismatch(figure.cel, view, own)
+        mismatch = _mismatch(figure.cel, view, to_source)
         mismatch = mismatch if head is None else np.maximum(mismatch, figure.face.lids(head, grid))
         # Along the outline, only the side that matches the frame may show.
-        weights = opacity * grid.upsample(1.01 - mismatch), (1 - opacity) * grid.upsample(1.01 - new)
+        weights = opacity * grid.upsample(1.01 - mismatch), (1 - opacity) * grid.upsample(1.01 - unmatched)
         colour = cv2.blendLinear(sample(figure.cel.colour, positions, cv2.INTER_CUBIC), colour, *weights)
         opacity = grid.downsample(opacity)
-        new += opacity * (mismatch - new)
-        field, coverage = field + opacity[..., None] * (own - field), min(coverage, shown)
+        unmatched += opacity * (mismatch - unmatched)
+        field, coverage = field + opacity[..., None] * (to_source - field), min(coverage, person_coverage)
     detail = cv2.extractChannel(colour, 3) * gray(view.pixels.astype(np.float32))
     image = cv2.add(cv2.cvtColor(colour, cv2.COLOR_RGBA2RGB), cv2.merge([detail] * 3))
-    weight = np.ascontiguousarray(grid.upsample(new))
+    weight = np.ascontiguousarray(grid.upsample(unmatched))
     if len(index := np.flatnonzero(weight > 0.03)):
         colours, flat = key.analogy(describe(view, field, index)), image.reshape(-1, 3)
         warped = np.take(flat, index, 0)
@@ -103,16 +109,15 @@ def render_restyled(key: Restyled, view: View) -> tuple[np.ndarray, np.ndarray, 
     for figure, head in people:
         if head is not None:
             figure.face.render(image, head, view.pixels)
-    return image, 1 - new, coverage
+    return image, 1 - unmatched, coverage
 
 
 def _paired(people: Sequence[Figure], heads: Sequence[Head]) -> list[tuple[Figure, Head | None]]:
-    """Give each person the nearest head that no nearer one has."""
+    """Match the keyframe's people to a frame's heads, the closest pairs first. An unmatched person gets None."""
     pairs: dict[int, Head] = {}
-    for person, head in sorted(
-        product(range(len(people)), heads),
-        key=lambda pair: np.abs(people[pair[0]].sprite.points - pair[1].points).sum(),
-    ):
+    candidates = list(product(range(len(people)), heads))
+    candidates.sort(key=lambda pair: np.abs(people[pair[0]].sprite.points - pair[1].points).sum())
+    for person, head in candidates:
         if not any(head is taken for taken in pairs.values()):
             pairs.setdefault(person, head)
     return [(figure, pairs.get(person)) for person, figure in enumerate(people)]
@@ -121,7 +126,7 @@ def _paired(people: Sequence[Figure], heads: Sequence[Head]) -> list[tuple[Figur
 def _person_fields(
     figure: Figure, head: Head | None, view: View, camera: np.ndarray
 ) -> tuple[np.ndarray, np.ndarray, float]:
-    """Return a person's field (h, w, 2) to the keyframe's source, that to its picture, and the coverage."""
+    """Return a person's fields (h, w, 2) to the keyframe's source and to its picture, and the coverage."""
     sprite, grid = figure.sprite, view.grid
     field = camera if head is None else sprite.posed_field(head, grid)
     is_near = (_on_grid(figure.cel.maps, field, grid)[..., 0] > 0.5) | (view.person > 0.5)
@@ -129,12 +134,11 @@ def _person_fields(
     field, coverage = _refined(figure.cel, view, field, near, PERSON_PASSES)
     if head is None:
         return field, field, coverage
-    # The picture may have larger eyes, or other lips. Its own contours are the ones that must meet, or part.
-    grips = figure.face.grips(head)
-    own, drawn = (
-        face.with_features(field, head, grid, grips) for face in (sprite, replace(sprite, points=figure.face.drawn))
-    )
-    return own, drawn, coverage
+    # The picture may have larger eyes or different lips, so it is opened and closed along its own mesh.
+    movements = figure.face.movements(head)
+    to_source = sprite.with_features(field, head, grid, movements)
+    to_picture = replace(sprite, points=figure.face.drawn).with_features(field, head, grid, movements)
+    return to_source, to_picture, coverage
 
 
 def _refined(
@@ -151,11 +155,9 @@ def _refined(
 
 
 def _mismatch(cel: Cel, view: View, field: np.ndarray) -> np.ndarray:
-    """Return the weight (h, w) of what a cel doesn't show of a frame."""
-    source, (_, added, tolerance) = (
-        _on_grid(cel.source, field, view.grid),
-        cv2.split(_on_grid(cel.maps, field, view.grid)),
-    )
+    """Return a soft mask (h, w) of where a frame differs from a cel's source."""
+    source = _on_grid(cel.source, field, view.grid)
+    _, added, tolerance = cv2.split(_on_grid(cel.maps, field, view.grid))
     error, square = blur(view.small - source, 0.8), np.ones((3, 3), np.uint8)
     error -= blur(error, 12).clip(-LIGHT_CHANGE, LIGHT_CHANGE)
     contrast = cv2.min(*(cv2.morphologyEx(image, cv2.MORPH_GRADIENT, square) for image in (view.small, source)))

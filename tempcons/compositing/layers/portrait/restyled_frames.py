@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import resized
 from tempcons.compositing.image_ops import gray
 from tempcons.compositing.keyframe_flow import blend_films, keyframe_weights
 from tempcons.compositing.layer import STRENGTH, Arrays, Bounds, Layer, Order
@@ -21,15 +22,18 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.video.buffer import FrameBuffer, full_window
 
 FACELESS_EYES = 1 / 10  # the eye distance that the segmenter assumes without a face, relative to the frame's height
-MAX_PEOPLE, MIN_PERSON = 3, 0.4  # further and, relative to the largest, smaller people move with the background
+# At most MAX_PEOPLE are tracked, if their size is at least MIN_PERSON times the largest's. Anybody else is treated as
+# background.
+MAX_PEOPLE, MIN_PERSON = 3, 0.4
 SIDE = Bounds(1, 4096)
 
 
 @dataclass(frozen=True)
 class RestyledFrames(Layer):
-    """Restyled keyframes of one clip. A filter file holds only the analogy, which renders other takes alone."""
+    """Restyled keyframes of one clip. A filter file holds only the analogy, which suffices for other clips."""
 
-    analogy: Analogy  # of the first keyframe
+    order = Order.REPLACEMENT  # this layer is rendered first, because the flow needs the unedited frame
+    analogy: Analogy  # the analogy that was fitted to the first keyframe
     side: int  # longest side in px at which frames are restyled
     keyframes: tuple[Restyled, ...] = ()
     strength: float = 1.0
@@ -40,11 +44,6 @@ class RestyledFrames(Layer):
     def of(cls, keyframes: Sequence[Restyled]) -> Self:
         """Create the layer of keyframes of one size."""
         return cls(keyframes[0].analogy, max(keyframes[0].plate.pixels.shape[:2]), tuple(keyframes))
-
-    @property
-    def order(self) -> Order:
-        """First, because the flow needs the unedited frame."""
-        return Order.REPLACEMENT
 
     def render(self, head: Head, frame: FrameBuffer, amount: float = 1.0) -> None:
         """Do nothing: the people are a part of the whole frame."""
@@ -57,19 +56,20 @@ class RestyledFrames(Layer):
         after = self._from_keyframes(frame_id, view) if self.keyframes else self.analogy.render(view)
         if after.shape != before.shape:
             after = _at_size_of(before, after, view.pixels, self.analogy.gain)
-        shown = amount * min(self.strength, 1)
-        frame.write(full_window(frame), before, cv2.addWeighted(after, shown, before, 1 - shown, 0, dtype=cv2.CV_8U))
+        alpha = amount * min(self.strength, 1)
+        frame.write(full_window(frame), before, cv2.addWeighted(after, alpha, before, 1 - alpha, 0, dtype=cv2.CV_8U))
 
     def _from_keyframes(self, frame_id: int, view: View) -> np.ndarray:
-        """Blend the keyframes that are most like a frame; a pixel prefers those that show it."""
+        """Blend the keyframes that are most like a frame. At each pixel, those that match it weigh more."""
         costs = [_cost(keyframe, view) for keyframe in self.keyframes] if len(self.keyframes) > 1 else [1.0]
         chosen = [pair for pair in zip(self.keyframes, keyframe_weights(np.array(costs)), strict=True) if pair[1]]
-        images, shown, coverages = zip(*(render_restyled(keyframe, view) for keyframe, _ in chosen), strict=True)
+        images, matched, coverages = zip(*(render_restyled(keyframe, view) for keyframe, _ in chosen), strict=True)
         self.coverage.add(frame_id, view.heads, max(coverages))
         if len(images) == 1:
             return images[0]
-        weights = [weight * view.grid.upsample(part + 0.1) for (_, weight), part in zip(chosen, shown, strict=True)]
-        films = [cv2.merge([image, np.full_like(image[..., 0], 0.4)]) for image in images]  # centres their shapes on 0
+        weights = [weight * view.grid.upsample(part + 0.1) for (_, weight), part in zip(chosen, matched, strict=True)]
+        # ``blend_films`` needs an opacity. The value 0.4 centres the images that it aligns on 0.
+        films = [cv2.merge([image, np.full_like(image[..., 0], 0.4)]) for image in images]
         return cv2.cvtColor(blend_films(films, weights), cv2.COLOR_RGBA2RGB)
 
     def to_arrays(self) -> Arrays:
@@ -88,12 +88,12 @@ def working_size(size: Sequence[int], side: int) -> tuple[int, int]:
 
 
 def resized_frame(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) -> tuple[np.ndarray, list[Head]]:
-    """Bring a frame (H, W, 3) and the meshes of its heads to a size of the same shape."""
+    """Bring a frame (H, W, 3) and the meshes of its heads to another size with the same aspect ratio."""
     if pixels.shape[:2] == size:
         return pixels, list(heads)
     factor = size[0] / len(pixels)
     heads = [replace(head, points=factor * (head.points + 0.5) - 0.5, quad=factor * head.quad) for head in heads]
-    return cv2.resize(pixels, size[::-1], interpolation=cv2.INTER_AREA if factor < 1 else cv2.INTER_CUBIC), heads
+    return resized(pixels, size, sharp=True), heads
 
 
 def view_of(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) -> View:
@@ -104,9 +104,8 @@ def view_of(pixels: np.ndarray, heads: Sequence[Head], size: tuple[int, ...]) ->
     small = grid.downsample(pixels)
     eyes = [(grid.local(head.points)[mesh.NOSE_BRIDGE, :2], head.pose.scale / grid.step) for head in heads]
     places = eyes or [(np.divide(grid.grid[::-1], 2), FACELESS_EYES * len(small))]
-    return View(
-        pixels, grid, small.astype(np.float32), np.max([segment_person(small, *place) for place in places], 0), heads
-    )
+    person = np.max([segment_person(small, *place) for place in places], 0)
+    return View(pixels, grid, small.astype(np.float32), person, heads)
 
 
 def _cost(keyframe: Restyled, view: View) -> float:
@@ -118,7 +117,6 @@ def _cost(keyframe: Restyled, view: View) -> float:
 
 
 def _at_size_of(frame: np.ndarray, image: np.ndarray, source: np.ndarray, gain: float) -> np.ndarray:
-    """Resize an image to a frame, and add the style's share of the detail that the frame has beyond ``source``."""
-    method = cv2.INTER_AREA if len(frame) < len(image) else cv2.INTER_CUBIC
-    image, source = (cv2.resize(small, frame.shape[1::-1], interpolation=method) for small in (image, source))
+    """Resize an image to a frame, and add ``gain`` times the detail that the frame has beyond ``source``."""
+    image, source = (resized(small, frame.shape[:2], sharp=True) for small in (image, source))
     return image + gain * gray(cv2.subtract(frame, source, dtype=cv2.CV_32F))[..., None]

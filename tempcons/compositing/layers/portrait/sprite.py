@@ -1,4 +1,7 @@
-"""A sprite: one keyframe's edit of the head or the body, and where the head's pose alone says that it goes."""
+"""A sprite: one keyframe's edit of the head or the body, and its placement by the head pose.
+
+The terms "film" and "field" are explained in :mod:`tempcons.compositing.keyframe_flow`.
+"""
 
 from __future__ import annotations
 
@@ -20,29 +23,31 @@ from tempcons.faces.template import load_template
 
 # In head coordinates: the centre of the cranium, and the joint about which the head turns.
 SKULL, NECK = np.array([0, -0.4, 1.15]), np.array([0, 1.5, 1.4])
-SKULL_RADIUS = 1.55  # with hair
-TORSO = np.array([(x, y) for x in (-5, -2.5, -1, 1, 2.5, 5) for y in (1.4, 3, 7)])  # relative to the neck
-TURN_RAMP = 0.2, 0.7  # about the angle in radians between two poses
-SHARP_POINTS = [*mesh.EYE_CORNERS, 9, 2]  # span eyes and nose, where a frame's softness is measured
-CONTROL_POINTS = 60  # on the face
-FEATURE_REACH = 0.15, 0.5  # over this distance from lips and eyelids, the mesh gives way to a smooth field
+SKULL_RADIUS = 1.55  # radius of the skull with its hair, in eye distances
+# Control points on the torso, in eye distances from the neck.
+TORSO = np.array([(x, y) for x in (-5, -2.5, -1, 1, 2.5, 5) for y in (1.4, 3, 7)])
+TURN_RAMP = 0.2, 0.7  # the flow fades out as the head turns from the keyframe's pose by about these radians
+SHARP_POINTS = [*mesh.EYE_CORNERS, 9, 2]  # mesh points around eyes and nose, where a frame's blur is measured
+CONTROL_POINTS = 60  # number of mesh points that steer the warp of a sprite
+# The warp follows the mesh near lips and eyelids. Between these eye distances from them, it blends into a smooth field.
+FEATURE_REACH = 0.15, 0.5
 
 
 @dataclass(frozen=True)
 class Scene:
-    """What a sprite knows of its own clip; filter files leave it out. Images have the keyframe's size."""
+    """A sprite's data about its own clip, which filter files leave out. Images have the keyframe's size."""
 
     source: np.ndarray  # (H, W, 3) uint8: the unedited frame, low-pass filtered for the flow
-    # (H, W, 4) uint8: the unedited person; the part that the sprite moves with; where the person gives way to the
-    # background; the part whose visibility is the coverage
+    # Four uint8 masks (H, W, 4): the unedited person, the area whose motion the sprite follows, the area where the
+    # background replaces the person, and the area in which the coverage is measured.
     masks: np.ndarray
     plate: Plate | None  # None if the edit leaves the outline as it is
-    step: float  # px between the samples of the flow
+    step: float  # spacing of the flow's samples in px
 
 
 @dataclass(frozen=True)
 class Sprite:
-    """Positions are in the keyframe's pixels."""
+    """An edit that was cut out of a keyframe. Positions are in the keyframe's pixels."""
 
     film: np.ndarray  # (h, w, 4) float32; see :mod:`tempcons.compositing.keyframe_flow`
     corner: np.ndarray  # (2,) position of the film's first pixel
@@ -50,7 +55,7 @@ class Sprite:
     covered: np.ndarray  # (3,) bool: which of ``mesh.OPENINGS`` lie behind the film
     light: np.ndarray  # (3,) the ``Head.light`` in which the film has its own colours
     white: float  # the keyframe's ``estimate_white``
-    softness: float  # its ``estimate_softness``, in eye distances
+    softness: float  # the keyframe's ``estimate_softness``, in eye distances
     on_body: bool = False
     scene: Scene | None = None
 
@@ -72,8 +77,8 @@ class Sprite:
     def slip(self, pose: Pose) -> float:
         """Return how far, in [0, 1], the sprite stops turning with the upper face.
 
-        What encloses the skull would be torn apart in a wide turn. It looks much the same from all sides, so it
-        keeps its shape instead.
+        A sprite that encloses the skull, such as a hat, would be torn apart in a wide turn. Such a sprite looks much
+        the same from all sides, so it keeps its shape instead.
         """
         return self.encloses * self.turn(pose) * (not self.covered[1:].any())
 
@@ -92,9 +97,8 @@ class Sprite:
         corners = self.corner + np.array([[0, 0], [0, 1], [1, 0], [1, 1]]) * self.film.shape[1::-1]
         if self.on_body:
             return (corners - self.pose.to_image(NECK)[:2]) * pose.scale / self.pose.scale + pose.to_image(NECK)[:2]
-        return cv2.transform(
-            cv2.transform(corners[None], cv2.invertAffineTransform(upright(self.pose))), upright(pose)
-        )[0]
+        on_plane = cv2.transform(corners[None], cv2.invertAffineTransform(upright(self.pose)))
+        return cv2.transform(on_plane, upright(pose))[0]
 
     def posed_field(self, head: Head, view: Viewport) -> np.ndarray:
         """Return a smooth field (h, w, 2) from a viewport's grid to the keyframe.
@@ -109,13 +113,12 @@ class Sprite:
             ends.append(np.concatenate([points[chosen, :2], cv2.transform(_outline()[None], upright(pose))[0], torso]))
         facing = np.minimum(-normals @ head.pose.view, -normals @ self.pose.view)
         slack = np.full(len(ends[0]), 0.03 if self.on_body else 0.03 * 30 ** (1 - self.encloses))
-        slack[: len(chosen)] = (0.03 + 0.5 * max(self.slip(head.pose), float(self.covered[1:].all()))) / (
-            ramp(facing, (-0.1, 0.5)) + 1e-3
-        )
-        # The temple that turns to the camera widens several times over, unlike what is worn on it.
+        face_slack = 0.03 + 0.5 * max(self.slip(head.pose), float(self.covered[1:].all()))
+        slack[: len(chosen)] = face_slack / (ramp(facing, (-0.1, 0.5)) + 1e-3)
+        # A temple widens several times as it turns to the camera, but headwear doesn't. Follow it only loosely.
         is_upper = 1 - ramp(load_template().shape[chosen, 1:2], (0.4, 1.0))
         slack[: len(chosen)] += 5 * ramp(normals @ (self.pose.view - head.pose.view), (0.1, 0.5)) * is_upper[:, 0]
-        # In a turn, the face comes to lie on the skull's outline, and takes its place.
+        # In a turn, the face overlaps the skull's outline. Control points of the outline count less near the face.
         gaps = np.linalg.norm(ends[0][len(chosen) :, None] - ends[0][: len(chosen)], axis=2).min(1) / head.pose.scale
         slack[len(chosen) :] /= ramp(gaps, (0, 0.6)) + 0.02
         rigid = upright(self.pose) @ np.vstack([cv2.invertAffineTransform(upright(head.pose)), [0, 0, 1]])
@@ -124,21 +127,20 @@ class Sprite:
         nodes += np.array([view.left, view.top], np.float32)
         residual = ends[1] - cv2.transform(ends[0][None], rigid)[0]
         residual[: len(chosen)] *= 1 - 0.9 * self.slip(head.pose) * is_upper
-        field = cv2.transform(nodes, rigid) + _spline(
-            ends[0] / head.pose.scale, residual, slack, nodes / head.pose.scale
-        )
+        deformation = _spline(ends[0] / head.pose.scale, residual, slack, nodes / head.pose.scale)
+        field = cv2.transform(nodes, rigid) + deformation
         return cv2.resize(field, None, fx=step, fy=step)[step:, step:][: view.grid[0], : view.grid[1]]
 
     def with_features(
-        self, field: np.ndarray, head: Head, view: Viewport, grips: np.ndarray | None = None
+        self, field: np.ndarray, head: Head, view: Viewport, opening_weights: np.ndarray | None = None
     ) -> np.ndarray:
-        """Make a field follow the mesh around each of ``mesh.OPENINGS``, as far as its weight (3,) in [0, 1] says.
+        """Make a field follow the mesh around each of ``mesh.OPENINGS``, with weights (3,) in [0, 1].
 
-        By default it follows exactly, unless the film lies in front of them.
+        By default, the field follows the mesh at each opening that the film doesn't cover.
         """
-        if grips is None:
-            grips = ~self.covered * (1 - self.slip(head.pose) * np.array([0, 1, 1]))
-        template, weights = load_template(), (_feature_weights() * grips[:, None]).max(0)
+        if opening_weights is None:
+            opening_weights = ~self.covered * (1 - self.slip(head.pose) * np.array([0, 1, 1]))
+        template, weights = load_template(), (_feature_weights() * opening_weights[:, None]).max(0)
         triangles = template.triangles[template.is_face]
         raster = rasterise(view.local(head.points), triangles[weights[triangles].any(1)], view.grid)
         on_mesh = raster.interpolate(np.column_stack([self.points[:, :2], weights]))
@@ -167,26 +169,20 @@ def _spline(centres: np.ndarray, values: np.ndarray, slack: np.ndarray, queries:
 def _outline() -> np.ndarray:
     """Return points (N, 2) of the :func:`upright` plane on the skull's outline, from ear to ear, and beyond it."""
     angles = np.radians(np.arange(-100, 101, 20))
-    return np.concatenate(
-        [SKULL_RADIUS * size * np.column_stack([np.sin(angles), -np.cos(angles)]) for size in (1, 1.7)]
-    )
+    arc = np.column_stack([np.sin(angles), -np.cos(angles)])
+    return np.concatenate([SKULL_RADIUS * size * arc for size in (1, 1.7)])
 
 
 @cache
 def _control_points() -> tuple[np.ndarray, np.ndarray]:
     """Return the indices of evenly spread points of the mesh, and the head's rough normals (N, 3) there."""
-    shape, chosen = load_template().shape, [mesh.CHIN]
-    distances = np.full(len(shape), np.inf)
-    while len(chosen) < CONTROL_POINTS:
-        distances = np.minimum(distances, np.linalg.norm(shape - shape[chosen[-1]], axis=1))
-        chosen.append(int(distances.argmax()))
-    normals = (shape[chosen] - [0, 0.4, SKULL[2]]) * [1, 0.4, 1]
-    return np.array(chosen), normals / np.linalg.norm(normals, axis=1, keepdims=True)
+    chosen = load_template().spread_points(mesh.CHIN, CONTROL_POINTS)
+    normals = (load_template().shape[chosen] - [0, 0.4, SKULL[2]]) * [1, 0.4, 1]
+    return chosen, normals / np.linalg.norm(normals, axis=1, keepdims=True)
 
 
 @cache
 def _feature_weights() -> np.ndarray:
     """Return the nearness (3, 468) in [0, 1] of the mesh's points to each opening. Eyelids reach half as far."""
-    shape = load_template().shape
-    distances = np.stack([np.linalg.norm(shape[:, None] - shape[part], axis=2).min(1) for part in mesh.OPENINGS])
+    distances = np.stack([load_template().distances_to(part) for part in mesh.OPENINGS])
     return 1 - ramp(distances * [[1], [2], [2]], FEATURE_REACH)
