@@ -13,13 +13,16 @@ import traceback
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from importlib import import_module
+from pathlib import Path
 from typing import Any, TypeVar
 
-from tempcons.base.settings.typed import build_dataclass, settings_of
+from hydra.utils import instantiate
+
+from tempcons.base.settings.typed import convert_value, settings_of, typed_arguments
 from tempcons.errors import ConfigError, TempconsError, near_names
 
-TARGET, PARTIAL = "_target_", "_partial_"
-RESERVED = (TARGET, PARTIAL, "_convert_")  # Hydra's keys; arguments are always converted to plain values
+TARGET, PARTIAL, ARGS, RECURSIVE = "_target_", "_partial_", "_args_", "_recursive_"
+RESERVED = (TARGET, PARTIAL, ARGS, RECURSIVE, "_convert_")  # Hydra's keys; arguments are always plain values
 ORIGIN = "_component"  # the attribute in which an instance remembers the component that it was built from
 
 Instance = TypeVar("Instance")
@@ -47,6 +50,11 @@ class Component:
         """The dotted name of the class. Lightning is published under two names, whose classes don't mix."""
         return re.sub(r"^lightning\.pytorch\.", "pytorch_lightning.", self.values[TARGET])
 
+    @property
+    def positional(self) -> list[Any]:
+        """The positional arguments."""
+        return convert_value(list[Any], self.values.get(ARGS, []), f"{self.where}.{ARGS}")
+
     def locate(self) -> Callable[..., Any]:
         """Import the target."""
         setting = f"{self.where}.{TARGET} = {self.target}"
@@ -71,41 +79,46 @@ class Component:
             return list(settings_of(target))
         return [name for name, parameter in _parameters(target).items() if parameter.kind in _NAMED]
 
-    def check(self, interface: Any = object, **offered: Any) -> dict[str, Any]:
-        """Check the target's base class and the names of its arguments without calling it, and return the arguments.
+    def check(self, interface: Any = object, **defaults: Any) -> dict[str, Any]:
+        """Check the target's base class and the names of its arguments without calling it. Return the named arguments.
 
         Args:
-            offered: values for arguments that the target declares, and that the settings leave out or set to null.
+            defaults: values for arguments that the target declares, and that the settings leave out or set to null.
         """
         target, declared = self.locate(), self.parameters()
         if inspect.isclass(target) and not issubclass(target, interface):
             raise self._wrong_type(interface)
-        given = {name: value for name, value in self.values.items() if name not in RESERVED}
-        given = {name: value for name, value in given.items() if value is not None or name in declared}
-        given |= {name: value for name, value in offered.items() if name in declared and given.get(name) is None}
-        parameters = _parameters(target).values()
+        parameters = list(_parameters(target).values())
+        by_position = [p.name for p in parameters[: len(self.positional)] if p.kind is not p.KEYWORD_ONLY]
+        named = {name: value for name, value in self.values.items() if name not in RESERVED}
+        named = {name: value for name, value in named.items() if value is not None or name in declared}
+        unset = [name for name in declared if named.get(name) is None and name not in by_position]
+        named |= {name: defaults[name] for name in unset if name in defaults}
         if not any(parameter.kind is parameter.VAR_KEYWORD for parameter in parameters):
-            for name in given.keys() - set(declared):
+            for name in named.keys() - set(declared):
                 hint = near_names(str(name), declared) if declared else f"{self.target} has none"
                 raise ConfigError("config", f"no setting {self.where}.{name}", hint)
         for name in (p.name for p in parameters if p.default is p.empty and p.kind in _NAMED):
-            if name not in given and not self.values.get(PARTIAL):
+            if name not in (*named, *by_position) and not self.values.get(PARTIAL):
                 raise ConfigError("config", f"{self.where}.{name} is not set", f"{self.target} needs it")
-        for name, value in given.items():
-            if is_component(value):
-                Component.from_setting(value, f"{self.where}.{name}").check()
-        return given
+        self._map_nested(Component.check, named | {ARGS: self.positional}, self.where)
+        return named
 
-    def build(self, interface: type[Instance] | Any = object, **offered: Any) -> Instance:
-        """Call the target, after building the arguments that are components themselves; see :meth:`check`."""
-        target, arguments = self.locate(), self.check(interface, **offered)
-        for name in arguments.keys() & self.values.keys():
-            arguments[name] = _built(arguments[name], f"{self.where}.{name}")
-        if self.values.get(PARTIAL):
-            target, arguments = partial(partial, target, **arguments), {}
+    def build(self, interface: type[Instance] | Any = object, **defaults: Any) -> Instance:
+        """Create the instance with ``hydra.utils.instantiate``, after the checks of :meth:`check`.
+
+        Hydra gets one component at a time, innermost first, so that each has its own errors and its own cache key.
+        """
+        target, arguments = self.locate(), self.check(interface, **defaults)
+        arguments = self._map_nested(Component.build, arguments | {ARGS: self.positional}, self.where)
+        positional, is_partial = arguments.pop(ARGS), self.values.get(PARTIAL)
         try:
-            is_typed = isinstance(target, type) and dataclasses.is_dataclass(target)
-            instance = build_dataclass(target, arguments, self.where) if is_typed else target(**arguments)  # type: ignore[arg-type]
+            if isinstance(target, type) and dataclasses.is_dataclass(target) and not (is_partial or positional):
+                arguments = typed_arguments(target, arguments, self.where)
+            # The arguments are passed afterwards, because Hydra would read a "${" in a user's text as an
+            # interpolation, and would turn an instance of a dataclass into a dictionary.
+            create = partial(instantiate({TARGET: self.target, PARTIAL: True}), *positional, **arguments)
+            instance: Any = create if is_partial else create()
         except TempconsError:
             raise
         except Exception as error:
@@ -116,6 +129,16 @@ class Component:
         if hasattr(instance, "__dict__") and not dataclasses.is_dataclass(instance):
             vars(instance)[ORIGIN] = self
         return instance
+
+    def _map_nested(self, action: Callable[[Component], Any], value: Any, where: str) -> Any:
+        """Replace each outermost component within a value by an action's result, unless ``_recursive_`` is false."""
+        if is_component(value):
+            return action(Component.from_setting(value, where)) if self.values.get(RECURSIVE, True) else value
+        if isinstance(value, dict):
+            return {name: self._map_nested(action, item, f"{where}.{name}") for name, item in value.items()}
+        if isinstance(value, list):
+            return [self._map_nested(action, item, f"{where}[{index}]") for index, item in enumerate(value)]
+        return value
 
     def _wrong_type(self, interface: type) -> ConfigError:
         finding = f"{self.where}.{TARGET} = {self.target} is no {interface.__name__}"
@@ -140,12 +163,6 @@ def components_in(values: Any, where: str = "") -> Iterator[Component]:
         yield from components_in(value, f"{where}.{name}".lstrip("."))
 
 
-def _built(value: Any, where: str) -> Any:
-    if isinstance(value, list):
-        return [_built(item, f"{where}[{index}]") for index, item in enumerate(value)]
-    return Component.from_setting(value, where).build() if is_component(value) else value
-
-
 def _import(name: str) -> Any:
     parent, _, attribute = name.rpartition(".")
     try:
@@ -166,7 +183,6 @@ def _parameters(target: Callable[..., Any]) -> Mapping[str, inspect.Parameter]:
 def _describe(error: Exception) -> str:
     """Describe an exception in one line, with the place where it was raised."""
     frame = traceback.extract_tb(error.__traceback__)[-1]
-    place = (
-        "" if frame.filename == __file__ or isinstance(error, SyntaxError) else f" ({frame.filename}:{frame.lineno})"
-    )
+    is_in_caller = frame.filename == __file__ or "hydra" in Path(frame.filename).parts[-3:]
+    place = "" if is_in_caller or isinstance(error, SyntaxError) else f" ({frame.filename}:{frame.lineno})"
     return f"{type(error).__name__}: {' '.join(str(error).split())}{place}"

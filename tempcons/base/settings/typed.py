@@ -15,7 +15,12 @@ def settings_of(kind: Any) -> dict[str, dataclasses.Field]:
 
 
 def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
-    """Build a nested dataclass from plain values. ``where`` is its dotted path, for error messages.
+    """Build a nested dataclass from plain values; see :func:`typed_arguments`."""
+    return kind(**typed_arguments(kind, values, where))
+
+
+def typed_arguments(kind: type, values: dict[str, Any], where: str) -> dict[str, Any]:
+    """Convert plain values to the types of a dataclass's fields. ``where`` is its dotted path, for error messages.
 
     Raises:
         ConfigError: a setting is unknown, missing or of the wrong type.
@@ -29,7 +34,7 @@ def build_dataclass(kind: type, values: dict[str, Any], where: str) -> Any:
     for f in settings.values():
         if f.name not in values and f.default is f.default_factory is dataclasses.MISSING:
             raise ConfigError("config", f"{prefix}{f.name} is not set", "set it on the command line")
-    return kind(**{name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()})
+    return {name: convert_value(hints[name], value, f"{prefix}{name}") for name, value in values.items()}
 
 
 def convert_value(hint: Any, value: Any, where: str) -> Any:
