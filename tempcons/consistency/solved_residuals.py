@@ -6,6 +6,7 @@ frames. The same mix of their codes is the frame's residual.
 """
 
 import torch
+import torch.nn.functional as F
 from torch import Tensor
 
 from tempcons.base.frames import Frames
@@ -47,8 +48,29 @@ def solve_residuals(edited: EditedVideo, target: Frames, size: int, ridge: float
         if edited.displacement is not None:  # the last values of a code are the weights of the generator's warp
             codes[:, -1, -edited.displacement.shape[1] :] += RESTORED * edited.displacement[span]
         fade = torch.tensor([edited.window_shares(position)[window] for position in window.frames])
-        residuals[span] += torch.tensordot(fade[:, None] * mix, codes - codes.mean(0), dims=1)
+        change = spatial_change if codes.ndim == 4 else mixed_change
+        residuals[span] += change(fade[:, None] * mix, codes)
     return residuals
+
+
+def mixed_change(mix: Tensor, values: Tensor) -> Tensor:
+    """Return how a mix (T, T) changes the frames' values (T, ...)."""
+    return torch.tensordot(mix, values - values.mean(0), dims=1)
+
+
+def spatial_change(mix: Tensor, codes: Tensor) -> Tensor:
+    """Return how a mix (T, T) changes spatial codes (T, C, h, w), without fading their detail.
+
+    The detail of a moving scene lies at other places in each frame, so a plain mix would cancel it and damp the motion.
+    The detail is therefore mixed only as far as it agrees between neighbouring frames, and then gets its contrast back.
+    """
+    smooth = F.avg_pool2d(codes, 3, stride=1, padding=1, count_include_pad=False)
+    detail = codes - smooth
+    agreement = F.cosine_similarity(detail[1:].flatten(1), detail[:-1].flatten(1)).mean().clamp_min(0)
+    mixed = detail + agreement * mixed_change(mix, detail)
+    contrast, remaining = (values.norm(dim=(2, 3), keepdim=True) for values in (detail, mixed))
+    gain = (contrast + mixed_change(mix, contrast)).clamp_min(0) / remaining.clamp_min(1e-12)
+    return mixed_change(mix, smooth) + gain * mixed - detail
 
 
 def downscale_video(frames: Frames, span: slice, size: int) -> Tensor:
