@@ -42,8 +42,8 @@ from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.tools.filters.settings import ApplySettings
 from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.matching import align
 from tempcons.tools.keyframes.redrawing import undo_redrawing
+from tempcons.tools.registration import align
 from tempcons.video.clip import ClipConfig, open_clip
 
 SCORE_PX, SHEET_PX, MAX_FRAMES = 256, 512, 80

@@ -19,7 +19,7 @@ from tempcons.app.peers import is_own_connection
 from tempcons.errors import ConfigError
 
 LOCAL = ("127.0.0.1", "localhost")
-PAGES = ("/", "/clean")  # a link on another site may lead to these
+PAGES = ("/", "/clean")  # the pages that other sites may link to
 TOKEN_FILE = "~/.cache/tempcons/app_token"  # not in TEMPCONS_CACHE, which a lab may share
 TOKEN_BYTES = 24
 PROTECTIVE_HEADERS = {
@@ -37,7 +37,7 @@ class Access:
 
     def __init__(self) -> None:
         self._own_connections = WeakSet[asyncio.BaseTransport]()
-        # Browsers send a cookie to all ports of a host, so it isn't the token, and ends with this server.
+        # Browsers send a cookie to all ports of a host. So the cookie has its own secret, valid only for this server.
         self._cookie = secrets.token_hex(TOKEN_BYTES)
 
     @cached_property
@@ -73,9 +73,8 @@ class Access:
         """Forbid other sites to frame or embed a response, and let a browser that sent the token go on without it."""
         response.headers.update(PROTECTIVE_HEADERS)
         if request.get(SENT_TOKEN):
-            response.headers.add(
-                "Set-Cookie", f"{_cookie_name(request)}={self._cookie}; Path=/; HttpOnly; SameSite=Lax"
-            )
+            cookie = f"{_cookie_name(request)}={self._cookie}; Path=/; HttpOnly; SameSite=Lax"
+            response.headers.add("Set-Cookie", cookie)
 
     async def _is_from_owner(self, request: web.Request) -> bool:
         if (transport := request.transport) is None:
@@ -89,9 +88,9 @@ class Access:
 
 def _is_from_other_site(request: web.Request) -> bool:
     """Check the host against DNS rebinding, and the fetch metadata too: embedded media and frames send no Origin."""
-    own, header = f"http://{request.host}", request.headers.get
+    origin, header = f"http://{request.host}", request.headers.get
     try:
-        if urlsplit(own).hostname not in LOCAL or header("Origin", own) != own:
+        if urlsplit(origin).hostname not in LOCAL or header("Origin", origin) != origin:
             return True
     except ValueError:
         return True
@@ -103,8 +102,8 @@ def _cookie_name(request: web.Request) -> str:
     return f"tempcons-{request.host.rpartition(':')[2]}"
 
 
-def _is_equal(given: str, secret: str) -> bool:
-    return given.isascii() and secrets.compare_digest(given, secret)
+def _is_equal(received: str, secret: str) -> bool:
+    return received.isascii() and secrets.compare_digest(received, secret)
 
 
 def _load_token(path: Path) -> str:
@@ -115,7 +114,8 @@ def _load_token(path: Path) -> str:
         if is_private and token.isalnum() and len(token) == 2 * TOKEN_BYTES:
             return token.decode()
     path.parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.NamedTemporaryFile("w", encoding="ascii", dir=path.parent, delete=False) as file:  # mode 600
+    # Only its owner can read a temporary file.
+    with tempfile.NamedTemporaryFile("w", encoding="ascii", dir=path.parent, delete=False) as file:
         file.write(new_token := secrets.token_hex(TOKEN_BYTES))
     os.replace(file.name, path)
     return new_token

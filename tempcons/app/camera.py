@@ -36,8 +36,8 @@ from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.output import Targets, write_full
 
-FPS = 30.0  # assumed for motion blur
-POSTER_FRAMES = 20  # with a face, among which the frame for the tiles is chosen
+FPS = 30.0  # the frame rate that is assumed for motion blur
+POSTER_FRAMES = 20  # the tiles show the best of this many first frames with a face
 
 
 class LiveEditor:
@@ -52,7 +52,8 @@ class LiveEditor:
         self.candidates: list[tuple[float, Head, RgbBuffer]] = []
         self.notes: dict[str, list[str]] = {}
         self._arrived, self._renderer = deque[RgbBuffer](), PreviewRenderer()
-        self._tracked: dict[bool, Iterator[tuple[RgbBuffer, list[TrackedHead]]]] = {}  # by the licence in use
+        # The running tracker. Its key says whether it uses the openly licensed parser.
+        self._tracked: dict[bool, Iterator[tuple[RgbBuffer, list[TrackedHead]]]] = {}
 
     def edit(self, image: str, filters: Sequence[Weighted]) -> bytes:
         """Edit a JPEG in a data URL, and return a JPEG."""
@@ -63,7 +64,7 @@ class LiveEditor:
             self._tracked, self._renderer = {is_open: tracker(iter(self._arrived.popleft, None))}, PreviewRenderer()
         heads = sorted(next(self._tracked[is_open])[1], key=lambda tracked: tracked.head.pose.scale)
         frame = RgbBuffer(source.pixels)
-        for head, track in heads:  # the nearest last
+        for head, track in heads:  # the nearest head is rendered last, on top
             self.notes = self._renderer.render(filters, head, frame, track, lambda head=head: (head, source))  # type: ignore[misc]
         if heads and len(self.candidates) < POSTER_FRAMES:
             self.candidates.append((frontal_cost(heads[-1].head), heads[-1].head, source))
@@ -77,7 +78,7 @@ class CameraRoutes:
         self._workspace, self._results = workspace, results
         self._sockets: set[web.WebSocketResponse] = set()
         self._viewers: dict[web.WebSocketResponse, asyncio.Queue[bytes]] = {}
-        self._editor: LiveEditor | None = None  # of the latest camera
+        self._editor: LiveEditor | None = None  # the editor of the camera that connected last
 
     def routes(self) -> list[web.RouteDef]:
         return [
@@ -104,7 +105,7 @@ class CameraRoutes:
         self._sockets.add(socket)
         self._editor = editor
         try:
-            await asyncio.to_thread(choose_parser, False)
+            await asyncio.to_thread(choose_parser, commercial_use=False)
             async for message in socket:
                 values = json.loads(message.data)
                 filters = self._filters(parse_person(values["person"])[1])
@@ -169,7 +170,8 @@ class CameraRoutes:
         """Save the browser's recording, the request's body, as a result."""
         video = await asyncio.to_thread(self._convert, await receive(request, self._workspace))
         name = f"Camera {datetime.now():%Y-%m-%d %H.%M.%S}"
-        finished = await asyncio.to_thread(self._results.add, self._results.new_folder(), video, [], name, "")
+        folder = self._results.new_folder()
+        finished = await asyncio.to_thread(self._results.add, folder, video, extras=[], name=name, command="")
         return web.json_response(asdict(finished))
 
     def _convert(self, recording: Path) -> Path:

@@ -30,7 +30,7 @@ from tempcons.errors import FaceChoiceError, TempconsError
 from tempcons.faces.detection import Detection
 from tempcons.tools.keyframes.canvas import frontal_cost
 
-POSTER_FRAMES = 20  # among which the frame for tiles and quick bakes is chosen; more than a blink lasts
+POSTER_FRAMES = 20  # tiles and quick bakes use the best of this many frames, which is longer than a blink
 MAX_REFINED_FRAMES = 600  # a longer part is not inverted for the preview
 
 
@@ -46,19 +46,19 @@ class Resolved:
     """How a person's edits can be shown right now."""
 
     filters: list[Weighted] = field(default_factory=list)
-    replacements: list[Choice] = field(default_factory=list)  # they need the generator for each frame, or a run
-    pending: list[Choice] = field(default_factory=list)  # they are being baked
+    replacements: list[Choice] = field(default_factory=list)  # edits that need a run, or the generator per frame
+    pending: list[Choice] = field(default_factory=list)  # edits that are being baked
 
 
 class ChosenFace:
     """A face that the user chose.
 
     Args:
-        index: of the face in ``opened``.
+        index: the face's index in ``opened``.
 
     Attributes:
         poster: the id of a good frame: frontal, sharp, with open eyes.
-        inapplicable_edits: those that remove something which the person doesn't wear, or isn't yet known to.
+        inapplicable_edits: edits that remove something which the person isn't known to wear.
         refined: the editor of the inverted part, once it is ready.
         revision: increases whenever frames that were rendered before would look different now.
         error: why the refinement failed.
@@ -68,8 +68,8 @@ class ChosenFace:
     def __init__(self, opened: Opened, index: int, workspace: Workspace) -> None:
         self.place, self._frames, self._workspace = opened.places[index], opened.frames, workspace
         box = tuple((opened.boxes[index] * opened.frames.scale).tolist()) if self.place else None
-        self.heads = Heads(opened.frames, Subject(opened.seen, workspace.options.only_face, box), workspace)
-        self.poster, self.inapplicable_edits = opened.seen, {"beard_off", "glasses_off"}
+        self.heads = Heads(opened.frames, Subject(opened.first_frame, workspace.options.only_face, box), workspace)
+        self.poster, self.inapplicable_edits = opened.first_frame, {"beard_off", "glasses_off"}
         self.refined: OpenClip | None = None
         self.inversion: WorkerProcess | None = None
         self.error: TempconsError | None = None
@@ -77,7 +77,8 @@ class ChosenFace:
         self.notes: dict[str, list[str]] = {}
         self._quick: OpenClip | None = None
         self._refinement: asyncio.Task | None = None
-        self._bakes: dict[tuple[Choice, bool], asyncio.Task[Filter | None]] = {}  # by edit at ±1, and if refined
+        # The key is the edit at strength 1 or -1, and whether it is baked from the refined inversion.
+        self._bakes: dict[tuple[Choice, bool], asyncio.Task[Filter | None]] = {}
 
     async def choose_poster(self, part: range) -> None:
         """Choose the best of the frames that follow the one in which the face was found."""
@@ -139,8 +140,8 @@ class ChosenFace:
 
     def trim(self, part: range) -> None:
         """Follow the person with whom a part begins, as its export will, unless one was chosen among several."""
-        if not self.place and part.start != self.heads.subject.seen:
-            self.heads = Heads(self._frames, self.heads.subject._replace(seen=part.start), self._workspace)
+        if not self.place and part.start != self.heads.subject.first_frame:
+            self.heads = Heads(self._frames, self.heads.subject._replace(first_frame=part.start), self._workspace)
             self.revision += 1
 
     def refine(self, part: range) -> None:
@@ -200,7 +201,8 @@ class ChosenFace:
             frames, kind = equivalent_frames(len(part), self._frames.clip.frames.size), job_kind(part, "run")
             task = ["invert", *arguments]
             job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, IDLE)
-            if await job.starves():  # no core is idle; and only root may raise the priority of a running process
+            # If no core is idle, restart the job at a higher priority. Only root may raise that of a running process.
+            if await job.starves():
                 job.stop()
                 job = self.inversion = self._workspace.start_job(task, kind, INVERSION, frames, NICENESS)
             await job.wait()

@@ -4,10 +4,9 @@ import asyncio
 import json
 import math
 import shutil
-from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
-from typing import Any
 
 from aiohttp import web
 
@@ -104,7 +103,7 @@ class ClipRoutes:
     async def frame(self, request: web.Request) -> web.Response:
         """Return the frame ``id`` with each ``person=smile:0.5+older:1@320x180``, between ``from`` and ``to``."""
         session = self._session(request)
-        edits, span = await session.edits(request.query.getall("person", [])), _span(request.query, session)
+        edits, span = await session.edits(request.query.getall("person", [])), _span(request, session)
         return _picture_response(await render_frame(session, _frame_id(request, session), edits, span))
 
     async def face(self, request: web.Request) -> web.Response:
@@ -157,9 +156,8 @@ class ClipRoutes:
         return web.json_response(painting and timeline_marks(painting.baked))
 
     def _painting(self, request: web.Request) -> Painting | None:
-        return self._workspace.library.paintings.get(
-            (request.query.get("with", ""), self._session(request).clip.source)
-        )
+        source = self._session(request).clip.source
+        return self._workspace.library.paintings.get((request.query.get("with", ""), source))
 
     async def filter(self, request: web.Request) -> web.Response:
         """Return the edits of ``person`` as a filter file."""
@@ -177,7 +175,7 @@ class ClipRoutes:
         session = self._session(request)
         edits, is_best = await session.edits(request.query.getall("person", [])), request.query.get("quality") == "best"
         session.check_ready()
-        return self._export(session, await plan_export(session, edits, _span(request.query, session), is_best))
+        return self._export(session, await plan_export(session, edits, _span(request, session), is_best))
 
     async def run(self, request: web.Request) -> web.Response:
         """Export by a run with the JSON body's ``settings``, as on the command line."""
@@ -201,11 +199,9 @@ def _demo_clip() -> Path:
 
 
 def _number(request: web.Request, name: str) -> float:
-    try:
+    with suppress(KeyError, ValueError):
         if math.isfinite(value := float(request.query[name])):
             return value
-    except (KeyError, ValueError):
-        pass
     raise web.HTTPBadRequest(text=f"The parameter {name} must be a number.")
 
 
@@ -214,8 +210,8 @@ def _frame_id(request: web.Request, session: Session) -> int:
     return min(max(int(_number(request, "id")), 0), len(session.frames) - 1)
 
 
-def _span(query: Mapping[str, Any], session: Session) -> Span:
-    return Span.parse(query) if len(session.frames) > 1 else Span()
+def _span(request: web.Request, session: Session) -> Span:
+    return Span.parse(request.query) if len(session.frames) > 1 else Span()
 
 
 def _picture_response(picture: PreviewImage) -> web.Response:

@@ -34,7 +34,7 @@ from tempcons.run.preflight import fetch_files
 from tempcons.video.clip import read_clip
 
 NOISE_STEP = 0.25  # strengths are rounded up to this for the generator's noise, so that a slider can reuse it
-CACHED = 8  # intermediate results of each kind; more than a stack has layers
+CACHED = 8  # this many intermediate results of each kind are kept, which is more than a stack has layers
 
 
 @dataclass(frozen=True, eq=False)
@@ -44,8 +44,8 @@ class FrameEditor:
     person: Person
     context: Context
     stitch: StitchConfig
-    licences: Mapping[str, str] = field(default_factory=dict)  # of the networks, by name
-    _results: dict[str, dict[str, Any]] = field(default_factory=dict)  # intermediate ones, by kind and key
+    licences: Mapping[str, str] = field(default_factory=dict)  # the licences of the networks, by name
+    _results: dict[str, dict[str, Any]] = field(default_factory=dict)  # intermediate results, by kind and key
 
     def has_attribute_for(self, edit: str) -> bool:
         """Return whether the person wears what an edit such as "beard_off" removes, in any scene."""
@@ -57,8 +57,8 @@ class FrameEditor:
         person, best = max(self.scenes, key=lambda scene: len(scene[0].aligned.frame_ids))
         if any(layer.spec.kind == "replacement" for layer in plan_layers(edit, self.stitch, person.probe)):
             return None
-        layers = self._edit(int(person.aligned.frame_ids[best]), edit, None).filter_layers()
-        return Filter(edit.name, layers or (), self.licences, False)
+        layers = self._edit(int(person.aligned.frame_ids[best]), edit, background=None).filter_layers()
+        return Filter(edit.name, layers or (), self.licences, commercial_use=False)
 
     @torch.no_grad()
     def draw(self, frame_id: int, edit: EditConfig, background: np.ndarray | None = None) -> np.ndarray:
@@ -138,7 +138,7 @@ def open_editor(config: Config) -> FrameEditor:
     Raises:
         TempconsError: something the user can fix.
     """
-    config = config.for_this_machine()  # as a run does, which then finds this inversion
+    config = config.for_this_machine()  # a run does this too, and so finds this inversion in the cache
     fetch_files(config)
     cache = Cache(Path(config.output.cache))
     clip = read_clip(config.clip, cache)

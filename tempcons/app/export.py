@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from tempcons.app.chosen_face import job_kind, part_arguments
-from tempcons.app.finished import Finished, Results
+from tempcons.app.finished import Finished, Results, main_file
 from tempcons.app.handover import save_handover
 from tempcons.app.jobs import NICENESS, POLL_S, WorkerProcess
 from tempcons.app.own_styles import OwnStyle
@@ -46,13 +46,13 @@ class FilterPass(NamedTuple):
 class Plan:
     """What an export does."""
 
-    part: range  # frame ids
+    part: range  # the ids of the frames to save
     run: list[str] | None  # the settings of the run that comes first, if there is one
-    layers: list[int]  # the run's, for each person, at most
+    layers: list[int]  # the largest number of layers that the run makes for each person
     passes: list[FilterPass]
-    span: Span  # of the filters
-    labels: list[str]  # of the edits, for the file's name
-    styles: Sequence[OwnStyle] = ()  # the loaded ones that the run uses
+    span: Span  # when the filters are visible
+    labels: list[str]  # the labels of the edits, for the file's name
+    styles: Sequence[OwnStyle] = ()  # the uploaded styles that the run uses
 
 
 def span_arguments(span: Span, offset_s: float = 0.0) -> list[str]:
@@ -103,7 +103,7 @@ class Export:
             filters = list(folder.glob(f"filter_*{SUFFIX}"))
             notes = list(dict.fromkeys(note for job in self._jobs for note in job.notes))
             result = await asyncio.to_thread(self._results.add, stored, file, filters, name, command, folder, notes)
-            for style in self.plan.styles:  # so that the command outlasts the temporary folder
+            for style in self.plan.styles:  # the saved command needs these files after the temporary folder is gone
                 await asyncio.to_thread(style.copy_to, stored)
             self.result = result
             await self._jobs[0].wait()  # a run writes its other files after the video
@@ -112,7 +112,7 @@ class Export:
         except Exception:  # the page must not wait forever; the traceback goes to the terminal
             self.error = TempconsError("page", "Something went wrong", "see the program's terminal")
             raise
-        if self.result is not None and stored.exists():  # the user may have deleted it meanwhile
+        if self.result is not None and stored.exists():  # the user may have deleted the result meanwhile
             # After several steps, the last one's layer and the run's filter hold only a part of the edit.
             whole_edit = [*file.parent.glob("layer.*"), *folder.glob(f"filter{SUFFIX}")] if len(commands) == 1 else []
             for path in (*folder.glob("manifest.json"), *whole_edit):
@@ -164,9 +164,9 @@ class Export:
         job = self._start(task, "draft" if is_draft else "run", stages)
         while job.is_running and not any(folder.glob("full.*")):
             await asyncio.sleep(POLL_S)
-        if (video := next(folder.glob("full.*"), None)) is None:
+        if not any(folder.glob("full.*")):
             await self._wait(job)
-        return video or next(folder.glob("full.*"), folder / "side_by_side.mp4")  # the latter with another ``phase``
+        return main_file(folder)
 
     def _filter_settings(self, filter_pass: FilterPass, is_first: bool) -> list[str]:
         """Return the settings of a pass. Only the first one reads the source, and has to trim it."""
@@ -179,7 +179,7 @@ class Export:
     async def _apply(self, folder: Path, source: Path, settings: Sequence[str]) -> Path:
         task = ["apply", str(folder), str(source), *settings]
         await self._wait(self._start(task, "filter", self._filter_stages[:1]))
-        return next(folder.glob("full.*"), source)  # there is none if the export was stopped
+        return next(folder.glob("full.*"), source)  # no file is written if the export was stopped
 
     def _start(self, task: Sequence[str], kind: str, stages: Sequence[Stage]) -> WorkerProcess:
         job = self._workspace.start_job(task, job_kind(self.plan.part, kind), stages, self._frames, NICENESS)

@@ -6,6 +6,7 @@ import secrets
 import shlex
 import shutil
 from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime
 from pathlib import Path
@@ -29,10 +30,10 @@ class Finished:
     id: str  # the name of its folder
     file: str  # its URL
     report: str  # the URL of its run's report; empty if there is none
-    name: str  # for the download
+    name: str  # the file name for the download
     is_photo: bool
-    made: float  # Unix time
-    command: str  # makes the same on the command line
+    made: float  # when the file was written, in Unix time
+    command: str  # the command line that gives the same result
     notes: list[str]  # the warnings of its export
     needs_copy: bool  # whether browsers must play it from a copy; see :mod:`.playback`
 
@@ -46,7 +47,7 @@ class Results:
 
     def __init__(self, root: Path, runs: Path) -> None:
         self.root, self.runs = root, runs
-        self._run_folders: dict[str, Path] = {}  # by the id of their result
+        self._run_folders: dict[str, Path] = {}  # the folder of each run, by the id of its result
 
     def new_folder(self) -> Path:
         """Return the path for a new result, without creating it."""
@@ -85,7 +86,7 @@ class Results:
 
     def read(self, folder: Path) -> Finished:
         """Describe the result in a folder; raise OSError if there is none."""
-        file = _main_file(folder)
+        file = main_file(folder)
         if (folder / RECORD).exists():
             record = json.loads((folder / RECORD).read_text(encoding="utf-8"))
         else:
@@ -114,16 +115,14 @@ class Results:
         """List the results, the newest first."""
         results = []
         for folder in sorted(self.root.glob("[!.]*"), reverse=True):
-            try:
+            with suppress(OSError, ValueError, KeyError):  # the folder holds no result, or a run that was stopped
                 results.append(self.read(folder))
-            except (OSError, ValueError, KeyError):
-                continue  # not a result, or a run that was stopped
         return sorted(results, key=lambda result: -result.made)
 
     def file_of(self, result_id: str) -> Path | None:
         """Return a result's video or picture, or None if there is no such result."""
         folders = (folder for folder in self.root.iterdir() if folder.name == result_id)
-        return next((file for file in map(_main_file, folders) if file.is_file()), None)
+        return next((file for file in map(main_file, folders) if file.is_file()), None)
 
     def delete(self, result_id: str) -> bool:
         """Delete a result's folder, and return whether there was one."""
@@ -133,8 +132,14 @@ class Results:
         return True
 
 
-def _main_file(folder: Path) -> Path:
+def main_file(folder: Path) -> Path:
+    """Return the edited file in a folder, or the comparison video of a run that wrote no full frames."""
     return next(folder.glob("full.*"), folder / "side_by_side.mp4")
+
+
+def edits_in(settings: dict[str, str]) -> list[str]:
+    """Return the names of the edits in the settings ``people`` and ``edit.stack``."""
+    return re.findall(r"[\[,+](\w+)", settings.get("people", "") + settings.get("edit.stack", ""))
 
 
 def _record_of_run(folder: Path) -> dict[str, str]:
@@ -144,7 +149,7 @@ def _record_of_run(folder: Path) -> dict[str, str]:
     source = Path(values.pop("clip.path").strip("'").replace("\\'", "'"))
     for name in ("output.cache", "edit"):
         values.pop(name, None)
-    edits = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
+    edits = edits_in(values)
     return {
         "name": f"{source.stem} ({', '.join(dict.fromkeys(title_and_range(edit)[0].lower() for edit in edits))})",
         "command": shlex.join(["tempcons", f"clip.path={source.name}", *map("=".join, values.items())]),

@@ -22,7 +22,8 @@ if TYPE_CHECKING:
     from tempcons.app.editor import FrameEditor
     from tempcons.editing.config import EditConfig
 
-MAX_EDITORS = 6  # a quick and a refined one for three people; others are opened again from the cache
+# This many editors stay open: a quick and a refined one for each of three people. Others reopen from the cache.
+MAX_EDITORS = 6
 
 Arguments = tuple[str, ...]
 """The settings of a run, which identify the editor of its inverted clip."""

@@ -34,7 +34,8 @@ def save_handover(folder: Path, filter_: Filter) -> None:
     for index, layer in enumerate(layers):
         if isinstance(layer, Portrait | RestyledFrames):
             arrays.update(_flatten(layer, str(index)))
-            layers[index] = Portrait(()) if isinstance(layer, Portrait) else layer  # keeps its place in the stack
+            # An empty portrait holds the layer's place in the stack.
+            layers[index] = Portrait(()) if isinstance(layer, Portrait) else layer
     save_filter(folder / FILTER_FILE, replace(filter_, layers=tuple(layers)))
     save_file(arrays, folder / PORTRAITS_FILE)
 

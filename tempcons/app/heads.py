@@ -8,11 +8,11 @@ from tempcons.app.workspace import Workspace
 from tempcons.errors import TempconsError
 
 LOOKAHEAD = 45  # frames that are tracked beyond the last requested one
-BATCH = 3  # frames per call; a request waits for the running call
+BATCH = 3  # frames per call to the tracker; few, because a request must wait for the running call
 
 
 class Heads:
-    """One person's heads in a clip, with either parser."""
+    """One person's heads in a clip, as tracked with the trained parser or with the openly licensed one."""
 
     def __init__(self, frames: PreviewFrames, subject: Subject, workspace: Workspace) -> None:
         self.subject, self._frames, self._workspace = subject, frames, workspace
@@ -42,12 +42,11 @@ class Heads:
                 self._tracked[commercial_use] |= await self._workspace.track(track_frames, *person, indices)
 
     async def _read_ahead(self) -> None:
-        with suppress(TempconsError):  # raised again when that frame is requested
+        with suppress(TempconsError):  # the error is raised again when that frame is requested
             while True:
                 latest, commercial_use = self._latest
                 ahead = range(latest, min(latest + LOOKAHEAD, len(self._frames)))
-                if (
-                    index := next((index for index in ahead if index not in self._tracked[commercial_use]), None)
-                ) is None:
+                index = next((index for index in ahead if index not in self._tracked[commercial_use]), None)
+                if index is None:
                     return
                 await self._track(index, commercial_use)

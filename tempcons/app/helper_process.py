@@ -51,7 +51,7 @@ class HelperProcess:
 
 
 def _initialise(niceness: int) -> None:
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # on Ctrl-C the server ends it
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # on Ctrl-C, the server ends this process
     if hasattr(os, "nice"):
         os.nice(niceness)
     keep_freed_memory()

@@ -20,11 +20,13 @@ from tempcons.app.worker import ERROR_SUFFIX, EVENTS_SUFFIX, NOTES_SUFFIX
 from tempcons.base.runtime.events import Event
 from tempcons.base.runtime.time_left import Estimate, Progress, Stage, load_durations, save_durations
 
-STOPPED = 130, -signal.SIGINT, 0xC000013A  # exit codes; the last one is Windows'
+STOPPED = 130, -signal.SIGINT, 0xC000013A  # the exit codes of an interrupted process; Windows uses the last
 POLL_S = 0.1
-GRACE_S = 5.0  # after which a process that was asked to stop is killed; an import may swallow the interrupt
-NICENESS = 5  # of work that the user waits for: Play comes first, but a busy core leaves it a quarter
-MIN_CORES, PATIENCE_S = 0.15, 5.0  # a process starves once it lags this long behind one that gets this much of a core
+GRACE_S = 5.0  # a process is killed this long after it was asked to stop, as an import may swallow the interrupt
+# The niceness of work that the user waits for. Playback comes first, but such work still gets a quarter of a busy core.
+NICENESS = 5
+# A process is starved once it lags PATIENCE_S behind a process that gets the fraction MIN_CORES of a core.
+MIN_CORES, PATIENCE_S = 0.15, 5.0
 
 
 class WorkerProcess:
@@ -84,7 +86,8 @@ class WorkerProcess:
             self._killer = Timer(GRACE_S, self.process.kill)  # does nothing once the process has ended
             self._killer.daemon = True
             self._killer.start()
-            self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))  # the former on Windows
+            # Windows needs CTRL_BREAK_EVENT in place of SIGINT.
+            self.process.send_signal(getattr(signal, "CTRL_BREAK_EVENT", signal.SIGINT))
 
     @property
     def error(self) -> errors.TempconsError | None:
@@ -133,7 +136,7 @@ class WorkerProcess:
         with self.log.with_suffix(EVENTS_SUFFIX).open("rb") as file:
             file.seek(self._bytes_read)
             for line in file:
-                if line.endswith(b"\n"):  # else it is still being written
+                if line.endswith(b"\n"):  # otherwise the line is still being written
                     self._bytes_read += len(line)
                     self._estimate.observe(Event.from_json(line.decode()))
         if measured_s != self._estimate.measured_s:

@@ -46,7 +46,7 @@ def without_keyframe(session: Session, painting: Painting, frame_id: int) -> Pai
     if not pictures:
         return None
     keyframes = [baked for baked in painting.baked.keyframes if baked.frame_id != frame_id]
-    last = list(pictures)[-1]  # baking one of the others again merges all of them
+    last = list(pictures)[-1]  # baking any remaining picture again merges all remaining keyframes
     earlier = Painting(replace(painting.baked, keyframes=keyframes), pictures)
     return _bake(_footage(session, last), pictures[last], earlier, (last,))
 
@@ -55,9 +55,8 @@ def _bake(footage: Footage, picture: Path, earlier: Painting | None, frames: tup
     settings = PaintSettings(footage.settings, frames=frames)
     baked = bake_pictures(footage, [picture], settings, earlier.baked if earlier else None)
     if len(baked.by_person) > 1:  # a tile belongs to one face
-        baked = replace(
-            baked, left_out=(*baked.left_out, "the paint on other people; give each a picture of their own")
-        )
+        note = "the paint on other people; give each a picture of their own"
+        baked = replace(baked, left_out=(*baked.left_out, note))
     return Painting(baked, (earlier.pictures if earlier else {}) | {baked.frame_ids[0]: picture})
 
 

@@ -2,6 +2,7 @@
 
 import re
 import secrets
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
@@ -23,7 +24,7 @@ CHOICE = re.compile(r"(?P<name>.+?)(:(?P<strength>-?\d(\.\d+)?))?")
 class Choice(NamedTuple):
     """An edit that the user chose."""
 
-    name: str  # see :class:`Tile`
+    name: str  # the name of a :class:`Tile`
     strength: float
 
     def __str__(self) -> str:
@@ -57,12 +58,12 @@ class Library:
     Attributes:
         tiles: by name, in the page's order.
         paintings: by the name of their tile, and the file that they were painted on.
-        styles: the loaded ones, by the name of their tile and edit.
+        styles: the uploaded styles, by the name of their tile and edit.
     """
 
     def __init__(self, family: str) -> None:
         self.tiles = {tile.name: tile for tile in list_tiles(family)}
-        self._own: dict[str, Filter] = {}
+        self._user_filters: dict[str, Filter] = {}
         self.paintings: dict[tuple[str, Path | None], Painting] = {}
         self.styles: dict[str, OwnStyle] = {}
 
@@ -70,8 +71,8 @@ class Library:
         """Add a filter that was loaded or painted, and return its tile."""
         tile = Tile(f"{OWN_PREFIX}own{secrets.token_hex(4)}", title, title, OWN, group)
         if any(isinstance(layer, Glasses) for layer in filter_.layers):
-            tile = Tile(tile.name, title, title, OWN, "glasses", low=1.0, high=1.0)
-        self.tiles[tile.name], self._own[tile.name] = tile, filter_
+            tile = replace(tile, group="glasses", low=1.0, high=1.0)
+        self.tiles[tile.name], self._user_filters[tile.name] = tile, filter_
         return tile
 
     def add_painting(self, painting: Painting, source: Path) -> Tile:
@@ -105,9 +106,9 @@ class Library:
         if choice.name in self.styles:
             return None
         if choice.name.startswith((OWN_PREFIX, STYLE_PREFIX)):
-            if choice.name not in self._own:
+            if choice.name not in self._user_filters:
                 raise ConfigError("page", "This filter is no longer loaded", "load it again")
-            return self._own[choice.name]
+            return self._user_filters[choice.name]
         return _ready_made(choice.name) if choice.strength > 0 else None
 
     def has_run(self, choice: Choice) -> bool:

@@ -18,7 +18,7 @@ from tempcons.tools.filters.settings import ApplySettings
 from tempcons.video.buffer import RgbBuffer
 from tempcons.video.clip import FEWEST, ClipConfig, open_clip
 
-MIN_RELATIVE_SIZE = 0.5  # of a face, to the largest one; smaller faces are passers-by
+MIN_RELATIVE_SIZE = 0.5  # a face below this fraction of the largest one's size belongs to a passer-by
 SEARCHED = 12  # frames, spread over the clip, in which a face is looked for
 
 
@@ -26,10 +26,11 @@ SEARCHED = 12  # frames, spread over the clip, in which a face is looked for
 class Opened:
     """A file in which a face was found."""
 
-    frames: PreviewFrames  # of the whole file
+    frames: PreviewFrames  # the frames of the whole file
     part: range  # the frames that the command line selects
-    seen: int  # the first searched frame that shows a face
-    boxes: list[np.ndarray]  # of the faces there, from left to right: left, top, right, bottom in source pixels
+    first_frame: int  # the first searched frame that shows a face
+    # The faces in ``first_frame``, from left to right. Each box is left, top, right and bottom in source pixels.
+    boxes: list[np.ndarray]
     chosen: int | None  # the index of the face to edit; None if the user must choose
 
     @property
@@ -74,7 +75,8 @@ def _find_faces(frames: PreviewFrames, index: int) -> tuple[list[Detection], lis
     Returns:
         All of them, and those that aren't portraits on the wall.
     """
-    [(_, heads)] = Tracker(PersonChoice("all"), choose_parser(False), frames.clip.fps)([RgbBuffer(frames.take(index))])
+    tracker = Tracker(PersonChoice("all"), choose_parser(commercial_use=False), frames.clip.fps)
+    [(_, heads)] = tracker([RgbBuffer(frames.take(index))])
     faces = [Detection.around(head.points / frames.scale) for head, _ in heads]
     alive = faces
     if len(faces) > 1:

@@ -9,7 +9,8 @@ from tempcons.api import setting
 from tempcons.run.arguments import compose
 from tempcons.tools.filters.settings import SETTINGS, ApplySettings, parse_settings
 
-# Somebody who looks away for a moment still gets a video. Curves would be deleted with the temporary folder.
+# Frames without a face are kept, so somebody who looks away still gets a video. W&B is off, because its logs would be
+# deleted with the temporary folder.
 DEFAULTS = "align.on_missing=keep_original", "logger.wandb=disabled"
 
 
@@ -17,7 +18,7 @@ DEFAULTS = "align.on_missing=keep_original", "logger.wandb=disabled"
 class Options:
     """What the server and its jobs need to know of the command line."""
 
-    arguments: tuple[str, ...]  # as given
+    arguments: tuple[str, ...]  # the command line's arguments, unchanged
     temporary: Path  # holds uploads, the cache and reports: everything that shows the unedited face
     results: Path
     family: str

@@ -24,7 +24,7 @@ class PreviewImage:
     """A rendered frame, and the names of the edits that it lacks."""
 
     jpeg: bytes
-    pending: list[str]  # they are being baked; ask again
+    pending: list[str]  # edits that are being baked; the page should ask again
     missing: list[str]  # replacements, for which this frame hasn't been inverted
     notes: Notes
 
@@ -40,15 +40,16 @@ async def render_frame(session: Session, frame_id: int, edits: Edits, span: Span
 
     # Everybody is tracked even without filters: that decodes the frames ahead, and an edit then shows without delay.
     filters = {person: list[Weighted]() for person in session.people.values()} | {p: r.filters for p, r in resolved}
-    heads = {person: await person.heads.at(frame_id, allows_commercial_use(own)) for person, own in filters.items()}
+    heads = {person: await person.heads.at(frame_id, allows_commercial_use(filters[person])) for person in filters}
     notes = {person.place: dict(person.notes) for person, _ in edits}
 
     def paint() -> bytes:
         frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
-        for person, own in filters.items():
-            if own and (tracked := heads[person]):
+        for person, stack in filters.items():
+            if stack and (tracked := heads[person]):
                 track, start = (person.place, tracked.start), partial(tracked.first_seen, session.frames)
-                notes[person.place] |= session.renderer.render(own, tracked.head(frame_id), frame, track, start, amount)
+                head = tracked.head(frame_id)
+                notes[person.place] |= session.renderer.render(stack, head, frame, track, start, amount)
         return encode_jpeg(frame.pixels)
 
     pending = [choice.name for _, versions in resolved for choice in versions.pending]
@@ -63,13 +64,11 @@ async def render_portrait(session: Session, frame_id: int, person: ChosenFace, c
 
     def paint() -> bytes:
         frame = RgbBuffer(session.frames.take(frame_id) if image is None else session.frames.downscale(image))
-        return (
-            encode_jpeg(frame.pixels)
-            if tracked is None
-            else render_tile(resolved.filters, tracked.head(frame_id), frame)
-        )
+        if tracked is None:
+            return encode_jpeg(frame.pixels)
+        return render_tile(resolved.filters, tracked.head(frame_id), frame)
 
-    return PreviewImage(await session.workspace.paint(paint), [], missing, {})
+    return PreviewImage(await session.workspace.paint(paint), pending=[], missing=missing, notes={})
 
 
 async def _draw_replacements(

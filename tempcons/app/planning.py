@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from tempcons.app.chosen_face import MAX_REFINED_FRAMES, box_argument, part_arguments
 from tempcons.app.export import FilterPass, Plan, span_arguments
+from tempcons.app.finished import edits_in
 from tempcons.app.library import Choice
 from tempcons.app.pictures import Edits
 from tempcons.app.preview import combine
@@ -12,7 +13,8 @@ from tempcons.app.session import Session
 from tempcons.errors import ConfigError, InputError
 from tempcons.video.span import Span
 
-# A target, an interpolation that could spell one, a flag, or a setting of Hydra's, which may name other config files.
+# Matches settings that could run code: a target, an interpolation that could spell one, a flag, or a setting of Hydra
+# itself, which may name other config files.
 NAMES_CODE = re.compile(r"_target_|\$\{|^\s*(-|[+~]*hydra\b)")
 
 
@@ -37,11 +39,11 @@ async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool)
         if generated:
             by_run[place] = generated
         if filters := person.resolve([choice for choice in choices if choice not in generated]).filters:
-            passes.append(FilterPass(combine(filters), box_argument(place) if place else _only_face(session)))
+            passes.append(FilterPass(combine(filters), _face_argument(session, place)))
     run = None
     if by_run:
         people = ",".join(f"{'+'.join(map(str, choices))}@{place}" for place, choices in by_run.items())
-        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", _only_face(session)] if "" in by_run else []
+        run = [f"edit.stack=[{','.join(map(str, by_run['']))}]", _face_argument(session)] if "" in by_run else []
         run = run or [f"people=[{people}]"]
         run += [] if is_best else ["draft=true"]
         run += span_arguments(span)
@@ -62,17 +64,19 @@ def plan_run(session: Session, settings: Sequence[str]) -> Plan:
         finding = f"{setting[:80]} could name code to run"
         raise ConfigError("page", finding, "give targets, interpolations and config folders to tempcons app itself")
     values = dict(setting.partition("=")[::2] for setting in settings)
-    names = re.findall(r"[\[,+](\w+)", values.get("people", "") + values.get("edit.stack", ""))
+    names = edits_in(values)
     people = len(session.opened.boxes) if values.get("align.face") == "all" else values.get("people", "").count("@")
     if not values.keys() & {"people", "align.face", "align.face_box"}:
         place = next(iter(session.people))
-        settings = [box_argument(place) if place else _only_face(session), *settings]
+        settings = [_face_argument(session, place), *settings]
     labels = [session.workspace.library.label(name) for name in names or [values.get("edit", "edited")]]
-    return Plan(session.part, _with_part(session, settings), [1] * max(people, 1), [], Span(), labels)
+    layers = [1] * max(people, 1)
+    return Plan(session.part, _with_part(session, settings), layers, passes=[], span=Span(), labels=labels)
 
 
-def _only_face(session: Session) -> str:
-    return f"align.face={session.workspace.options.only_face}"
+def _face_argument(session: Session, place: str = "") -> str:
+    """Return the setting that chooses the face at a place, or else the only face."""
+    return box_argument(place) if place else f"align.face={session.workspace.options.only_face}"
 
 
 def _with_part(session: Session, settings: Sequence[str]) -> list[str]:

@@ -18,7 +18,7 @@ from tempcons.video.tracks import video_track
 from tempcons.video.write import even_size, settings_like, write_video
 
 CODECS, PIXEL_FORMATS = ("h264", "vp9"), ("yuv420p", "yuvj420p")  # what all browsers play
-COPY_PX, POSTER_PX = 1280, 320  # longer sides, at most
+COPY_PX, POSTER_PX = 1280, 320  # the largest longer sides of a playable copy and of a poster
 COPY_CRF = 22
 
 

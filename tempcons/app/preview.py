@@ -7,6 +7,7 @@ import cv2
 import numpy as np
 
 from tempcons.app.notes import forward_warnings
+from tempcons.base.arrays import resized_square
 from tempcons.compositing.filter import Filter, stack
 from tempcons.compositing.filter_file import MAX_LAYERS
 from tempcons.compositing.layers.accessory import Glasses
@@ -18,8 +19,10 @@ from tempcons.faces.head import Head, TrackedHead
 from tempcons.video.buffer import FrameBuffer, RgbBuffer
 
 JPEG_QUALITY = 90
-CACHED = 16  # renderers; a scaled surface takes 6 MB
-PORTRAIT_PX, PORTRAIT_SIDE, PORTRAIT_RISE = 160, 1.6, 0.1  # the last two in heights of the face
+CACHED = 16  # the number of renderers that are kept; a scaled surface takes 6 MB
+# A tile's picture is PORTRAIT_PX wide. It shows a square of PORTRAIT_SIDE face heights, whose centre lies PORTRAIT_RISE
+# face heights above the face's.
+PORTRAIT_PX, PORTRAIT_SIDE, PORTRAIT_RISE = 160, 1.6, 0.1
 
 
 class Weighted(NamedTuple):
@@ -78,7 +81,7 @@ class PreviewRenderer:
             self._renderers[key] = filters, Renderer(stack(scaled).layers, lambda _: first), {}
             for weighted, filter_ in zip(filters, scaled, strict=True):
                 notes = self._renderers[key][2][weighted.tile] = _obstacles(filter_, first[0])
-                with forward_warnings(notes.append):  # fitted alone, to know whose warnings they are
+                with forward_warnings(notes.append):  # fit each filter alone, to attribute its warnings
                     Renderer(filter_.layers).fit(first[1], first[0], 0)
         _, renderer, by_tile = self._renderers[key] = self._renderers.pop(key)  # the most recently used comes last
         if len(self._renderers) > CACHED:
@@ -106,8 +109,7 @@ def render_tile(filters: Sequence[Weighted], head: Head, frame: RgbBuffer) -> by
     side = max(1, min(round(PORTRAIT_SIDE * height), *frame.size))
     corner = (low + high - side) / 2 - [0, PORTRAIT_RISE * height]
     left, top = corner.clip(0, np.array(frame.size[::-1]) - side).astype(int)
-    method = cv2.INTER_AREA if side > PORTRAIT_PX else cv2.INTER_CUBIC
-    return encode_jpeg(cv2.resize(frame.pixels[top:, left:][:side, :side], (PORTRAIT_PX,) * 2, interpolation=method))
+    return encode_jpeg(resized_square(frame.pixels[top:, left:][:side, :side], PORTRAIT_PX))
 
 
 def encode_jpeg(image: np.ndarray) -> bytes:

@@ -102,9 +102,8 @@ class Server:
 
     async def edits(self, request: web.Request) -> web.Response:
         """List the generator's edits."""
-        return web.json_response(
-            [asdict(slider) | {"is_look": slider.is_style} for slider in sliders(self.options.family)]
-        )
+        edits = [asdict(slider) | {"is_look": slider.is_style} for slider in sliders(self.options.family)]
+        return web.json_response(edits)
 
     async def tiles(self, request: web.Request) -> web.Response:
         """List the tiles, and name the edits that are baked from one frame, and the folder of the results."""
@@ -116,11 +115,11 @@ class Server:
 
         A prompt needs the text model, which is fetched if it is missing. With ``ask``, the answer is its size instead.
         """
-        offered = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
+        bundled = [tile for tile in self.workspace.library.tiles.values() if tile.section != OWN]
         text, family = request.query["text"], self.options.family
-        tiles, reading = tiles_for_text(text, offered), parse_text(text, edit_names(offered))
+        tiles, reading = tiles_for_text(text, bundled), parse_text(text, edit_names(bundled))
         answer = {"tiles": [asdict(tile) for tile in tiles], "shown": True, "notes": reading.notes}
-        if len(reading.requests) > 1 or reading.requests[0].strength != 1:  # otherwise the tile says it all
+        if len(reading.requests) > 1 or reading.requests[0].strength != 1:  # one plain tile needs no explanation
             answer["reading"] = str(reading)
         if not (prompts := [tile.name for tile in tiles if tile.section == OWN and not tile.is_filter]):
             return web.json_response(answer)

@@ -35,7 +35,7 @@ class Session:
         self.people: dict[str, ChosenFace] = {}
         self.renderer = PreviewRenderer()
         self.export: Export | None = None
-        self.exporting: asyncio.Task | None = None  # it ends after the export's report
+        self.exporting: asyncio.Task | None = None  # this task ends once the export's report is written
         self._choosing = asyncio.Lock()
 
     async def choose(self, places: Iterable[str]) -> None:
@@ -116,7 +116,7 @@ class Session:
             "error": self._describe(next((person.error for person in people if person.error), None)),
             "asks": not people,
             "faces": [self._face_state(*face) for face in zip(self.opened.boxes, self.opened.places, strict=True)],
-            "seen_s": edges_s[self.opened.seen],
+            "seen_s": edges_s[self.opened.first_frame],
             "size": self.clip.frames.size,
             "whole": any(person.refined for person in people),
             "refinable": len(self.part) <= MAX_REFINED_FRAMES,
@@ -131,9 +131,8 @@ class Session:
             state |= {"frame_ids": self.clip.frame_ids.tolist(), "times_s": edges_s[:-1]}
         # Inversions run one after the other, and show as one.
         if jobs := [job.progress() for person in people if (job := person.inversion) and job.is_running]:
-            state["progress"] = asdict(max(jobs, key=lambda job: job.passed_s)) | {
-                "left_s": sum(j.left_s for j in jobs)
-            }
+            current = max(jobs, key=lambda job: job.passed_s)
+            state["progress"] = asdict(current) | {"left_s": sum(job.left_s for job in jobs)}
         if self.export is not None:
             state["run"] = self.export_state()
         return state

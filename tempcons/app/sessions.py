@@ -7,8 +7,8 @@ from aiohttp import WSCloseCode, web
 from tempcons.app.session import Session
 from tempcons.app.workspace import Workspace
 
-MAX_SESSIONS = 4  # of scripts, which hold no socket; beyond that, the oldest are closed
-GRACE_S = 60.0  # within which a reloaded or reopened tab continues
+MAX_SESSIONS = 4  # beyond this number, the oldest sessions without a tab are closed, such as those of scripts
+GRACE_S = 60.0  # a session stays open this long without a tab, so that a reloaded tab can continue
 
 
 class Sessions:
@@ -25,7 +25,7 @@ class Sessions:
         self._closing: dict[Session, asyncio.Task] = {}
 
     def add(self, session: Session) -> None:
-        """Add a session. It takes the processor from the inversions of the others."""
+        """Add a session. The inversions of the other sessions are stopped, to free the processor."""
         for other in self.by_name.values():
             other.leave()
         self.by_name[session.name] = session
@@ -61,6 +61,6 @@ class Sessions:
         session.leave()
         while session.exporting is not None and not session.exporting.done():
             await asyncio.wait([session.exporting])
-            await asyncio.sleep(GRACE_S)  # meanwhile, other tabs show how it ended
+            await asyncio.sleep(GRACE_S)  # meanwhile, other tabs show how the export ended
         del self.by_name[session.name], self._closing[session]
         await asyncio.to_thread(session.delete_files)

@@ -40,7 +40,7 @@ class Slider:
     minus_title: str
     low: float
     high: float
-    is_style: bool  # the route also has it as "is_look", its released name
+    is_style: bool  # the route also returns this field as "is_look"
 
 
 def sliders(family: str) -> list[Slider]:

@@ -17,17 +17,17 @@ MIN_STRENGTH, MAX_STRENGTH = 0.1, 1.5
 class Tile:
     """An edit as the page offers it."""
 
-    name: str  # a filter's, an edit's, or a text prompt
-    title: str  # under the picture
-    label: str  # unambiguous outside of its section
+    name: str  # the name of a filter or of an edit, or a text prompt
+    title: str  # the caption under the picture
+    label: str  # a longer title that is clear outside of the tile's section
     section: str
     group: str = ""  # tiles of one group replace each other
     low: float = MIN_STRENGTH  # the range of its strength; an accessory, which is on or off, has low == high
     high: float = MAX_STRENGTH
-    is_filter: bool = True  # it needs no generator, so it shows at once and on the camera
-    has_run: bool = False  # a run can make it for this face
-    needs_run: bool = False  # it has no preview until the clip is inverted
-    reshapes: bool = False  # it changes the skin or the shape of the face; too many of these smear it
+    is_filter: bool = True  # the edit needs no generator, so it shows at once and on the camera
+    has_run: bool = False  # a run can make the edit for this face
+    needs_run: bool = False  # the edit has no preview until the clip is inverted
+    reshapes: bool = False  # the edit changes the face's skin or shape; too many such edits smear the face
 
 
 def _filter_tiles(section: str, group: str, noun: str, titles: dict[str, str]) -> list[Tile]:
@@ -50,7 +50,7 @@ FILTER_TILES = (
     *_filter_tiles("Hair", "hair", "hair", _HAIR),
 )
 FACE_FILTERS = ("smile", "older")  # the generator's edits in the section "Face" that have a ready-made filter too
-# From the encoder's codes alone, these show a distorted mouth and another person's brows and blemishes.
+# From the encoder's codes alone, these edits show a distorted mouth and another person's brows and blemishes.
 NEED_INVERSION = ("surprised", "feminine", "masculine")
 GROUPS = {
     **dict.fromkeys(("smile", "surprised", "angry"), "expression"),
@@ -67,7 +67,8 @@ def list_tiles(family: str) -> list[Tile]:
     for slider in sliders(family):
         for name in filter(None, (slider.minus, slider.plus)):
             if (known := tiles.get(ALIASES.get(name, name))) is not None:
-                tiles[known.name] = replace(known, has_run=known.group != "glasses")  # a run would fit another pair
+                # Glasses stay a filter, because a run would fit a different pair.
+                tiles[known.name] = replace(known, has_run=known.group != "glasses")
             else:
                 tiles[name] = _generator_tile(name, slider.is_style)
     return list(tiles.values())
@@ -75,7 +76,8 @@ def list_tiles(family: str) -> list[Tile]:
 
 def _generator_tile(name: str, is_style: bool) -> Tile:
     title, low, high = title_and_range(name)
-    tile = Tile(name, title, title, "Face", GROUPS.get(name, ""), low or MIN_STRENGTH, high, name in FACE_FILTERS, True)
+    tile = Tile(name, title, title, "Face", GROUPS.get(name, ""), low or MIN_STRENGTH, high)
+    tile = replace(tile, is_filter=name in FACE_FILTERS, has_run=True)
     if is_style:
         return replace(tile, section="Styles", group="style")
     if name == "glasses_off":

@@ -26,7 +26,7 @@ from tempcons.video.clip import ClipConfig, open_clip
 from tempcons.video.clip_frames import Clip
 
 VIDEO_PX, PHOTO_PX = 960, 1600  # the longer side of a preview, at most
-MAX_TRACKERS = 16  # each holds a decoder
+MAX_TRACKERS = 16  # the number of trackers that are kept; each holds a decoder
 MAX_GAP = 15  # frames that are tracked to reach a requested one; beyond that, restarting there is faster
 
 
@@ -72,9 +72,9 @@ class PreviewFrames:
 class Tracked(NamedTuple):
     """A person's head in one frame."""
 
-    packed: HeadSequence  # of one frame; it takes a tenth of the memory of a :class:`Head`
+    packed: HeadSequence  # the head as a sequence of one frame, which takes a tenth of the memory of a :class:`Head`
     start: int  # the first frame of its track
-    packed_first: HeadSequence  # the head there
+    packed_first: HeadSequence  # the head in the frame ``start``
 
     def head(self, frame_id: int = 0) -> Head:
         return replace(self.packed.head(0), frame_id=frame_id)
@@ -86,9 +86,9 @@ class Tracked(NamedTuple):
 class Subject(NamedTuple):
     """Whom the preview follows."""
 
-    seen: int  # the frame in which the person is chosen
+    first_frame: int  # the frame in which the person is chosen
     face: str  # "auto" or "largest"
-    box: tuple[float, ...] | None  # around the face in preview pixels, among several
+    box: tuple[float, ...] | None  # the face's box in preview pixels, if there are several faces
 
 
 class PersonTracker:
@@ -96,10 +96,10 @@ class PersonTracker:
 
     def __init__(self, frames: PreviewFrames, subject: Subject, commercial_use: bool) -> None:
         self._frames, self._subject, self._parser = frames, subject, choose_parser(commercial_use)
-        self._appearances: list[np.ndarray] = []  # by which the person is recognised after a jump
+        self._appearances: list[np.ndarray] = []  # used to recognise the person after a jump
         self._tracked: dict[int, Tracked | None] = {}
         self._pass: Iterator[None] | None = None  # tracks one more frame with each step
-        self._next = 0  # that frame
+        self._next = 0  # the frame that the pass tracks next
 
     def at(self, index: int) -> Tracked | None:
         """Return the head in a frame, or None if the frame doesn't show it.
@@ -107,8 +107,8 @@ class PersonTracker:
         Raises:
             TempconsError: the file can't be decoded at this frame.
         """
-        if not self._tracked and index != self._subject.seen:
-            self.at(self._subject.seen)
+        if not self._tracked and index != self._subject.first_frame:
+            self.at(self._subject.first_frame)
         if index not in self._tracked:
             steps, self._pass = self._pass, None  # an error ends the pass
             if steps is None or not self._next <= index <= self._next + MAX_GAP:
@@ -124,7 +124,7 @@ class PersonTracker:
         starts: dict[int, tuple[int, HeadSequence]] = {}
         for index, heads in enumerate(tracker.heads(map(RgbBuffer, self._frames.stream(start))), start):
             tracked = None
-            for head, track in heads:  # one at most
+            for head, track in heads:  # there is at most one head
                 if track not in starts:
                     self._appearances.append(tracker.appearances[track])
                 packed = HeadSequence(**unpack_heads(pack_heads([head])))

@@ -10,7 +10,7 @@ from tempcons.app.preview import Weighted, combine
 from tempcons.app.workspace import Workspace
 from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import DiskFullError
-from tempcons.tools.filters.batch import STEM_BYTES, truncate_name
+from tempcons.tools.file_names import STEM_BYTES, truncate_name
 
 SUFFIX_BYTES = 16
 SOURCE = web.RequestKey("source", Path)  # the file that a request is about, for error messages
@@ -22,8 +22,8 @@ async def receive(request: web.Request, workspace: Workspace) -> Path:
     Raises:
         DiskFullError: it can't be written.
     """
-    given = PureWindowsPath(request.query.get("name", "").replace("\0", ""))  # splits at both kinds of slash
-    name = (truncate_name(given.stem, STEM_BYTES).strip(".") or "file") + truncate_name(given.suffix, SUFFIX_BYTES)
+    upload = PureWindowsPath(request.query.get("name", "").replace("\0", ""))  # splits at both kinds of slash
+    name = (truncate_name(upload.stem, STEM_BYTES).strip(".") or "file") + truncate_name(upload.suffix, SUFFIX_BYTES)
     path = workspace.new_folder("uploads") / name
     try:
         with path.open("wb") as file:

@@ -61,9 +61,8 @@ def main(task: str, log: str, lock: str, niceness: str, *arguments: str) -> None
     signal.signal(getattr(signal, "SIGBREAK", signal.SIGINT), signal.default_int_handler)
     if hasattr(os, "nice"):
         os.nice(int(niceness))
-    if int(niceness) == IDLE and hasattr(
-        os, "SCHED_IDLE"
-    ):  # on Linux, niceness alone still delays the preview's frames
+    # On Linux, a process with the highest niceness still delays the preview's frames.
+    if int(niceness) == IDLE and hasattr(os, "SCHED_IDLE"):
         with suppress(OSError):  # some sandboxes refuse it
             os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
     logging.basicConfig(level=logging.INFO, format="[%(asctime)s][%(name)s][%(levelname)s] - %(message)s")

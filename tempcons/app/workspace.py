@@ -25,7 +25,8 @@ class Workspace:
 
     def __init__(self, options: Options) -> None:
         self.options, self.library = options, Library(options.family)
-        self.track, self.generate = HelperProcess("face tracker", 0), HelperProcess("generator", NICENESS)
+        self.track = HelperProcess("face tracker", niceness=0)
+        self.generate = HelperProcess("generator", NICENESS)
         self._painting = ThreadPoolExecutor(1, "painting")
         self._tasks: set[asyncio.Task] = set()
         self._jobs: list[WorkerProcess] = []

@@ -48,6 +48,7 @@ MODULES = {
     "consistency.openings": "faces.opening_masks",
     "context": "networks.context",
     "deflicker.colours": "consistency.solver.references",
+    "deflicker.match": "tools.temporal_alignment",
     "doctor": "commands.doctor",
     "editing.editors.inputs": "editing.editor_settings",
     "faces.detail": "compositing.replacement.detail",
@@ -218,6 +219,7 @@ RELOCATED = (
     ("run.metrics.table", "run.metrics.columns", "columns_of write_per_frame"),
     ("run.preflight", "networks.device", "explain_memory"),
     ("run.sweep.names", "base.settings.hydra_internals", "expand_jobs"),
+    ("tools.keyframes.matching", "tools.registration", "align"),
 )
 for _module, _new, _names in RELOCATED:
     RENAMED.setdefault(_module, {}).update({name: f"{_new}.{name}" for name in _names.split()})

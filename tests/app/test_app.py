@@ -35,7 +35,7 @@ def test_a_new_edit_gets_a_tile(tmp_path, monkeypatch):
     assert (tile.title, tile.section, tile.high, tile.is_filter) == ("Wink", "Face", 1, False)
 
 
-def test_tiles_that_claim_to_be_filters_are():
+def test_tiles_that_are_marked_as_filters_have_a_filter():
     library = Library("mobile")
     for tile in library.tiles.values():
         assert (library.find(Choice(tile.name, 1)) is not None) == tile.is_filter, tile.name

@@ -116,7 +116,7 @@ def test_the_tiles_are_one_stop_of_the_tab_key(app):
     assert (stops[0], stops[-1]) == ("save-filter", "go")
 
 
-def test_undo_and_redo(app):
+def test_undo_and_redo_restore_the_chosen_tiles(app):
     app.toggle("glasses", "goatee")
     app.click("#reset")
     assert app.chosen == []

@@ -40,7 +40,7 @@ async def preview_and_export(clip, edits, folder):
         server.stop()
 
 
-def test_all_ways_give_the_same_pixels(tmp_path, monkeypatch):
+def test_all_ways_to_apply_a_filter_give_the_same_pixels(tmp_path, monkeypatch):
     filters, text = "freckles+hair:blue+smooth", "smooth skin, freckles and blue hair"
     monkeypatch.setattr(PreviewFrames, "take", lambda self, index: self.clip.frames.take(index))  # without JPEG
     monkeypatch.setattr(

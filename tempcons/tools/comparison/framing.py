@@ -1,18 +1,18 @@
-"""Find and undo the crop of an edited video. It would misplace the face, which spoils every score."""
+"""Find and undo the crop of an edited video. A crop would misplace the face, which spoils every score."""
 
-from collections.abc import Iterator
 from dataclasses import replace
 
 import cv2
 import numpy as np
 
 from tempcons.base.arrays import resized
-from tempcons.base.frames import Frames, StreamedFrames, evenly_spaced
-from tempcons.tools.keyframes.matching import align
+from tempcons.base.frames import evenly_spaced
+from tempcons.tools.registration import align, resampled_frames
 from tempcons.video.clip_frames import Clip
 
-SAMPLES = 7  # frames that are registered
-TOLERANCE_PX = 1.5  # in the smaller video; encoders drop an odd row or column
+SAMPLES = 7  # the number of frames on which the crop is measured
+# An offset up to this, in pixels of the smaller video, is no crop: encoders drop an odd row or column.
+TOLERANCE_PX = 1.5
 
 
 def find_margins(edited: Clip, source: Clip) -> np.ndarray | None:
@@ -37,9 +37,8 @@ def find_margins(edited: Clip, source: Clip) -> np.ndarray | None:
 def describe_margins(margins: np.ndarray) -> str:
     """Describe a result of :func:`find_margins`."""
     kind = "cropped" if margins.min() >= 0 else "padded" if margins.max() <= 0 else "shifted"
-    return "it is {} by {} px at the left, {} at the top, {} at the right and {} at the bottom".format(
-        kind, *abs(margins)
-    )
+    left, top, right, bottom = abs(margins)
+    return f"it is {kind} by {left} px at the left, {top} at the top, {right} at the right and {bottom} at the bottom"
 
 
 def uncrop(edited: Clip, source: Clip, margins: np.ndarray) -> Clip:
@@ -47,14 +46,11 @@ def uncrop(edited: Clip, source: Clip, margins: np.ndarray) -> Clip:
     (height, width), (left, top, right, bottom) = source.frames.size, margins.tolist()
     size, shift = (height - top - bottom, width - left - right), np.array([[1.0, 0, left], [0, 1, top]])
 
-    def decode(first: int) -> Iterator[np.ndarray]:
-        streams = (clip.frames.select(range(first, len(clip.frames))).stream() for clip in (edited, source))
-        for frame, whole in zip(*streams, strict=True):
-            yield cv2.warpAffine(
-                resized(frame, size), shift, (width, height), whole.copy(), cv2.INTER_NEAREST, cv2.BORDER_TRANSPARENT
-            )
+    def paste(frame: np.ndarray, whole: np.ndarray) -> np.ndarray:
+        scaled = resized(frame, size)
+        return cv2.warpAffine(scaled, shift, (width, height), whole.copy(), cv2.INTER_NEAREST, cv2.BORDER_TRANSPARENT)
 
-    frames = Frames(StreamedFrames((len(source.frames), height, width), decode))
+    frames = resampled_frames([edited.frames, source.frames], paste, source.frames.size)
     return replace(edited, frames=frames, key=f"{edited.key}-{margins.tolist()}")
 
 

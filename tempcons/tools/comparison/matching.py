@@ -7,7 +7,7 @@ import numpy as np
 from scipy.spatial.distance import cdist
 
 from tempcons.errors import InputError, id_ranges
-from tempcons.tools.deflicker.match import match
+from tempcons.tools.temporal_alignment import match, viterbi
 from tempcons.video.clip_frames import Clip
 from tempcons.video.signatures import common_area, signatures
 
@@ -31,9 +31,8 @@ def match_frames(edited: Clip, source: Clip) -> dict[int, int]:
         remedy = "give the source first, then edits of its full frames, neither cropped nor side by side"
         raise InputError("compare", error.what, remedy) from error
     is_resampled = abs(coarse.step - round(coarse.step)) > STEP_TOLERANCE
-    positions = refine_positions(
-        *patterns, np.rint(coarse.positions).astype(np.int64), 0.0 if is_resampled else JUMP_COST
-    )
+    jump_cost = 0.0 if is_resampled else JUMP_COST
+    positions = refine_positions(*patterns, np.rint(coarse.positions).astype(np.int64), jump_cost)
     in_range = np.flatnonzero((positions >= 0) & (positions < len(source.frames)))
     similarity = (patterns[0][in_range] * patterns[1][positions[in_range]]).sum(1)
     # If several edited frames match one source frame, the most similar is inserted last and wins.
@@ -65,17 +64,14 @@ def refine_positions(edited: np.ndarray, source: np.ndarray, positions: np.ndarr
     unknown = out_of_range[:-1, :, None] | out_of_range[1:, None, :]
     min_costs = costs.min((1, 2))
     mean_cost = float(min_costs[~unknown.all((1, 2))].mean()) if not unknown.all() else 0.0
-    costs = np.where(unknown, min_costs[:, None, None] + mean_cost, costs) + jump_cost * mean_cost * (
-        SHIFTS[:, None] != SHIFTS
-    )
-    total, backpointers = np.zeros(len(SHIFTS)), []
-    for step in costs:
-        backpointers.append((total[:, None] + step).argmin(0))
-        total = (total[:, None] + step).min(0)
-    path = [int(total.argmin())]
-    for best in reversed(backpointers):
-        path.append(int(best[path[-1]]))
-    return positions + SHIFTS[path[::-1]]
+    jump_costs = jump_cost * mean_cost * (SHIFTS[:, None] != SHIFTS)
+    costs = np.where(unknown, min_costs[:, None, None] + mean_cost, costs) + jump_costs
+
+    def advance(totals: np.ndarray, t: int) -> tuple[np.ndarray, np.ndarray]:
+        by_predecessor = totals[:, None] + costs[t]
+        return by_predecessor.min(0), by_predecessor.argmin(0)
+
+    return positions + SHIFTS[viterbi(np.zeros(len(SHIFTS)), len(costs), advance)]
 
 
 def describe_match(frames: dict[int, int]) -> str | None:
@@ -89,7 +85,5 @@ def describe_match(frames: dict[int, int]) -> str | None:
     changes = np.flatnonzero(np.diff(offsets)) + 1
     if len(changes) <= MAX_LISTED_JUMPS:
         return f"it drops or repeats frames before the source's {id_ranges(source_ids[changes].tolist())}"
-    return (
-        "it has another frame rate, or drops many frames: "
-        f"{np.ptp(edited_ids)} frames for {np.ptp(source_ids)} of the source's"
-    )
+    counts = f"{np.ptp(edited_ids)} frames for {np.ptp(source_ids)} of the source's"
+    return f"it has another frame rate, or drops many frames: {counts}"

@@ -1,17 +1,15 @@
 """``tempcons compare``: scores the face in any tools' edits of one video, and shows them on one page."""
 
 import logging
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-import numpy as np
 import pandas as pd
 
 from tempcons.base.arrays import resized
 from tempcons.base.cache import Cache, write_json
 from tempcons.base.cache.code_hash import hash_code
-from tempcons.base.frames import Frames, StreamedFrames
 from tempcons.errors import InputError
 from tempcons.faces.align import crops_of, track_face
 from tempcons.networks.context import Context
@@ -26,6 +24,7 @@ from tempcons.run.report.page import Video, templates
 from tempcons.run.report.report import FULL_COLUMNS, build_chart, provenance
 from tempcons.tools.comparison.framing import describe_margins, find_margins, uncrop, uncropped_size
 from tempcons.tools.comparison.matching import describe_match, match_frames
+from tempcons.tools.registration import resampled_frames
 from tempcons.video.clip import FEWEST, ClipConfig, read_clip
 from tempcons.video.clip_frames import Clip
 
@@ -44,7 +43,8 @@ class MatchedVideos:
     """A source and its edits, reduced to the frames that all of them show."""
 
     source: Clip
-    # By name, the source first. All have the source's frame ids and size, and the detail of the smallest video.
+    # The clips by name, with the source first. All have the source's frame ids and size, but only as much detail as the
+    # smallest video.
     videos: dict[str, Clip]
     notes: list[str]  # what was corrected or left out
 
@@ -122,17 +122,14 @@ def match_videos(config: ClipConfig, paths: Mapping[str, str], cache: Cache) -> 
     for name in edits:
         if (margins := find_margins(videos[name], source)) is not None:
             notes.append(f"{name}: {describe_margins(margins)}; corrected")
-            videos[name], sizes[name] = (
-                uncrop(videos[name], source, margins),
-                uncropped_size(videos[name], source, margins),
-            )
+            sizes[name] = uncropped_size(videos[name], source, margins)
+            videos[name] = uncrop(videos[name], source, margins)
     smallest = min(sizes.values())
     if len(set(sizes.values())) > 1:
         listed = ", ".join(f"{name} {width}x{height}" for name, (height, width) in sizes.items())
         notes.append(f"the sizes differ ({listed}); all are scored at {smallest[1]}x{smallest[0]}")
-    return MatchedVideos(
-        source, {name: _resize_to_source(clip, source, smallest) for name, clip in videos.items()}, notes
-    )
+    videos = {name: _resize_to_source(clip, source, smallest) for name, clip in videos.items()}
+    return MatchedVideos(source, videos, notes)
 
 
 def _resize_to_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> Clip:
@@ -140,12 +137,8 @@ def _resize_to_source(clip: Clip, source: Clip, resolution: tuple[int, int]) -> 
 
     Blur hides flicker, so all videos must be scored with the same amount of detail.
     """
-
-    def decode(first: int) -> Iterator[np.ndarray]:
-        for frame in clip.frames.select(range(first, len(clip.frames))).stream():
-            yield resized(resized(frame, resolution), source.frames.size)
-
-    frames = Frames(StreamedFrames((len(clip.frames), *source.frames.size), decode))
+    size = source.frames.size
+    frames = resampled_frames([clip.frames], lambda frame: resized(resized(frame, resolution), size), size)
     return replace(source, frames=frames, key=f"{clip.key}-{resolution}")
 
 

@@ -21,8 +21,9 @@ from tempcons.video.clip_frames import Clip
 from tempcons.video.depth import source_depth, source_pixels
 
 COLOUR_MAPS = ("inferno", "magma", "plasma", "viridis", "turbo", "jet", "Spectral")  # matplotlib's names
-MAX_DISTANCE = 12.0  # nearly all colours of a map are this close to its colour map, even after compression
-SAMPLE_FRAMES, SAMPLE_PX = 4, 48  # a video is judged by this many frames, rows and columns
+# Nearly all pixels of a false-colour video lie within this RGB distance of its colour map, even after compression.
+MAX_DISTANCE = 12.0
+SAMPLE_FRAMES, SAMPLE_PX = 4, 48  # the colour map is detected on 4 frames, reduced to 48 x 48 px
 # Differences in brightness count most, because a video's colours have only half of its resolution.
 METRIC = (np.eye(3) + 30 * np.outer(LUMA, LUMA)).astype(np.float32)
 STEP = 4  # the spacing of the colours in the table that decodes false colours
@@ -73,8 +74,8 @@ class FalseColours:
 
     def nearest(self, colours: np.ndarray) -> np.ndarray:
         """Return the level (...) whose colour is nearest to each of some colours (..., 3)."""
-        own = self.colours @ METRIC
-        return ((own * self.colours).sum(1) - colours @ (2 * own.T)).argmin(-1)
+        projected = self.colours @ METRIC
+        return ((projected * self.colours).sum(1) - colours @ (2 * projected.T)).argmin(-1)
 
     def levels(self, frame: np.ndarray) -> np.ndarray:
         """Decode a frame (H, W, 3) from 0 to 255, giving grey (H, W, 3) uint8."""
@@ -85,7 +86,8 @@ class FalseColours:
         """Apply a change of its levels to a frame, giving floats."""
         before = self.levels(frame)[..., 0]
         after, rest = np.rint(before + change[..., 0]).astype(int), frame - self.colours.take(before, 0)
-        is_overlay = 1 - below(energy(rest), 3 * MAX_DISTANCE)  # such as a caption
+        # A colour far from the map belongs to an overlay, such as a caption.
+        is_overlay = 1 - below(energy(rest), 3 * MAX_DISTANCE)
         return (self.colours.take(after, 0, mode="clip") + weighted(rest, is_overlay)).clip(0, 255)
 
 

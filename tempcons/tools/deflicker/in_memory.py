@@ -23,7 +23,7 @@ from tempcons.tools.deflicker.placement import find_placement
 from tempcons.tools.deflicker.plan import log_repairs, make_plan, rgb_frames
 
 CHANNELS = (1, 3, 4)
-OVERSHOOT = 0.2  # networks exceed their range a little; values that exceed it by more belong to a wider one
+OVERSHOOT = 0.2  # values may exceed a range such as [0, 1] by this fraction of it, as the output of networks does
 REMEDY = "give (T, H, W), (T, H, W, C) or (T, C, H, W) with two frames or more, and 1, 3 or 4 channels"
 
 
@@ -32,7 +32,7 @@ class ArrayVideo:
     """A caller's video, whose frames are read as (H, W, 3 or 4) float32 from 0 to 255."""
 
     values: np.ndarray  # (T, H, W, C) in the caller's range
-    shape: tuple[int, ...]  # the caller's, which may also be (T, C, H, W) or (T, H, W)
+    shape: tuple[int, ...]  # the shape that the caller passed, which may also be (T, C, H, W) or (T, H, W)
     scale: ValueRange
     false_colours: FalseColours | None = None
 
@@ -45,14 +45,13 @@ class ArrayVideo:
         """
         if isinstance(video, str | PathLike):
             raise InputError("steady", f"the {name} is a file, and the other video is not", "give both in the same way")
+        is_list = isinstance(video, list | tuple)
         try:
-            values = (
-                np.stack([_to_array(frame) for frame in video]) if isinstance(video, list | tuple) else _to_array(video)
-            )
+            values = np.stack([_to_array(frame) for frame in video]) if is_list else _to_array(video)
         except ValueError as error:
             raise InputError("steady", f"the {name} has no frames of one size", REMEDY) from error
         shape = values.shape
-        if len(shape) == 3 and shape[2] not in CHANNELS:  # otherwise it is a single picture
+        if len(shape) == 3 and shape[2] not in CHANNELS:  # (T, H, W), as opposed to a single picture (H, W, C)
             values = values[..., None]
         is_video = values.ndim == 4 and len(values) > 1 and values.size and values.dtype.kind in "uif"
         if not is_video or not {values.shape[1], values.shape[3]} & set(CHANNELS):
@@ -78,21 +77,19 @@ class ArrayVideo:
             return self.false_colours.levels(frame).astype(np.float32)
         return cv2.cvtColor(frame, cv2.COLOR_GRAY2RGB) if frame.shape[2] == 1 else frame
 
-    def in_own_form(self, frames: Iterable[np.ndarray]) -> np.ndarray:
+    def in_callers_form(self, frames: Iterable[np.ndarray]) -> np.ndarray:
         """Convert changed frames, as they are read, back to the caller's shape, range and dtype."""
         result = np.empty(self.values.shape, self.values.dtype)
         for position, frame in enumerate(frames):
-            given, change = self.values[position], frame - self[position]
+            before, change = self.values[position], frame - self[position]
             if self.false_colours:
-                colours = self.scale.levels(given)
+                colours = self.scale.levels(before)
                 change = self.false_colours.restore(colours, change) - colours
-            values = self.scale.restore(given, change[..., : given.shape[2]])
+            values = self.scale.restore(before, change[..., : before.shape[2]])
             result[position] = values if result.dtype.kind == "f" else np.rint(values)
-        return (
-            result
-            if result.shape == self.shape
-            else np.ascontiguousarray(result.transpose(0, 3, 1, 2)).reshape(self.shape)
-        )
+        if result.shape == self.shape:
+            return result
+        return np.ascontiguousarray(result.transpose(0, 3, 1, 2)).reshape(self.shape)
 
 
 def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
@@ -117,9 +114,9 @@ def steady_in_memory(edited: Any, original: Any, strength: float) -> Any:
         small_original = rgb_frames(small)
     plan = make_plan(videos, rgb_frames(videos.small_edit), small_original)
     log_repairs(plan.repairs, np.arange(len(edit)))
-    result = edit.in_own_form(plan.frames(videos, strength))
+    result = edit.in_callers_form(plan.frames(videos, strength))
     if isinstance(edited, list | tuple):
-        return [_like(frame, given) for frame, given in zip(result, edited, strict=True)]
+        return [_like(frame, example) for frame, example in zip(result, edited, strict=True)]
     return _like(result, edited)
 
 
@@ -141,7 +138,7 @@ def _to_array(values: Any) -> np.ndarray:
     return (tensor.float() if tensor.is_floating_point() else tensor).numpy()  # NumPy has no bfloat16
 
 
-def _like(values: np.ndarray, given: Any) -> Any:
-    if isinstance(given, Image.Image):
+def _like(values: np.ndarray, example: Any) -> Any:
+    if isinstance(example, Image.Image):
         return Image.fromarray(values)
-    return given.new_tensor(values) if hasattr(given, "new_tensor") else values
+    return example.new_tensor(values) if hasattr(example, "new_tensor") else values

@@ -9,10 +9,11 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import Size
-from tempcons.base.frames import Frames, StreamedFrames
+from tempcons.base.frames import Frames
 from tempcons.errors import InputError
-from tempcons.tools.deflicker.match import Alignment, match, match_equally_long, times_at
 from tempcons.tools.deflicker.placement import OriginalPlacement, find_placement, has_same_shape
+from tempcons.tools.registration import resampled_frames
+from tempcons.tools.temporal_alignment import Alignment, match, match_equally_long, times_at
 from tempcons.video.clip import MAX_SKIP, ClipConfig, count_frames, find_source, open_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.encode import VideoSettings
@@ -70,7 +71,7 @@ def open_clips(edited: str, original: str | None, selection: ClipConfig) -> tupl
     is_folder, has_folder_original = (find_source(ClipConfig(path)).is_dir() for path in (edited, original))
     source = _open_video(ClipConfig(original, fps=config.fps if has_folder_original else None))
     is_equally_long = count_frames(config) == len(source.frames)
-    if is_folder and is_equally_long:  # a time in the selection then means the original's
+    if is_folder and is_equally_long:  # a folder has no times, so it takes the original's frame rate
         config = replace(config, fps=config.fps or source.fps)
     elif has_folder_original and not is_folder:
         config = replace(config, fps=None)
@@ -97,12 +98,7 @@ def pair_frames(edit: Clip, small_edit: Frames, source: Clip) -> Original:
     elif placement != OriginalPlacement():
         log.info("steady: %s shows a crop to %.0f %% of its original", edit.source.name, 100 / placement.height)
     size = small_edit.size
-
-    def decode(first: int) -> Iterator[np.ndarray]:
-        return source.frames.select(range(first, len(source.frames))).stream()
-
-    shape, place = (len(source.frames), *size), partial(placement.apply, size=size)
-    placed = Frames(StreamedFrames(shape, decode, place, max_skip=MAX_SKIP))
+    placed = resampled_frames([source.frames], partial(placement.apply, size=size), size, max_skip=MAX_SKIP)
     area = common_area(small_edit, placed)
     align = match_equally_long if len(small_edit) == len(placed) else match
     patterns = (signatures(frames.stream(), area) for frames in (small_edit, placed))

@@ -19,20 +19,24 @@ from tempcons.video.signatures import crop_small, split_at
 
 # Intensities are from 0 to 255.
 MIN_FLASH = 8.0  # smallest jump in the original's brightness between two frames that counts as a flash
-MIN_CHANGE, MIN_SLOPE = 12.0, 0.4  # total change of a fade or slow change; change per frame of a fade
+MIN_CHANGE = 12.0  # a fade or a slow change must alter the brightness by this much in total
+MIN_SLOPE = 0.4  # a fade must alter the brightness by this much per frame
 MAX_DRIFT = 20.0  # without an original, a smaller slow change counts as flicker
 SIGNIFICANT = 5.0  # a change must exceed this many standard deviations of the flicker
-# How far towards black or white a fade of the edit must go: without an original, and if the original has no fade.
+# A fade of the edit must go this fraction of the way to black or white. DEPTH_ALONE applies without an original, and
+# DEPTH_AGAINST_ORIGINAL when there is one.
 DEPTH_ALONE, DEPTH_AGAINST_ORIGINAL = 0.25, 0.5
-SCALES = (1.0, 4.0, 16.0)  # frames: standard deviations over which slopes are measured
+SCALES = (1.0, 4.0, 16.0)  # fades are searched after smoothing with each of these standard deviations, in frames
 FADE_END = 0.02  # a fade's first and last frame are within this fraction of the brightness before and after it
-FADE_WINDOW, MAX_FADE_GAIN = 9, 1.15  # frames over which a fade's colours are smoothed; largest gain in doing so
-SLOW_WINDOW = 25  # frames; faster changes don't count as slow
-# A change this long, whose steps are less than this many times the flicker, is a slow change and no fade. That doesn't
-# hold near black, where the solver can't divide by the light, or near white, which no gain describes.
+# A fade's mean colours are smoothed over FADE_WINDOW frames, with a gain of at most MAX_FADE_GAIN.
+FADE_WINDOW, MAX_FADE_GAIN = 9, 1.15
+SLOW_WINDOW = 25  # a slow change is what remains after smoothing over this many frames
+# A change counts as slow, and not as a fade, if it lasts SLOW_FRAMES and its step per frame is below SLOW_SLOPE times
+# the flicker. It must also stay NEAR_BLACK_OR_WHITE away from both ends of the range: near black the solver can't
+# divide by the light, and near white no gain describes the change.
 SLOW_FRAMES, SLOW_SLOPE, NEAR_BLACK_OR_WHITE = 12, 4.0, 40.0
-MIN_LIGHT = 0.05
-FLOW_SIZE = (64, 64)
+MIN_LIGHT = 0.05  # the lowest gain of a slow change
+FLOW_SIZE = (64, 64)  # the size (H, W) at which the flow is estimated
 LUMA = np.array([0.299, 0.587, 0.114])
 
 
@@ -123,7 +127,7 @@ class Lighting:
                 self.fades += self.edit.fades(scene, DEPTH_ALONE)
             else:
                 self.fades += filter(self.edit.dims_everything, self.edit.fades(scene, DEPTH_AGAINST_ORIGINAL))
-                self.fades += self.original.fades(scene, 0.0)
+                self.fades += self.original.fades(scene, depth=0.0)
                 boundaries.update(self.original.flashes(scene))
         self.segments = split_at(len(edit), boundaries.union(*(fade[1:] for fade in self.fades)))
 

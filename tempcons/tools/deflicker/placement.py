@@ -10,11 +10,13 @@ from tempcons.base.arrays import Size, resized
 from tempcons.base.frames import Frames, evenly_spaced, reduced_size
 from tempcons.consistency.solver.pixels import normalise_contrast
 
-SAMPLES, SEARCH_PX = 3, 384  # frames that are compared, and the longer side at which they are
+SAMPLES, SEARCH_PX = 3, 384  # 3 frames are compared, with a longer side of 384 px
 MIN_SIMILARITY = 0.15  # a crop or a padding must reach this correlation, or else the edit counts as stretched
-# Below this correlation, crops along both sides are tried: first these zooms, and then finer steps around the best.
+# If the correlation is below CLEAR_SIMILARITY, the edit may be zoomed in. The factors ZOOMS are tried first, and then
+# FINE_ZOOMS relative to the best of them.
 CLEAR_SIMILARITY, ZOOMS, FINE_ZOOMS = 0.5, np.geomspace(1.03, 2, 20), np.linspace(0.984, 1.016, 9)
-TILE_TOLERANCE = 0.02  # how far the edit's side may be from a multiple of the original's to hold several views
+# An edit holds several views if the ratio of its sides to the original's is this close to an integer.
+TILE_TOLERANCE = 0.02
 
 
 @dataclass(frozen=True)
@@ -66,11 +68,12 @@ def find_placement(edit: Frames, original: Frames) -> OriginalPlacement:
     pairs = [(normalise_contrast(resized(edit.take(t), size)) - 128, original.take(t)) for t in positions]
 
     def best(extents: Iterable[tuple[float, float]]) -> tuple[float, OriginalPlacement]:
-        return max((_best_shift(pairs, extent) for extent in extents), key=lambda found: found[0])
+        return max((_best_shift(pairs, extent) for extent in extents), key=lambda attempt: attempt[0])
 
     is_same = has_same_shape(edit.size, original.size)
     similarity, placement = best([(1.0, 1.0)] if is_same else _extents(edit.size, original.size))
-    if similarity < CLEAR_SIMILARITY and len(edit) == len(original):  # other frames may differ by the camera's zoom
+    # A zoom is only measured on frames that correspond, since others may differ by the camera's own zoom.
+    if similarity < CLEAR_SIMILARITY and len(edit) == len(original):
         ratios = np.divide(edit.size, original.size)
         _, rough = best(tuple((zoom * ratios.max() / ratios).tolist()) for zoom in ZOOMS)
         zoomed, crop = best((zoom * rough.height, zoom * rough.width) for zoom in FINE_ZOOMS.tolist())
@@ -83,7 +86,7 @@ def _extents(edit: Size, original: Size) -> Iterator[tuple[float, float]]:
     """Yield the heights and widths that the original may have, as fractions of the edit's."""
     yield 1.0, 1.0
     ratios = np.divide(edit, original)
-    # It fits along one side, or it was enlarged by a whole factor and then cropped or padded along both.
+    # The original fits along one side, or was enlarged by a whole factor and then cropped or padded along both.
     for scale in {*ratios, max(round(ratios.min()), 1)}:
         if (scale >= ratios).all() or (scale <= ratios).all():
             yield float(scale / ratios[0]), float(scale / ratios[1])

@@ -27,7 +27,7 @@ class SteadyPlan:
     """What is known about an edit before its frames are solved."""
 
     scenes: Sequence[range]  # the positions between cuts
-    surveys: Sequence[SceneSurvey]  # of the scenes, which are split further at flashes and fades
+    surveys: Sequence[SceneSurvey]  # one for each segment; scenes are split into segments at flashes and fades
     light: np.ndarray  # (T, C) the intended slow change of light
     fade_gains: np.ndarray  # (T, C) applied to the solved frames
 

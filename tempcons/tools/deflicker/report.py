@@ -23,10 +23,10 @@ from tempcons.tools.deflicker.steps import DeflickerResult
 
 COLUMNS = ("e_guided_1", "e_guided_8", "sharpness")
 TITLES = {"original": "Original", "edited": "Edited", "steady": "Without flicker"}
-GAPS = {"e_guided_1": 1, "e_guided_8": 8}  # frames between the two of a pair
-PAIRS = 12  # of each gap
+GAPS = {"e_guided_1": 1, "e_guided_8": 8}  # for each metric, the distance in frames within a pair
+PAIRS = 12  # the number of pairs that each metric is measured on
 MEASURED_PX = 256  # the longer side at which the errors are measured
-MAX_ROUND_TRIP_PX = 1.0  # a pixel whose flow there and back misses it by more is hidden in the other frame
+MAX_ROUND_TRIP_PX = 1.0  # a pixel with a larger forward-backward flow error counts as occluded
 
 Metrics = dict[str, float | None]
 Pair = tuple[int, int]
@@ -61,7 +61,7 @@ def write_report(folder: Path, result: DeflickerResult, inputs: Mapping[str, Any
         table=cells({TITLES[name]: row for name, row in metrics.items()}, COLUMNS, TITLES["edited"]),
     )
     (folder / "report.html").write_text(page, encoding="utf-8")
-    shutil.rmtree(copies)  # the page embeds them
+    shutil.rmtree(copies)  # the page has embedded these videos
     return metrics
 
 

@@ -19,7 +19,7 @@ NAMES = ["strength", "output.cache", *(name for name in SETTINGS if name.startsw
 class SteadySettings:
     """How the flicker is removed, and where the results go."""
 
-    strength: float  # above 0, up to 1; a lower one stays closer to the edit
+    strength: float  # a value in (0, 1]; a lower strength stays closer to the edit
     clip: ClipConfig  # selects frames of the edit; its path is not used
     render: RenderConfig
     root: Path
@@ -42,7 +42,8 @@ def parse_steady_settings(arguments: Iterable[str]) -> SteadySettings:
         name, _, text = argument.partition("=")
         if name not in NAMES:
             raise ConfigError("config", f"steady has no setting {name!r}", near_names(name, NAMES))
-        is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""  # as Hydra needs some paths
+        # Paths may be quoted, as they are for Hydra.
+        is_quoted = len(text) > 1 and text[0] == text[-1] and text[0] in "'\""
         values[name] = text[1:-1].replace(f"\\{text[0]}", text[0]) if is_quoted else text
     cache, text = Path(values.pop("output.cache", DEFAULT_CACHE)).expanduser(), values.pop("strength", "1")
     try:

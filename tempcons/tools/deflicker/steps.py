@@ -75,7 +75,7 @@ class DeflickerResult:
     edit: Clip  # the input, with its flicker
     original: Original | None
     small: Videos  # what the solver read
-    data_map: MapClip | None  # if the edit is one, ``frames`` and ``edit`` hold its grey levels
+    data_map: MapClip | None  # set if the edit is a data map; ``frames`` and ``edit`` then hold its grey levels
 
     def stream(self) -> Iterator[np.ndarray]:
         """Yield the frames (H, W, 3) in order, without their alpha."""
@@ -132,9 +132,8 @@ def remove_flicker(edited: str, original: str | None, settings: SteadySettings) 
         index = position % CHUNK_FRAMES
         return Stored.open(folder / str(position - index), edit.has_alpha)[index]
 
-    return DeflickerResult(
-        LazyFrames(count, solved), split_at(count, info["cuts"]), written, edit, paired, videos, data_map
-    )
+    scenes = split_at(count, info["cuts"])
+    return DeflickerResult(LazyFrames(count, solved), scenes, written, edit, paired, videos, data_map)
 
 
 def _content(clip: Clip) -> list[Any]:

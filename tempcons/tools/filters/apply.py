@@ -24,8 +24,8 @@ from tempcons.video.output import Targets, write_edited
 
 log = logging.getLogger(__name__)
 
-MAX_THREADS = 4  # that restyle frames; each takes about 100 MB
-TRACKED_AHEAD = 8  # frames; tracking goes on while the layers are fitted to a new person
+MAX_THREADS = 4  # at most this many threads restyle frames; each takes about 100 MB
+TRACKED_AHEAD = 8  # the tracker may run this many frames ahead, so it needn't wait while layers are fitted
 
 
 def apply_filter(
@@ -55,7 +55,7 @@ def apply_filter(
     adds_glasses = any(isinstance(layer, Glasses) for layer in layers)
     has_face, has_glasses, is_covered, shows_edit = np.zeros((4, len(amounts)), bool)
 
-    trackers: list[Tracker] = []  # one for each pass
+    trackers: list[Tracker] = []  # one tracker for each pass over the clip
 
     def track(frames: Iterator[Frame]) -> Iterator[tuple[int, Frame, list[TrackedHead]]]:
         trackers.append(tracker := Tracker(settings.person, parser, clip.fps))
@@ -67,14 +67,14 @@ def apply_filter(
 
     def render(tracked: tuple[int, Frame, list[TrackedHead]], renderer: PeopleRenderer) -> Frame:
         index, frame, heads = tracked
-        # Before the last frame, so that no file is left.
+        # Raise the error before the last frame is written, so that no file is left behind.
         if needs_face and index == len(has_face) - 1 and not has_face.any():
             if settings.person.is_named:
                 finding = f"{clip.source} shows no face for {settings.person}"
                 raise NoFaceError("apply", finding, "choose another, or align.face=all")
             remedy = "it must be a fortieth of the frame's longer side or more"
             raise NoFaceError("apply", f"no face in {clip.source}", remedy)
-        # Reading whole frames is slow, so it ends with the first one that changes.
+        # Comparing whole frames is slow, so it stops once the filter has changed one.
         is_watched = (heads or not needs_face) and amounts[index] and not shows_edit.any()
         before = frame.read(full_window(frame)).copy() if is_watched else None
         renderer.render(int(clip.frame_ids[index]), frame, heads, trackers[-1].people, amounts[index])

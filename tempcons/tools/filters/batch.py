@@ -3,11 +3,9 @@
 import hashlib
 import json
 import logging
-import os
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from itertools import count
 from pathlib import Path
 
 from filelock import FileLock
@@ -16,6 +14,7 @@ from tempcons.base.cache import write_json
 from tempcons.compositing.filter import Filter
 from tempcons.compositing.stack import encode_layer
 from tempcons.errors import InputError, TempconsError, WeightsError
+from tempcons.tools.file_names import numbered_names, source_stem, truncate_name
 from tempcons.tools.filters.apply import apply_filter
 from tempcons.tools.filters.folders import list_sources
 from tempcons.tools.filters.settings import ApplySettings
@@ -25,9 +24,9 @@ from tempcons.video.read import check_source
 
 log = logging.getLogger(__name__)
 
-FOLDER = "applied"  # in ``output.root``
-RECORDS = ".records"  # next to the results; it records the source and settings of each
-STEM_BYTES, FILTER_BYTES = 150, 40  # limits for the parts of a result's name; file systems allow 255 bytes
+FOLDER = "applied"  # the subfolder of ``output.root`` that gets the results
+RECORDS = ".records"  # a folder next to the results, which records the source and settings of each
+FILTER_BYTES = 40  # a result's name keeps this much of the filter's name
 
 
 @dataclass(frozen=True)
@@ -75,15 +74,14 @@ def _list_clips(argument: Path, folder: Path, settings: ApplySettings) -> list[t
 def _apply_once(filter_: Filter, source: Path, folder: Path, settings: ApplySettings, digest: str) -> Applied:
     """Reuse the finished result for this source and digest, or write a new one. No other result is overwritten."""
     check_source(source)
-    versions = [(path.stat().st_size, path.stat().st_mtime_ns) for path in _source_files(source)]
+    paths = image_paths(source) if source.is_dir() else [source]
+    versions = [(path.stat().st_size, path.stat().st_mtime_ns) for path in paths]
     key = hashlib.sha256(repr((str(source.resolve()), versions, digest)).encode(errors="replace")).hexdigest()
     label = re.sub(r"[^\w+-]+", "_", filter_.name)
-    name = f"{truncate_name(source.resolve().name if source.is_dir() else source.stem, STEM_BYTES)}"
-    name += f"_{truncate_name(label, FILTER_BYTES)}"
+    name = f"{source_stem(source)}_{truncate_name(label, FILTER_BYTES)}"
     (folder / RECORDS).mkdir(parents=True, exist_ok=True)
     with FileLock(folder / RECORDS / f"{name}.lock"):  # concurrent runs may share a folder
-        for number in count(1):
-            stem = name if number == 1 else f"{name}_{number}"
+        for stem in numbered_names(name):
             record = folder / RECORDS / f"{stem}.json"
             if (files := _read_record(record, key)) and all((folder / file).is_file() for file in files.values()):
                 return _to_outcome(source, {kind: folder / file for kind, file in files.items()}, was_finished=True)
@@ -98,10 +96,6 @@ def _to_outcome(source: Path, files: dict[str, Path], was_finished: bool = False
     return Applied(source, files["full"], files.get("layer"), was_finished)
 
 
-def _source_files(source: Path) -> list[Path]:
-    return image_paths(source) if source.is_dir() else [source]
-
-
 def _read_record(record: Path, key: str) -> dict[str, str]:
     """Return the file names recorded under a key; empty if the record has another key, or is missing or damaged."""
     try:
@@ -109,11 +103,6 @@ def _read_record(record: Path, key: str) -> dict[str, str]:
         return dict(values["files"]) if values["key"] == key else {}
     except (OSError, ValueError, KeyError, TypeError):
         return {}
-
-
-def truncate_name(text: str, length: int) -> str:
-    """Truncate a file name to at most ``length`` bytes."""
-    return os.fsencode(text)[:length].decode(errors="ignore")
 
 
 def _hash_settings(filter_: Filter, settings: ApplySettings) -> str:

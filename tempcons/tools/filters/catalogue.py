@@ -28,7 +28,7 @@ from tempcons.tools.filters.settings import MAX_STRENGTH
 log = logging.getLogger(__name__)
 
 FOLDER = Path(__file__).parents[2] / "assets" / "filters"
-# All except the last three are files in FOLDER.
+# The description of each ready-made filter. All except the last three are files in FOLDER.
 READY_MADE = {
     "beard": "a full beard like the person's hair, or in any colour: beard:grey",
     "goatee": "a beard around the mouth and on the chin",
@@ -58,9 +58,10 @@ def is_filter_name(text: str) -> bool:
         return False
     if difflib.get_close_matches(name.lower(), [*filter_names(), *ALIASES], cutoff=MISSPELLING_CUTOFF):
         return True
-    with suppress(ConfigError):  # then it is reported as a missing clip
+    with suppress(ConfigError):  # a text that can't be parsed is later reported as a missing clip
         edits = Catalogue().names("edit")
-        reading = parse_text(name, edits)  # with ignored words, "old holiday clips" is rather a missing folder
+        # A text with ignored words, such as "old holiday clips", is more likely a missing folder.
+        reading = parse_text(name, edits)
         return not reading.ignored and all(request.filter or request.edit in edits for request in reading.requests)
     return False
 
@@ -135,8 +136,7 @@ def _needs_run_error(text: str, edit: Request) -> ConfigError:
     layer = settings.get("layer", "replacement")
     run = f"tempcons clip.path=CLIP {shlex.quote(f'edit={text}')}"
     if (layer if edit.strength > 0 else settings.get("reversed_layer", layer)) == "replacement":
-        return ConfigError(
-            "filter", f"{text!r} can't be a filter: the generator renders it for each clip", f"run {run}"
-        )
+        finding = f"{text!r} can't be a filter: the generator renders it for each clip"
+        return ConfigError("filter", finding, f"run {run}")
     hint = f"make it once with {run}, then apply that run's filter{SUFFIX}"
     return ConfigError("filter", f"there is no ready-made filter for {text!r}", hint)

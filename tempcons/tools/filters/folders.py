@@ -63,5 +63,5 @@ def _is_result(path: Path) -> bool:
                 return any(COMMENT in value for value in video.metadata.values())
         with open_image(path) as image:
             return any(COMMENT in str(image.info.get(tag)) for tag in ("comment", "Comment"))
-    except InputError:  # reported when it is this file's turn
+    except InputError:  # the error is reported later, when the file is edited
         return False

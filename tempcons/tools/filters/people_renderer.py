@@ -1,4 +1,4 @@
-"""Render one filter on everybody, or each person's own on them."""
+"""Render one filter on everybody, or a different filter on each person."""
 
 from collections.abc import Mapping, Sequence
 
@@ -13,7 +13,7 @@ class PeopleRenderer:
 
     def __init__(self, filter_: Filter, by_person: Mapping[int, Filter], strength: float = 1.0) -> None:
         self._shared = None if by_person else Renderer(filter_.scaled(strength).layers)
-        self._own = {person: Renderer(own.scaled(strength).layers) for person, own in by_person.items()}
+        self._by_person = {person: Renderer(chosen.scaled(strength).layers) for person, chosen in by_person.items()}
 
     def render(
         self,
@@ -26,6 +26,6 @@ class PeopleRenderer:
         """Edit a frame in place; ``people`` has the person of each track."""
         if self._shared:
             self._shared.render(frame_id, frame, heads, amount)
-        for tracked in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest last
-            if renderer := self._own.get(people[tracked.track]):
+        for tracked in sorted(heads, key=lambda tracked: tracked.head.pose.scale):  # the nearest head is on top
+            if renderer := self._by_person.get(people[tracked.track]):
                 renderer.render(frame_id, frame, [tracked], amount)

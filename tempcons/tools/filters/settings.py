@@ -20,7 +20,8 @@ def _parse_flag(text: str) -> bool:
     return text.lower() == "true"
 
 
-def _parse_frame(text: str) -> int | str:
+def parse_frame(text: str) -> int | str:
+    """Return a frame id as a number, and a time as its text."""
     return int(text) if text.isdecimal() else text
 
 
@@ -31,7 +32,7 @@ def _parse_box(text: str) -> list[float]:
 
 FLAG = (_parse_flag, "true or false")
 TIME = (str, "a time such as 2s or 1:05")
-FRAME = (_parse_frame, "a frame id or a time")
+FRAME = (parse_frame, "a frame id or a time")
 # For each setting: its parser, and a description of the expected value.
 SETTINGS: dict[str, tuple[Callable[[str], Any], str]] = {
     "edit.strength": (float, f"a number above 0, up to {MAX_STRENGTH:g}"),
@@ -82,9 +83,8 @@ def parse_settings(arguments: Iterable[str]) -> ApplySettings:
     for argument in arguments:
         raw_name, _, text = argument.partition("=")
         if (name := SHORT_NAMES.get(raw_name, raw_name)) not in SETTINGS:
-            raise ConfigError(
-                "config", f"a filter has no setting {raw_name!r}", near_names(raw_name, [*SETTINGS, *SHORT_NAMES])
-            )
+            finding = f"a filter has no setting {raw_name!r}"
+            raise ConfigError("config", finding, near_names(raw_name, [*SETTINGS, *SHORT_NAMES]))
         (parse, expected), (group, key) = SETTINGS[name], name.split(".")
         try:
             if text != "null":

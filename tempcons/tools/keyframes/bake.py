@@ -15,14 +15,16 @@ from tempcons.faces.raster import Raster, rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 from tempcons.tools.keyframes.keyframe import Keyframe
 
-MAX_BRIGHTEN = 32.0  # relative to the skin's intensity
-# Ramp on a triangle's area relative to its frontal area. At grazing angles, a pixel would be smeared over the
-# chart.
+MAX_BRIGHTEN = 32.0  # paint may add at most this multiple of the skin's intensity
+# Paint fades in over this range of a triangle's area, relative to its frontal area. At grazing angles, a pixel would be
+# smeared over the chart.
 GRAZING_RAMP = 0.1, 0.2
-# Ramp on the distance in texels between a texel and the one that is visible in its place, as behind the nose.
+# A texel is occluded, as behind the nose, if another texel is visible in its place. Its paint fades out over this
+# range of the distance between the two, in texels.
 OCCLUSION_RAMP = 16.0, 24.0
-SKIN_RAMP = 0.02, 0.3  # ramp on a keyframe's skin mask; rendering fades the paint at that edge again
-PAINT_RAMP = 0.01, 0.04  # ramp on the opacity or brightening at which a texel counts as painted
+# Paint fades in over these values of the skin mask. They are low, because rendering fades the same edge again.
+SKIN_RAMP = 0.02, 0.3
+PAINT_RAMP = 0.01, 0.04  # a texel starts to count as painted over this range of its opacity or brightening
 OVERLAP = 11  # diameter in texels within which marks of two keyframes are the same mark
 VISIBILITY_POWER = 8  # exponent of the visibility in the keyframes' blending weights
 
@@ -44,17 +46,16 @@ def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     points, scale = patch.view.local(append_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
     positions, texels_per_px = _chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
 
-    def to_chart(image: np.ndarray, method: int = cv2.INTER_LINEAR) -> np.ndarray:
-        return sample(image, positions, method, padding="zeros")
+    def to_chart(image: np.ndarray) -> np.ndarray:
+        return sample(image, positions, padding="zeros")
 
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-6)
-    facing = blur(
-        _chart_raster().per_triangle((signed_areas(points, template.triangles) / scale**2 / frontal).clip(0, 1.5)), 3
-    )
+    relative_areas = signed_areas(points, template.triangles) / scale**2 / frontal
+    facing = blur(_chart_raster().per_triangle(relative_areas.clip(0, 1.5)), 3)
     visible_uv = to_chart(rasterise(points, template.triangles, patch.view.grid).interpolate(chart_points()))
     offset = np.linalg.norm(visible_uv - _chart_raster().interpolate(chart_points()), axis=2)
     weight = ramp(facing, GRAZING_RAMP) * (1 - ramp(offset, OCCLUSION_RAMP)) * ramp(to_chart(keyframe.skin), SKIN_RAMP)
-    light = blur(patch.frame, LIGHT_BLUR / texels_per_px) + DARK  # the same estimate as in Surface
+    light = blur(patch.frame, LIGHT_BLUR / texels_per_px) + DARK  # Surface estimates the light in this way too
     parts = [patch.film.transmission - 1, patch.film.colour / light]
     if texels_per_px < 1:  # anti-aliasing
         parts = [blur(part, 0.4 * np.sqrt(texels_per_px**-2 - 1) + 0.1) for part in parts]

@@ -3,7 +3,7 @@
 import io
 import logging
 import re
-from itertools import count, islice
+from itertools import islice
 from pathlib import Path
 
 import numpy as np
@@ -14,6 +14,7 @@ from tempcons.compositing.layers.portrait.coverage import MIN_POOR_FRAMES
 from tempcons.errors import NoFaceError
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
+from tempcons.tools.file_names import numbered_names
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.tools.keyframes.settings import FOLDER, PaintSettings
 from tempcons.video.clip_frames import Clip
@@ -24,14 +25,15 @@ log = logging.getLogger(__name__)
 
 MAX_CANDIDATES = 300  # only this many frames with a face are considered, from the start
 SIDE_YAW = 0.55  # sine of the yaw that shows a cheek well
-MIN_YAW_DIFFERENCE = 0.2  # difference in that sine which justifies a separate frame
-KEYFRAME_REACH = 0.45  # the same difference up to which one keyframe covers hair and headwear
-OPEN_EYE = 0.045  # gap between the eyelids, relative to the face's height
-OCCLUSION_COST = 4.0  # for a fully occluded face
-MOUTH_COST = 2.0  # for a mouth gap equal to the face's height
-MOTION_COST = 0.1  # for a speed of one eye distance per second
-HEAD_BOX, CHEST_BOX = ((-1.6, -2.6), (1.6, 2)), ((-3, 2), (3, 6))  # corners in eye distances from between the eyes
-CUT_OFF_COSTS = np.array([4.0, 1.5])  # for all of either
+MIN_YAW_DIFFERENCE = 0.2  # a side view must differ from the frontal frame by this much in the sine of the yaw
+KEYFRAME_REACH = 0.45  # one keyframe covers hair and headwear up to this distance in the sines of yaw and pitch
+OPEN_EYE = 0.045  # the gap between the lids of an open eye, relative to the face's height
+OCCLUSION_COST = 4.0  # the cost of a fully occluded face
+MOUTH_COST = 2.0  # the cost of a mouth gap equal to the face's height
+MOTION_COST = 0.1  # the cost of a speed of one eye distance per second
+# The corners (x, y) of boxes around head and chest, in eye distances from the bridge of the nose.
+HEAD_BOX, CHEST_BOX = ((-1.6, -2.6), (1.6, 2)), ((-3, 2), (3, 6))
+CUT_OFF_COSTS = np.array([4.0, 1.5])  # the costs if the head's box or the chest's box lies entirely outside the frame
 FRAME_ID_PATTERN = re.compile(r"_frame_([1-9]\d*|0)(?!\d)")
 
 
@@ -49,7 +51,7 @@ def write_frames(source: Path, settings: PaintSettings) -> list[Path]:
 def write_frame(footage: Footage, position: int, pixels: np.ndarray | None = None) -> Path:
     """Write a frame, or ``pixels`` (H, W, 3) in its place, under a name that holds no other picture."""
     png, stem = encode_frame(footage.clip, position, pixels), f"{footage.stem}_frame_{footage.clip.frame_ids[position]}"
-    names = (footage.settings.root / FOLDER / f"{stem}{f'_{number}' * (number > 1)}.png" for number in count(1))
+    names = (footage.settings.root / FOLDER / f"{name}.png" for name in numbered_names(stem))
     path = next(path for path in names if not path.exists() or (path.is_file() and path.read_bytes() == png))
     with atomic_file(path) as partial:
         partial.write_bytes(png)
@@ -88,11 +90,8 @@ def best_frames(footage: Footage, poses: bool = False) -> list[int]:
     positions, base_costs, yaw, pitch = np.array(rows).T
     chosen = [int((base_costs + np.hypot(yaw, pitch / 2)).argmin())]
     for side in (-1, 1) if poses else ():
-        costs = np.where(
-            side * (yaw - yaw[chosen[0]]) > MIN_YAW_DIFFERENCE,
-            base_costs + np.hypot(yaw - side * SIDE_YAW, pitch / 2),
-            np.inf,
-        )
+        is_turned = side * (yaw - yaw[chosen[0]]) > MIN_YAW_DIFFERENCE
+        costs = np.where(is_turned, base_costs + np.hypot(yaw - side * SIDE_YAW, pitch / 2), np.inf)
         chosen += [int(costs.argmin())] if np.isfinite(costs).any() else []
     if poses and len(chosen) < 3:
         log.info("frame: the head turns enough for %d of 3 poses; clip.start looks at a later part", len(chosen))
@@ -119,7 +118,7 @@ def frontal_cost(head: Head) -> float:
 
 
 def _cut_off(head: Head, size: tuple[int, int]) -> float:
-    """Return a cost for what of head and chest lies beyond a frame of size (H, W), where it can't be edited."""
+    """Return a cost for the parts of head and chest outside a frame of size (H, W), which can't be edited."""
     corners = head.points[mesh.NOSE_BRIDGE, :2] + head.pose.scale * np.array([HEAD_BOX, CHEST_BOX])
     shown = np.ptp(corners.clip(0, size[::-1]), axis=1).prod(1) / np.ptp(corners, axis=1).prod(1)
     return float(CUT_OFF_COSTS @ (1 - shown))

@@ -11,24 +11,24 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.base.frames import evenly_spaced
-from tempcons.base.runtime.progress import track
 from tempcons.compositing.image_ops import gray
 from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.matching import PLACEMENT_FRAMES, Match, resize_matrix
-from tempcons.video.buffer import full_window
+from tempcons.tools.keyframes.matching import Match
+from tempcons.tools.registration import homogeneous, resize_matrix
 
 WORKING_PX = 256  # longer side at which edges are compared
-# Restyled frames have 0.6 or more, a mirrored one just over 0.5, and portraits of other people up to 0.25.
-MIN_SIMILARITY, MIN_NAMED_SIMILARITY = 0.55, 0.42  # the latter if the user names the frame
-MIN_GAIN = 0.02  # of the similarity, for a picture to count as moved: a style shifts some edges anyway
-MAX_STRETCH = 0.25  # largest change of an entry of the map's linear part
+# The edge correlation that a picture needs to match a frame; MIN_NAMED_SIMILARITY applies if the user names the frame.
+# Restyled frames reach 0.6 or more, a mirrored frame just over 0.5, and portraits of other people up to 0.25.
+MIN_SIMILARITY, MIN_NAMED_SIMILARITY = 0.55, 0.42
+# A fitted map must raise the similarity by this much to be used, because a style shifts some edges anyway.
+MIN_GAIN = 0.02
+MAX_STRETCH = 0.25  # a fit is rejected if an entry of its linear part differs from the identity by this much
 
 
 def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | None, guess: Match) -> Match | None:
     """Return the match of a picture (H, W, 3) uint8, at a position or else among all frames; None if it shows none.
 
-    Its mismatches are 1, as its detail doesn't match.
+    Both mismatches of the result are 1, because a restyled picture doesn't keep the frame's detail.
 
     Args:
         guess: the match by detail, whose map is tried too.
@@ -36,27 +36,26 @@ def find_restyled_frame(footage: Footage, picture: np.ndarray, position: int | N
     frames = footage.clip.frames
     size = tuple(max(16, round(side * WORKING_PX / max(frames.size))) for side in frames.size)
     down = resize_matrix(frames.size, size)
-    positions = evenly_spaced(len(frames), PLACEMENT_FRAMES) if position is None else [position]
-    samples = [edge_field(frames.take(index), size) for index in positions]
-    starts = [*_placements(picture.shape[:2], size), down @ np.vstack([guess.to_frame, [0, 0, 1]])]
-    attempts, least = [], MIN_SIMILARITY if position is None else MIN_NAMED_SIMILARITY
+    samples = [edge_field(frame, size) for frame in footage.sample_frames(position)]
+    starts = [*_placements(picture.shape[:2], size), down @ homogeneous(guess.to_frame)]
+    attempts, threshold = [], MIN_SIMILARITY if position is None else MIN_NAMED_SIMILARITY
     for start in starts:
         placed = _placed(picture, start, size)
         attempts.append(_refine(picture, start, max(samples, key=lambda edges: similarity(placed, edges))))
     matrix = max(attempts, key=lambda attempt: attempt[1])[0]
     if position is None:
-        placed, step = _placed(picture, matrix, size), int(np.clip(max(frames.size) // (2 * WORKING_PX), 1, None))
-        stream = track(footage.frames(), "finding the restyled frame", len(frames))
-        fields = (edge_field(frame.read(full_window(frame), min(step, *frames.size)), size) for frame in stream)
+        placed = _placed(picture, matrix, size)
+        fields = (edge_field(frame, size) for frame in footage.scan(WORKING_PX, "finding the restyled frame"))
         position = int(np.argmax([similarity(placed, edges) for edges in fields]))
     edges = edge_field(frames.take(position), size)
     attempts = [(start, similarity(_placed(picture, start, size), edges) + MIN_GAIN) for start in starts[:-1]]
     matrix, value = max([*attempts, _refine(picture, matrix, edges)], key=lambda attempt: attempt[1])
-    return Match(position, (np.linalg.inv(down) @ matrix)[:2], 1.0, 1.0) if value >= least else None
+    to_frame = (np.linalg.inv(down) @ matrix)[:2]
+    return Match(position, to_frame, mismatch=1.0, partial_mismatch=1.0) if value >= threshold else None
 
 
 def edge_field(image: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
-    """Return an image's edges (h, w, 2) as vectors of twice their angle, so that a line equals a step either way."""
+    """Return an image's edges (h, w, 2) as vectors of twice their angle, so the sign of the contrast is ignored."""
     small = blur(cv2.resize(image, size[::-1], interpolation=cv2.INTER_AREA).astype(np.float32), 0.7)
     x, y = cv2.Sobel(small, -1, 1, 0), cv2.Sobel(small, -1, 0, 1)
     xx, yy, xy = (blur(gray(product), 1.0) for product in (x * x, y * y, x * y))
@@ -82,8 +81,8 @@ def _placements(shape: tuple[int, ...], size: tuple[int, ...]) -> Iterator[np.nd
 def _placed(picture: np.ndarray, matrix: np.ndarray, size: tuple[int, ...]) -> np.ndarray:
     """Return the edges of a picture that a matrix (3, 3) maps to the working size; 0 beyond it."""
     factors = np.linalg.norm(matrix[:2, :2], axis=0)[::-1]
-    own = tuple(np.clip(np.rint(factors * picture.shape[:2]), 8, 4 * WORKING_PX).astype(int).tolist())
-    return cv2.warpAffine(edge_field(picture, own), matrix[:2] @ resize_matrix(own, picture.shape), size[::-1])
+    scaled = tuple(np.clip(np.rint(factors * picture.shape[:2]), 8, 4 * WORKING_PX).astype(int).tolist())
+    return cv2.warpAffine(edge_field(picture, scaled), matrix[:2] @ resize_matrix(scaled, picture.shape), size[::-1])
 
 
 def _refine(picture: np.ndarray, start: np.ndarray, edges: np.ndarray) -> tuple[np.ndarray, float]:
@@ -97,6 +96,6 @@ def _refine(picture: np.ndarray, start: np.ndarray, edges: np.ndarray) -> tuple[
             correction = cv2.findTransformECC(old, new, correction, cv2.MOTION_AFFINE, criteria, is_shown, 1)[1]  # type: ignore[assignment]
     attempts = [(start, similarity(placed, edges))]
     if np.abs(correction[:, :2] - np.eye(2)).max() < MAX_STRETCH:
-        fitted = np.linalg.inv(np.vstack([correction, [0, 0, 1]])) @ start
+        fitted = np.linalg.inv(homogeneous(correction)) @ start
         attempts.append((fitted, similarity(_placed(picture, fitted, size), edges)))
     return max(attempts, key=lambda attempt: attempt[1])

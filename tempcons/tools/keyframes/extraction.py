@@ -12,16 +12,17 @@ from tempcons.base.arrays import blur
 from tempcons.compositing.image_ops import channel_max, disc, gray, ramp
 
 SAMPLES = 20_000  # pixels that the colour map is fitted on
-IRLS_ITERATIONS = 8  # iterations of its robust fit
-RIDGE = 1e-3  # its regularisation towards the identity
-COLOUR_BIN, CLIP_MARGIN = 24, 2  # in intensities (0 to 255)
+IRLS_ITERATIONS = 8  # iterations of the colour map's robust fit
+RIDGE = 1e-3  # the weight that pulls the colour map towards the identity
+COLOUR_BIN = 24  # the width in intensities of the histogram bins that balance the colours
+CLIP_MARGIN = 2  # an intensity this close to 0 or 255 may be clipped
 BLURS_PX = 0.0, 0.5, 0.7, 1.0, 1.4, 2.0, 2.8  # candidates for the picture's blur relative to its frame
 WEAK, STRONG = 2.5, 5.0  # hysteresis thresholds, in multiples of the median noise
 MIN_NOISE = 0.4  # the noise of rounding to 8 bits
 STROKE_BLUR_PX = 0.7  # blur at which strokes are detected
 WASH_BLUR = 0.04  # blur at which washes such as blush are detected, in eye distances
-# Ramp on the relative change over which paint is assumed to become opaque, where the skin's detail gives no
-# evidence.
+# Where the skin has no detail to tell the opacity, paint is assumed to turn opaque over this range of its change,
+# relative to the skin's brightness.
 OPACITY_RAMP = 0.15, 0.5
 DETAIL_BLUR = 0.03  # blur that separates fine detail, in eye distances
 DETAIL_WINDOW = 0.035  # window over which detail is compared, in eye distances
@@ -31,8 +32,8 @@ PRIOR_CONTRAST = 0.015  # relative contrast at which detail weighs as much as th
 class PaintFilm(NamedTuple):
     """A model of paint: ``painted = transmission * frame + colour``; both fields are (H, W, 3) float32."""
 
-    transmission: np.ndarray  # in [0, 1]
-    colour: np.ndarray  # 0 or more
+    transmission: np.ndarray  # the fraction of the frame that shows through, in [0, 1]
+    colour: np.ndarray  # the intensity that the paint adds, 0 or more
 
     @classmethod
     def of_layer(cls, layer: np.ndarray) -> "PaintFilm":
@@ -97,15 +98,13 @@ def extract(picture: np.ndarray, frame: np.ndarray, scale: float, valid: np.ndar
     frame = min(blurred, key=lambda image: float(np.minimum(cv2.absdiff(image, picture), 12)[valid].mean()))
     change = (picture - frame) * valid[..., None]
     edges = cv2.morphologyEx(blur(frame, STROKE_BLUR_PX), cv2.MORPH_GRADIENT, np.ones((5, 5))).max(2)
-    strokes = blur(
-        cv2.dilate(_significant_change(blur(change, STROKE_BLUR_PX), edges, valid), disc(3)), STROKE_BLUR_PX
-    )[..., None]
+    is_stroke = _significant_change(blur(change, STROKE_BLUR_PX), edges, valid)
+    strokes = blur(cv2.dilate(is_stroke, disc(3)), STROKE_BLUR_PX)[..., None]
     residual = blur(change * (1 - strokes), WASH_BLUR * scale)
     washes = blur(_significant_change(residual, blur(edges, WASH_BLUR * scale), valid), WASH_BLUR * scale)[..., None]
     painted = (frame + strokes * change + (1 - strokes) * washes * residual).clip(0)
-    transmission = np.minimum(
-        _estimate_transmission(painted, frame, scale)[..., None], (painted + 1e-3) / (frame + 1e-3)
-    )
+    max_transmission = (painted + 1e-3) / (frame + 1e-3)
+    transmission = np.minimum(_estimate_transmission(painted, frame, scale)[..., None], max_transmission)
     return PaintFilm(transmission, (painted - transmission * frame).clip(0))
 
 
@@ -115,9 +114,8 @@ def _significant_change(change: np.ndarray, edges: np.ndarray, valid: np.ndarray
     The noise is estimated as a constant plus a term that grows with ``edges``.
     """
     magnitude, (flat, steep) = channel_max(np.abs(change)), np.percentile(edges[valid], [60, 90])
-    noise = max(MIN_NOISE, np.median(magnitude[valid & (edges <= flat)])) + edges * np.median(
-        (magnitude / (edges + 1))[valid & (edges >= steep)]
-    )
+    noise_per_edge = np.median((magnitude / (edges + 1))[valid & (edges >= steep)])
+    noise = max(MIN_NOISE, np.median(magnitude[valid & (edges <= flat)])) + edges * noise_per_edge
     count, labels = cv2.connectedComponents((magnitude > WEAK * noise).view(np.uint8))
     return (np.bincount(labels[magnitude > STRONG * noise], minlength=count) > 2)[labels].astype(np.float32)
 
@@ -128,12 +126,11 @@ def _estimate_transmission(painted: np.ndarray, frame: np.ndarray, scale: float)
     A mole that is painted over also gives 0 around it, so it stays covered when the mesh is a pixel off.
     """
     light = blur(gray(frame), DETAIL_BLUR * scale) + 10
-    prior = 1 - ramp(channel_max(np.abs(painted - frame)) / light, OPACITY_RAMP)
+    change = channel_max(np.abs(painted - frame))
+    prior = 1 - ramp(change / light, OPACITY_RAMP)
     new, old = ((gray(image) - blur(gray(image), DETAIL_BLUR * scale)) / light for image in (painted, frame))
     covariance, variance = (blur(old * detail, DETAIL_WINDOW * scale) for detail in (new, old))
     # The regression is unreliable at the paint's own edges.
     prior_weight = PRIOR_CONTRAST**2 + (blur(new**2, DETAIL_WINDOW * scale) - variance).clip(0)
-    is_painted = cv2.dilate(
-        (channel_max(np.abs(painted - frame)) > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1)
-    )
+    is_painted = cv2.dilate((change > 1).astype(np.float32), disc(2 * round(DETAIL_WINDOW * scale) + 1))
     return 1 - blur(is_painted, 1) * (1 - ((covariance + prior_weight * prior) / (variance + prior_weight)).clip(0, 1))

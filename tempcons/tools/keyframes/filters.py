@@ -7,7 +7,6 @@ from itertools import combinations
 from pathlib import Path
 from typing import NamedTuple
 
-from tempcons.base.frames import evenly_spaced
 from tempcons.compositing.filter import Filter
 from tempcons.compositing.layer import Layer
 from tempcons.compositing.layers.portrait.coverage import Coverage
@@ -38,7 +37,7 @@ log = logging.getLogger(__name__)
 
 NAME = "painted"
 TEMPLATE_LICENCE = {"face-template": "Apache-2.0"}  # from assets/template.md
-PLATE_FRAMES = 8  # in which uncovered background is looked for
+PLATE_FRAMES = 8  # this many frames are searched for the background that an edit uncovers
 
 
 class PaintedKeyframe(NamedTuple):
@@ -47,7 +46,7 @@ class PaintedKeyframe(NamedTuple):
     frame_id: int
     keyframe: Keyframe
     sprites: list[Sprite]
-    worn: list[Sprite]  # for other takes
+    worn: list[Sprite]  # the sprites that also fit other takes of the person
 
 
 class RestyledKeyframe(NamedTuple):
@@ -61,15 +60,16 @@ class RestyledKeyframe(NamedTuple):
 class Baked:
     """Edited pictures as filters; the fields without a comment are those of :class:`.run.Painted`."""
 
-    filter: Filter  # for other takes; of several people, it has the first one's paint
+    filter: Filter  # the filter for other takes; if several people are painted, it has the first one's paint
     frame_ids: tuple[int, ...]
     person: PersonChoice  # selects the people who were edited
-    for_clip: Filter  # with all of that edit; it fits this clip alone
-    coverage: Coverage  # fills as the clip is rendered
-    keyframes: Sequence[PaintedKeyframe | RestyledKeyframe]  # those of ``for_clip``
+    for_clip: Filter  # the filter with the complete edit, which fits only this clip
+    coverage: Coverage  # how well the keyframes cover each frame; it is filled in while the clip is rendered
+    keyframes: Sequence[PaintedKeyframe | RestyledKeyframe]  # the keyframes that ``for_clip`` is made of
     left_out: tuple[str, ...] = ()
     clip_only: tuple[str, ...] = ()
-    # If people must be told apart: each painted one's ``for_clip``, by the number that ``person`` gives them.
+    # If people must be told apart, this holds the clip's filter for each painted person, by their number in the
+    # tracker.
     by_person: Mapping[int, Filter] = field(default_factory=dict)
 
 
@@ -89,26 +89,27 @@ def bake_pictures(
     matches = match_pictures(footage, [Picture.read(path, profile) for path in paths], known)
     pictures, tracker = with_heads(footage, matches)
     before = earlier.keyframes if earlier else []
+    painted = [baked for baked in before if isinstance(baked, PaintedKeyframe)]
+    restyled = [baked for baked in before if isinstance(baked, RestyledKeyframe)]
     is_restyled = settings.restyled
     if is_restyled is None:
-        is_restyled = any(isinstance(baked, RestyledKeyframe) for baked in before) or any(
+        is_restyled = bool(restyled) or any(
             not matched.picture.is_layer and matched.change.is_restyled for matched in pictures
         )
     if not is_restyled:
         for matched, position in zip(pictures, known, strict=True):
             if not matched.match.is_found:
                 raise not_a_frame(footage, matched.picture, position)
-        return _bake_paint(
-            footage, pictures, tracker, [baked for baked in before if isinstance(baked, PaintedKeyframe)]
-        )
+        return _bake_paint(footage, pictures, tracker, painted)
     for index, ((picture, match), position) in enumerate(zip(matches, known, strict=True)):
-        if match.is_found and match.mismatch > MAX_PARTIAL_MISMATCH:  # a style's edges tell more than its detail
+        # Edges register a restyled picture better than its detail does.
+        if match.is_found and match.mismatch > MAX_PARTIAL_MISMATCH:
             matches[index] = picture, find_restyled_frame(footage, picture.pixels, position, match) or match
     if any(matched.match is not match for matched, (_, match) in zip(pictures, matches, strict=True)):
         pictures, tracker = with_heads(footage, matches)
     frame_ids = tuple(matched.frame_id for matched in pictures)
-    kept = [baked for baked in before if isinstance(baked, RestyledKeyframe) and baked.frame_id not in frame_ids]
-    if any(isinstance(baked, PaintedKeyframe) and baked.frame_id not in frame_ids for baked in before):
+    kept = [baked for baked in restyled if baked.frame_id not in frame_ids]
+    if any(baked.frame_id not in frame_ids for baked in painted):
         raise InputError("paint", f"{paths[0]} is restyled as a whole, unlike the other keyframes", "remove those")
     keyframes = kept + [RestyledKeyframe(matched.frame_id, matched.as_restyled()) for matched in pictures]
     layer = RestyledFrames.of([baked.restyled for baked in keyframes])
@@ -119,23 +120,24 @@ def bake_pictures(
 def _bake_paint(
     footage: Footage, pictures: list[MatchedPicture], tracker: Tracker, earlier: list[PaintedKeyframe]
 ) -> Baked:
-    frames, frame_ids = footage.clip.frames, tuple(matched.frame_id for matched in pictures)
+    frame_ids = tuple(matched.frame_id for matched in pictures)
     people, left_out, clip_only = dict[int, list[PaintedKeyframe]](), [], []
     for matched in pictures:
         keyframes, locations = matched.as_paint()
         left_out += [f"{matched.picture.path.name}: {location}" for location in locations]
         for person, keyframe in keyframes.items():
-            own, portable, lacking = bake_sprites(keyframe, map(frames.take, evenly_spaced(len(frames), PLATE_FRAMES)))
-            people.setdefault(person, []).append(PaintedKeyframe(matched.frame_id, keyframe, own, portable))
+            sprites, portable, lacking = bake_sprites(keyframe, footage.sample_frames(count=PLATE_FRAMES))
+            people.setdefault(person, []).append(PaintedKeyframe(matched.frame_id, keyframe, sprites, portable))
             clip_only += [f"{matched.picture.path.name}: {location}" for location in lacking]
             keyframe.release()
     if clip_only:
         log.info("paint: the filter lacks what belongs to this clip alone: %s", first_few(clip_only))
     choice, is_one = tracker.choice, tracker.choice.is_named or _is_one_person(list(people), pictures, tracker)
-    if is_one and not choice.is_named:  # their looks find them again in another light, unlike a number
+    # Select the person by appearance, because their number may change when the light does.
+    if is_one and not choice.is_named:
         views = zip(tracker.people, tracker.appearances, strict=True)
         choice = PersonChoice(appearances=tuple(appearance for person, appearance in views if person in people))
-    groups = [[baked for own in people.values() for baked in own]] if is_one else list(people.values())
+    groups = [[baked for group in people.values() for baked in group]] if is_one else list(people.values())
     groups[0][:0] = [baked for baked in earlier if baked.frame_id not in frame_ids]
     coverage = Coverage()
     portables, filters = zip(*(_paint_filters(group, coverage) for group in groups), strict=True)
@@ -148,10 +150,10 @@ def _bake_paint(
 
 def _is_one_person(painted: list[int], pictures: list[MatchedPicture], tracker: Tracker) -> bool:
     """Return whether the painted people look the same, and are beside nobody else who does."""
-    looks = dict(zip(tracker.people, tracker.appearances, strict=True))
+    appearances = dict(zip(tracker.people, tracker.appearances, strict=True))
 
     def is_alike(pair: tuple[int, int]) -> bool:
-        return similarity_in_any_light(looks[pair[0]], looks[pair[1]]) > SAME_PERSON
+        return similarity_in_any_light(appearances[pair[0]], appearances[pair[1]]) > SAME_PERSON
 
     together = (pair for matched in pictures for pair in combinations(matched.heads, 2) if set(pair) & set(painted))
     return all(map(is_alike, combinations(painted, 2))) and not any(map(is_alike, together))
@@ -162,8 +164,8 @@ def _paint_filters(keyframes: list[PaintedKeyframe], coverage: Coverage) -> tupl
     # Encode and decode the paint, so that the saved file reproduces it exactly.
     on_face = decode_layer(*encode_layer(bake_paint([baked.keyframe for baked in keyframes])))
     worn = tuple(sprite for baked in keyframes for sprite in baked.worn)
-    own = Portrait(tuple(sprite for baked in keyframes for sprite in baked.sprites), worn, coverage=coverage)
-    portable, for_clip = (_filter(*[layer] * bool(layer.sprites), on_face) for layer in (Portrait(worn, worn), own))
+    whole = Portrait(tuple(sprite for baked in keyframes for sprite in baked.sprites), worn, coverage=coverage)
+    portable, for_clip = (_filter(*[layer] * bool(layer.sprites), on_face) for layer in (Portrait(worn, worn), whole))
     return portable, for_clip
 
 

@@ -7,6 +7,8 @@ from typing import Self
 
 import numpy as np
 
+from tempcons.base.frames import evenly_spaced
+from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import prefetch
 from tempcons.errors import InputError
 from tempcons.faces.head import Head
@@ -14,13 +16,15 @@ from tempcons.faces.masks.choice import tracking_weights
 from tempcons.faces.masks.open_parser import OpenParser
 from tempcons.faces.tracking.tracker import Tracker
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.tools.filters.batch import STEM_BYTES, truncate_name
+from tempcons.tools.file_names import source_stem
 from tempcons.tools.filters.settings import ApplySettings
-from tempcons.video.buffer import FrameBuffer, RgbBuffer
+from tempcons.video.buffer import FrameBuffer, RgbBuffer, full_window
 from tempcons.video.clip import ROUNDED_S, open_clip
 from tempcons.video.clip_frames import Clip
 from tempcons.video.output import editable_planes
 from tempcons.video.span import parse_seconds
+
+SAMPLE_FRAMES = 16  # a cropped, padded or restyled picture is first located in this many frames
 
 
 @dataclass(frozen=True)
@@ -40,12 +44,23 @@ class Footage:
     @property
     def stem(self) -> str:
         """The prefix of the results' file names."""
-        source = self.clip.source.resolve()
-        return truncate_name(source.name if source.is_dir() else source.stem, STEM_BYTES)
+        return source_stem(self.clip.source.resolve())
 
     def frames(self) -> Iterator[FrameBuffer]:
         """Stream the frames in the pixel format that filters are applied in, so that the meshes are bit-identical."""
         return prefetch(editable_planes(self.clip, self.settings.render) or map(RgbBuffer, self.clip.frames.stream()))
+
+    def scan(self, longer_px: int, description: str) -> Iterator[np.ndarray]:
+        """Yield all frames (h, w, 3) with a progress bar. Large ones are reduced, down to twice ``longer_px``."""
+        size = self.clip.frames.size
+        step = int(np.clip(max(size) // (2 * longer_px), 1, min(size)))
+        for frame in track(self.frames(), description, len(self.clip.frames)):
+            yield frame.read(full_window(frame), step)
+
+    def sample_frames(self, position: int | None = None, count: int = SAMPLE_FRAMES) -> Iterator[np.ndarray]:
+        """Yield the frame (H, W, 3) at a position or, without one, ``count`` evenly spaced frames."""
+        positions = evenly_spaced(len(self.clip.frames), count) if position is None else [position]
+        return map(self.clip.frames.take, positions)
 
     def tracker(self, each_scene: bool = True) -> Tracker:
         """Return a new tracker; by default it chooses a person in each scene, as any may be painted on."""

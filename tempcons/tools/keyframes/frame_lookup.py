@@ -9,8 +9,9 @@ from tempcons.errors import InputError
 from tempcons.tools.keyframes.canvas import best_frames, frame_id_in
 from tempcons.tools.keyframes.edge_matching import find_restyled_frame
 from tempcons.tools.keyframes.footage import Footage
-from tempcons.tools.keyframes.matching import Match, find_frames, has_aspect, resize_matrix
+from tempcons.tools.keyframes.matching import ASPECT_TOLERANCE, Match, find_frames
 from tempcons.tools.keyframes.picture import Picture
+from tempcons.tools.registration import aspect_difference, resize_matrix
 from tempcons.video.images import list_images
 
 log = logging.getLogger(__name__)
@@ -51,7 +52,7 @@ def not_a_frame(footage: Footage, picture: Picture, position: int | None) -> Inp
 
 def _place_layer(footage: Footage, layer: Picture, position: int | None) -> Match:
     size, name = footage.clip.frames.size, layer.path.name
-    if not has_aspect(layer.pixels, size):
+    if aspect_difference(layer.pixels.shape, size) > ASPECT_TOLERANCE:
         sizes = "{1}x{0}, and the frames are {3}x{2}".format(*layer.pixels.shape[:2], *size)
         remedy = "export it with the size of the frame, not trimmed to the paint"
         raise InputError("paint", f"{layer.path} is a transparent layer of {sizes}", remedy)
@@ -65,7 +66,7 @@ def _place_layer(footage: Footage, layer: Picture, position: int | None) -> Matc
         log.warning(
             "paint: %s names no frame; using the one that tempcons frame chooses. If that's wrong, set frame=ID", name
         )
-    return Match(position, resize_matrix(layer.pixels.shape, size)[:2], 0.0)
+    return Match(position, resize_matrix(layer.pixels.shape, size)[:2], mismatch=0.0)
 
 
 def _sequence_id(path: Path, source: Path) -> int:
@@ -79,9 +80,9 @@ def _sequence_id(path: Path, source: Path) -> int:
         match = SEQUENCE_NAME.fullmatch(path.stem)
         return int(match[1] or match[2]) if match else None
 
-    if (own := number(path)) is None:
+    if (file_number := number(path)) is None:
         return -1
     if source.is_dir():
         numbers = list(map(number, list_images(source)))
-        return numbers.index(own) if own in numbers else -1
-    return own if path.stem.isdecimal() else max(own - 1, 0)
+        return numbers.index(file_number) if file_number in numbers else -1
+    return file_number if path.stem.isdecimal() else max(file_number - 1, 0)

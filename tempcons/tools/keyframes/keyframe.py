@@ -17,15 +17,15 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import append_rings
 from tempcons.tools.keyframes.extraction import PaintFilm, extract, fit_colours, recolour
 from tempcons.tools.keyframes.likeness import Likeness, measure_likeness
-from tempcons.tools.keyframes.matching import align
 from tempcons.tools.keyframes.picture import Picture, grid_matrix
 from tempcons.tools.keyframes.redrawing import undo_redrawing
 from tempcons.tools.keyframes.separation import GAP, MIN_WIDTH, STRONG, Separation
+from tempcons.tools.registration import align, homogeneous
 from tempcons.video.buffer import RgbBuffer
 
 EYES_PX = 160  # images are downscaled as long as the eye distance stays above this
-OVERVIEW_PX = 640  # the same for the longer side of the whole frame
-MARGIN = 0.6  # eye distances around the mesh's rings; the noise is measured there too
+OVERVIEW_PX = 640  # the whole frame is compared at about this longer side
+MARGIN = 0.6  # the face's patch extends this many eye distances beyond the mesh's rings, for measuring the noise
 MIN_PAINT_CHANGE = 4.0  # change of intensity that counts as paint
 PORTRAIT_PX = 2048  # longest side at which the edit beyond the face is kept
 
@@ -35,7 +35,7 @@ class FramePatch(NamedTuple):
 
     view: Viewport
     frame: np.ndarray
-    picture: np.ndarray  # in the frame's colours
+    picture: np.ndarray  # the picture, mapped to the frame's colours
     film: PaintFilm
 
     @property
@@ -52,7 +52,7 @@ class Keyframe:
     to_frame: np.ndarray  # (2, 3) affine map from the picture's pixels to the frame's
     frame: RgbBuffer
     head: Head
-    others: tuple[Head, ...] = ()  # in the frame
+    others: tuple[Head, ...] = ()  # the other heads in the frame
 
     @cached_property
     def face(self) -> FramePatch:
@@ -65,7 +65,7 @@ class Keyframe:
             picture = np.dstack([picture.astype(np.uint8), np.uint8(255) * inside])
             to_grid = grid_matrix(view)
             correction = np.linalg.inv(to_grid) @ align(picture, self.frame.read(view.slices, view.step)) @ to_grid
-            to_frame = correction[:2] @ np.vstack([to_frame, [0, 0, 1]])
+            to_frame = correction[:2] @ homogeneous(to_frame)
         frame, picture, inside = self._register(view, to_frame)
         if self.picture.is_layer:
             return FramePatch(view, frame, picture, PaintFilm.of_layer(self.picture.on_grid(to_frame, view)[0]))
@@ -81,9 +81,8 @@ class Keyframe:
         frame, picture, _ = self._register(view, self.to_frame)
         points, scale = view.local(self.head.points), self.head.pose.scale / view.step
         skin = project_chart(self.head, append_rings(self.head.points), view)[2] > 0.5
-        skin = skin & (silhouette(view.local(_with_forehead(self.head)), view.grid) > 0) | (
-            silhouette(points, view.grid) > 0
-        )
+        skin &= silhouette(view.local(_with_forehead(self.head)), view.grid) > 0
+        skin |= silhouette(points, view.grid) > 0
         others = tuple(view.local(other.points) for other in self.others)
         return Separation(picture, frame, points, scale, grown(skin, MIN_WIDTH * scale / 2), others)
 
@@ -96,9 +95,8 @@ class Keyframe:
     @property
     def painted_area(self) -> float:
         """The area of painted skin, in squared eye distances."""
-        return float(
-            self.skin[self.face.change > MIN_PAINT_CHANGE].sum() * (self.face.view.step / self.head.pose.scale) ** 2
-        )
+        pixel_area = (self.face.view.step / self.head.pose.scale) ** 2
+        return float(self.skin[self.face.change > MIN_PAINT_CHANGE].sum() * pixel_area)
 
     @property
     def likeness(self) -> Likeness:
@@ -115,13 +113,11 @@ class Keyframe:
         inside = np.zeros_like(background)
         for index in np.flatnonzero(~parts.covered):
             inside |= fill_polygon(parts.points[mesh.OPENINGS[index]], inside.shape) > 0.99
-        return self.describe(background, "in the background") + self.describe(
-            inside & (parts.change > STRONG) & ~connected_to(parts.changed, ~parts.grown(inside, GAP)),
-            "in the eyes or the mouth",
-        )
+        inside &= (parts.change > STRONG) & ~connected_to(parts.changed, ~parts.grown(inside, GAP))
+        return self.describe(background, "in the background") + self.describe(inside, "in the eyes or the mouth")
 
     def overlays(self) -> list[str]:
-        """Describe the edits of the person that go on in the background, unless all of that is new."""
+        """Describe the edits that run from the person into the background, unless most of the background is new."""
         parts = self.separation
         if (beyond := parts.background & parts.changed).sum() > 0.5 * (np.maximum(*parts.people) < 0.4).sum():
             return []
@@ -161,11 +157,8 @@ class Keyframe:
         if self.picture.is_layer:
             return frame, PaintFilm.of_layer(picture).over(frame).clip(0, 255), inside
         picture = np.where(inside[..., None], recolour(picture, self._colour_matrix), frame)
-        return (
-            frame,
-            undo_redrawing(picture, frame, view.local(self.head.points), self.head.pose.scale / view.step),
-            inside,
-        )
+        picture = undo_redrawing(picture, frame, view.local(self.head.points), self.head.pose.scale / view.step)
+        return frame, picture, inside
 
 
 def _with_forehead(head: Head) -> np.ndarray:

@@ -14,15 +14,15 @@ from tempcons.compositing.image_ops import gray
 from tempcons.faces import mesh
 from tempcons.faces.raster import silhouette
 
-NOSE = np.array([1, 2, 4, 48, 64, 98, 278, 294, 327])  # tip and wings
+NOSE = np.array([1, 2, 4, 48, 64, 98, 278, 294, 327])  # the mesh's points on the tip and the wings of the nose
 FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, NOSE, mesh.OUTER_LIPS
 NOSE_THRESHOLD, FEATURE_THRESHOLD = 0.85, 0.8  # correlations above which the nose, or any feature, matches the frame
 EYES_PX = 48  # images are compared at this eye distance or less
 DETAIL_PX = (0.7, 1.6)  # blurs of the band-pass filter
 PATCH_PX = 2.0  # window of the local correlation
 NOISE = 0.01  # variance of the detail that rounding to 8 bits leaves
-UNCHANGED = 0.2  # difference up to which a pixel is the frame's own, in standard deviations of its feature
-MIN_FEATURE_AREA = 12  # px
+UNCHANGED = 0.2  # a pixel is unchanged if it differs by less than this many standard deviations of its feature
+MIN_FEATURE_AREA = 12  # a feature with fewer pixels never counts as unchanged
 
 
 class Likeness(NamedTuple):
@@ -62,7 +62,7 @@ def kept_detail(
 
     Args:
         scale: px per eye distance.
-        size: of the detail, relative to that of lashes and nostrils.
+        size: the size of the compared detail, relative to that of lashes and nostrils.
     """
     factor = min(1.0, EYES_PX / scale)
 

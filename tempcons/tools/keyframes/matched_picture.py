@@ -19,21 +19,22 @@ from tempcons.faces.tracking.tracker import Tracker
 from tempcons.tools.keyframes.extraction import PaintFilm
 from tempcons.tools.keyframes.footage import Footage
 from tempcons.tools.keyframes.keyframe import OVERVIEW_PX, Keyframe
-from tempcons.tools.keyframes.matching import Match, resize_matrix
+from tempcons.tools.keyframes.matching import Match
 from tempcons.tools.keyframes.picture import Picture
 from tempcons.tools.keyframes.restyled_keyframe import bake_restyled
 from tempcons.tools.keyframes.restyling import Change
+from tempcons.tools.registration import homogeneous, resize_matrix
 from tempcons.video.buffer import RgbBuffer
 
 log = logging.getLogger(__name__)
 
-MIN_PAINTED_AREA = 2e-4  # painted area, in squared eye distances
+MIN_PAINTED_AREA = 2e-4  # a person counts as painted from this area on, in squared eye distances
 RESTYLED_PX = 1280  # longest side at which a restyled picture is kept
 
 
 @dataclass(frozen=True)
 class MatchedPicture:
-    """A picture, its frame, and the heads in that by the number of their person."""
+    """A picture, its frame, and the frame's heads by person number."""
 
     picture: Picture
     match: Match
@@ -57,11 +58,8 @@ class MatchedPicture:
             raise InputError("paint", finding, "flatten it onto the picture that it belongs to")
         if self.change.has_other_face:
             raise self._other_face()
-        log.info(
-            "paint: %s is frame %d, restyled as a whole; restyled=false takes only its edits of the person",
-            self.picture.path.name,
-            self.frame_id,
-        )
+        hint = "restyled=false takes only its edits of the person"
+        log.info("paint: %s is frame %d, restyled as a whole; %s", self.picture.path.name, self.frame_id, hint)
         size = working_size(self.frame.shape, RESTYLED_PX)
         return bake_restyled(*self._registered(size), view_of(self.frame, list(self.heads.values()), size))
 
@@ -101,16 +99,13 @@ class MatchedPicture:
             log.warning("paint: these edits of %s are left out: %s", path.name, first_few(locations))
             log.info("paint: restyled=true takes the whole picture, with its background")
         if overlays := [location for keyframe in painted.values() for location in keyframe.overlays()]:
-            log.warning(
-                "paint: an edit of %s runs from the background across the person, and moves with them (%s). "
-                "If it is a player's controls or a caption, paint on what tempcons frame writes",
-                path.name,
-                first_few(overlays),
-            )
+            finding = f"an edit of {path.name} runs from the background across the person, and moves with them"
+            hint = "If it is a player's controls or a caption, paint on what tempcons frame writes"
+            log.warning("paint: %s (%s). %s", finding, first_few(overlays), hint)
         return painted, locations
 
     def _registered(self, size: tuple[int, int]) -> tuple[np.ndarray, np.ndarray]:
-        to_frame = resize_matrix(self.frame.shape, size)[:2] @ np.vstack([self.match.to_frame, [0, 0, 1]])
+        to_frame = resize_matrix(self.frame.shape, size)[:2] @ homogeneous(self.match.to_frame)
         return self.picture.on_grid(to_frame, Viewport(0, 0, size))
 
     def _other_face(self) -> InputError:
@@ -119,7 +114,7 @@ class MatchedPicture:
 
 
 def with_heads(footage: Footage, matches: Sequence[tuple[Picture, Match]]) -> tuple[list[MatchedPicture], Tracker]:
-    """Track the people up to the last matched frame. Unless the user has chosen one, those are all of them."""
+    """Track the people up to the last matched frame. Everybody is tracked, unless the user has chosen a person."""
     tracker, clip = footage.tracker(), footage.clip
     if tracker.choice.face == "auto" and not tracker.choice.is_named:
         tracker = replace(tracker, choice=replace(tracker.choice, face="all"))

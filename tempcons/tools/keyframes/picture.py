@@ -8,12 +8,12 @@ import numpy as np
 
 from tempcons.compositing.viewport import Viewport
 from tempcons.errors import InputError
-from tempcons.tools.keyframes.matching import OPAQUE, resize_matrix
+from tempcons.tools.registration import OPAQUE, homogeneous, resize_matrix
 from tempcons.video.image_file import image_profile, read_image
 from tempcons.video.profiles import convert_profile
 
 MIN_TRANSPARENT_FRACTION = 0.2  # a picture with at least this transparent fraction is a layer, or a cut-out
-# A cut-out is opaque in at least this fraction of all pixels, and in that fraction of the visible ones.
+# A cut-out is opaque in more than the fraction CUTOUT_AREA of all pixels, and CUTOUT_OPACITY of its visible pixels.
 CUTOUT_AREA, CUTOUT_OPACITY = 0.01, 0.7
 
 
@@ -73,12 +73,11 @@ class Picture:
         Args:
             to_frame: (2, 3) affine map from the picture's pixels to the frame's.
         """
-        matrix = grid_matrix(view)[:2] @ np.vstack([to_frame, [0, 0, 1]])
+        matrix = grid_matrix(view)[:2] @ homogeneous(to_frame)
         pixels, factors = self.pixels, np.linalg.norm(matrix[:, :2], axis=0)
         if factors.max() < 0.8:  # anti-aliasing
-            pixels = cv2.resize(
-                pixels, np.ceil(factors * pixels.shape[1::-1]).astype(int).tolist(), interpolation=cv2.INTER_AREA
-            )
+            size = np.ceil(factors * pixels.shape[1::-1]).astype(int).tolist()
+            pixels = cv2.resize(pixels, size, interpolation=cv2.INTER_AREA)
             matrix = matrix @ resize_matrix(pixels.shape, self.pixels.shape)
         warped = cv2.warpAffine(pixels, matrix, view.grid[::-1], flags=cv2.INTER_CUBIC, borderMode=cv2.BORDER_REPLICATE)
         inside = cv2.warpAffine(np.full(pixels.shape[:2], 255, np.uint8), matrix, view.grid[::-1]) > 127

@@ -3,7 +3,7 @@
 import cv2
 import numpy as np
 
-from tempcons.base.arrays import blur, pixel_grid, sample, shrunk
+from tempcons.base.arrays import blur, pixel_grid, sample, shrunk, size_of
 from tempcons.compositing.image_ops import channel_max, ramp
 from tempcons.compositing.keyframe_flow import correspond, follow, spread, structure
 from tempcons.compositing.viewport import Viewport
@@ -12,10 +12,12 @@ from tempcons.faces.raster import rasterise
 from tempcons.faces.template import load_template
 
 FLOW_EYES_PX, FLOW_PX = 48, 480  # the flow's resolution: at most this eye distance, and this longer side
-MOVED_RAMP = 0.3, 0.6  # px at that resolution; below it, resampling would only blur the picture
-RECOLOURED_RAMP = 6.0, 12.0  # intensity; what has another colour is new, even if its shape is like the old
-MIN_LIP_MOTION = 0.025  # change of the gap between the lips, in eye distances
-LIP_REACH = 0.0, 0.45  # the lips' motion fades over this distance from them
+# The warp fades in over this range of the flow's length, in the flow's pixels. A smaller warp would only add blur.
+MOVED_RAMP = 0.3, 0.6
+# Over this range of the change of intensity, a part starts to count as new, even if it has the old shape.
+RECOLOURED_RAMP = 6.0, 12.0
+MIN_LIP_MOTION = 0.025  # the lips are warped if their gap has changed by this many eye distances
+LIP_REACH = 0.0, 0.45  # the warp fades out over this distance from the lips, in eye distances
 
 
 def is_redrawn(picture: np.ndarray, frame: np.ndarray, points: np.ndarray) -> bool:
@@ -52,17 +54,22 @@ def undo_redrawing(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, s
     return sample(picture, follow(field, lips), cv2.INTER_CUBIC).clip(0, 255)
 
 
+def mesh_motion(picture: np.ndarray, frame: np.ndarray, points: np.ndarray) -> np.ndarray:
+    """Fit the mesh in both images, starting from ``points``, and return its offsets (468, 3) from frame to picture."""
+    window = mesh.face_window(points)
+    old, new = (mesh.load_face_mesh()(image.astype(np.uint8), window)[0] for image in (frame, picture))
+    return new - old
+
+
 def _lip_flow(picture: np.ndarray, frame: np.ndarray, points: np.ndarray, scale: float) -> np.ndarray | None:
     """Return the flow from the frame's lips to the picture's, or None if the mouth is as wide open in both."""
-    old, new = (
-        mesh.load_face_mesh()(image.astype(np.uint8), mesh.face_window(points))[0] for image in (frame, picture)
-    )
-    motion, (upper, lower) = (new - old)[:, :2], mesh.opposite_points(mesh.INNER_LIPS)
+    motion = mesh_motion(picture, frame, points)[:, :2]
+    upper, lower = mesh.opposite_points(mesh.INNER_LIPS)
     if np.linalg.norm((motion[upper] - motion[lower]).mean(0)) < MIN_LIP_MOTION * scale:
         return None
     # Each lip moves as a whole with its inner edge, so that lips which were drawn fuller stay so.
     template = load_template()
     distances = np.linalg.norm(template.shape[:, None] - template.shape[mesh.INNER_LIPS], axis=2)
     motion, distance = motion[mesh.INNER_LIPS[distances.argmin(1)]], distances.min(1)
-    raster = rasterise(points, template.triangles[template.is_face], (len(frame), frame.shape[1]))
+    raster = rasterise(points, template.triangles[template.is_face], size_of(frame))
     return blur(raster.interpolate(motion * (1 - ramp(distance, LIP_REACH))[:, None]), 0.015 * scale)

@@ -1,4 +1,7 @@
-"""Bake a picture that is restyled as a whole: its background, its people, and its analogy."""
+"""Bake a picture that is restyled as a whole: its background, its people, and its analogy.
+
+The analogy is a model, fitted to the frame and the picture, that restyles whatever the picture doesn't show.
+"""
 
 import cv2
 import numpy as np
@@ -14,18 +17,24 @@ from tempcons.compositing.layers.portrait.sprite import Sprite
 from tempcons.faces import mesh
 from tempcons.faces.head import Head
 from tempcons.faces.raster import fill_polygon, silhouette
+from tempcons.tools.keyframes.redrawing import mesh_motion
 from tempcons.tools.keyframes.restyled_matte import matte_people, segment_both
 from tempcons.tools.keyframes.separation import EDGE
 
-DETAIL_PX, WINDOW_PX = 3.0, 3.0  # blur above which detail counts, and the window in which it is compared
-KEPT_RAMP = 0.5, 0.8  # correlation of that detail, over which the picture comes to keep the frame's
-GAIN_STIFFNESS = 100.0  # see ``spread``; a gain that varies within a strand of hair makes its edge ragged
-# Intensities of the tolerance: by which frames differ anyway; that the frame's own detail makes up for; and over which
-# a part counts as redrawn.
+# Detail is what a blur of DETAIL_PX removes. It is compared within a Gaussian window of WINDOW_PX.
+DETAIL_PX, WINDOW_PX = 3.0, 3.0
+KEPT_RAMP = 0.5, 0.8  # over this range of the correlation, the picture starts to count as keeping the frame's detail
+# How strongly ``spread`` smooths the detail's gain. A gain that varies within a strand of hair makes its edge ragged.
+GAIN_STIFFNESS = 100.0
+# The tolerance (see ``_tolerance``) is in intensities. It is at least NOISE, and grows by KEPT_TOLERANCE where the
+# picture keeps the frame's detail. A part starts to count as redrawn as its tolerance rises through REDRAWN_RAMP.
 NOISE, KEPT_TOLERANCE, REDRAWN_RAMP = 2.0, 4.0, (5.0, 8.0)
-OPENING_WEIGHT, RIDGE = 10.0, 4.0  # of eyes and mouth relative to skin; squared intensity, towards unchanged colours
-AFFINE_RAMP = 0.25, 0.35  # the analogy's error relative to an affine map's
-MAX_MESH_OFFSET = 0.12  # mean distance of the picture's mesh from the frame's, in eye distances, if it fits
+OPENING_WEIGHT = 10.0  # the weight of eyes and mouth in the fit of the face's colour map, relative to skin
+RIDGE = 4.0  # pulls the face's colour map towards the identity, in squared intensities
+# The face's colour map takes over from the analogy over this range of the analogy's error divided by the map's.
+AFFINE_RAMP = 0.25, 0.35
+# The picture's mesh is used if it lies within this many eye distances of the frame's, on average.
+MAX_MESH_OFFSET = 0.12
 
 
 def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Restyled:
@@ -51,11 +60,12 @@ def bake_restyled(picture: np.ndarray, is_shown: np.ndarray, view: View) -> Rest
     distances = [distance_to(silhouette(head.points, old.shape) > 0.5) / head.pose.scale for head in view.heads]
     people, added = [], matte.added * (1 - kept)  # stray hair that the frame has too is no addition
     for head, distance in zip(view.heads, distances, strict=True):
-        share, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
-        sprite = Sprite(matte.opacity * share, np.zeros(2), head.points, uncovered, head.light, 255, 0, on_body=True)
-        own = cel(*images, (old > 0.5) & share, added)
+        is_nearest, uncovered = grown(distance == np.min(distances, 0), EDGE * scale), np.zeros(3, bool)
+        opacity = matte.opacity * is_nearest
+        sprite = Sprite(opacity, np.zeros(2), head.points, uncovered, head.light, white=255, softness=0, on_body=True)
+        person = cel(*images, (old > 0.5) & is_nearest, added)
         face = DrawnFace(head.points, _drawn_mesh(picture, frame, head), *_colour_map(picture, frame, error, head))
-        people.append(Figure(own, sprite, face))
+        people.append(Figure(person, sprite, face))
     filled = (fill_holes(image, matte.is_free.astype(np.float32)) for image in images)
     background = cel(*filled, matte.is_free, 0 * matte.added)
     return Restyled(Plate.of(view.pixels, matte.is_free), background, tuple(people), analogy)
@@ -97,7 +107,7 @@ def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head:
     face, lips = silhouette(head.points, error.shape), fill_polygon(head.points[mesh.OUTER_LIPS], error.shape)
     mouth, *eyes = (fill_polygon(head.points[contour], error.shape) for contour in mesh.OPENINGS)
     brightness = gray(frame) / (np.average(gray(frame), weights=face + 1e-9) + 1)
-    iris = sum(eyes) * (1 - ramp(brightness, (0.6, 0.9)))  # its hue must not reach the lashes or the throat
+    iris = sum(eyes) * (1 - ramp(brightness, (0.6, 0.9)))  # the iris must not tint other dark parts
     picture = picture + iris[..., None] * (gray(picture)[..., None] - picture)
     weights = (face * (1 - lips) + OPENING_WEIGHT * (mouth + sum(eyes)))[face > 0] + 1e-6
     colours = np.column_stack([frame[face > 0] - 128, np.full(len(weights), 128)]).astype(np.float64)
@@ -110,7 +120,6 @@ def _colour_map(picture: np.ndarray, frame: np.ndarray, error: np.ndarray, head:
 
 def _drawn_mesh(picture: np.ndarray, frame: np.ndarray, head: Head) -> np.ndarray:
     """Return the mesh (468, 3) of the face as it is drawn; the frame's own where the network fails on the style."""
-    window = mesh.face_window(head.points)
-    old, new = (mesh.load_face_mesh()(image.astype(np.uint8), window)[0] for image in (frame, picture))
-    fits = np.linalg.norm((new - old)[:, :2], axis=1).mean() < MAX_MESH_OFFSET * head.pose.scale
-    return head.points + fits * (new - old)
+    motion = mesh_motion(picture, frame, head.points)
+    fits = np.linalg.norm(motion[:, :2], axis=1).mean() < MAX_MESH_OFFSET * head.pose.scale
+    return head.points + fits * motion

@@ -14,17 +14,20 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import silhouette
 from tempcons.tools.keyframes.separation import EDGE, STRONG
 
-SAME_OUTLINE = 0.7  # overlap of the people in picture and frame below which the segmenter has failed on the style
-DOUBTFUL = 0.1  # probability of a person in the frame from which the picture decides
-THING_ERROR, THING_REACH = 6.0, 0.8  # relative to the analogy's usual error in the background; from the person
+# If the masks of picture and frame have a lower intersection over union, the segmenter has failed on the style.
+SAME_OUTLINE = 0.7
+DOUBTFUL = 0.1  # where the frame's probability of a person exceeds this, the picture's mask is trusted
+# An added object, such as a hat, is where the analogy's error exceeds THING_ERROR times its usual error in the
+# background. It may extend THING_REACH from the person.
+THING_ERROR, THING_REACH = 6.0, 0.8
 
 
 class Matte(NamedTuple):
     """The people of a restyled picture."""
 
-    opacity: np.ndarray  # in [0, 1]
-    added: np.ndarray  # the part of it where the frame has nobody
-    is_free: np.ndarray  # bool: what is surely background in both
+    opacity: np.ndarray  # the people's opacity, in [0, 1]
+    added: np.ndarray  # the part of the opacity where the frame has nobody
+    is_free: np.ndarray  # bool: what is surely background in both frame and picture
 
 
 def segment_both(frame: np.ndarray, picture: np.ndarray, heads: Sequence[Head]) -> tuple[np.ndarray, np.ndarray]:
@@ -33,7 +36,7 @@ def segment_both(frame: np.ndarray, picture: np.ndarray, heads: Sequence[Head]) 
     for head in heads:
         face, eyes, scale = silhouette(head.points, old.shape), head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale
         for total, image in zip(masks, (frame, picture), strict=True):
-            mask = np.maximum(segment_person(image.astype(np.uint8), eyes, scale, True), face)
+            mask = np.maximum(segment_person(image.astype(np.uint8), eyes, scale, thorough=True), face)
             np.maximum(total, mask * grown(connected_to(mask > 0.3, face > 0.5), EDGE * scale), out=total)
     return old, old if np.minimum(old, new).sum() < SAME_OUTLINE * np.maximum(old, new).sum() else new
 
@@ -45,15 +48,15 @@ def matte_people(
 
     Args:
         old, new: from :func:`segment_both`.
-        error: of the analogy, in intensities.
-        redrawn: in [0, 1]; there the picture has an outline of its own, with stray hair.
+        error: the picture's difference from the analogy (see :mod:`.restyled_keyframe`), in intensities.
+        redrawn: a weight in [0, 1] of where the picture has an outline of its own, with stray hair.
     """
     # A style misleads the segmenter. What it finds only in the picture counts if the analogy doesn't explain it.
     count, labels = cv2.connectedComponents(((new > 0.5) & ~grown(old > 0.5, EDGE * scale)).view(np.uint8))
     votes = np.sign(np.maximum(error / STRONG, old / DOUBTFUL) - 1)
     is_confirmed = (labels == 0) | (np.bincount(labels.ravel(), votes.ravel(), count) > 0)[labels]
     is_person = (old > 0.5) | (new > 0.5) & is_confirmed
-    # So does a thing that it doesn't know, such as a hat's brim, if the analogy explains the rest of the background.
+    # Add objects that the segmenter misses, such as a hat's brim: the analogy fails there, unlike in the background.
     usual = np.percentile(error if is_person.all() else error[~is_person], 80)
     is_thing = grown(grown(error > STRONG + THING_ERROR * usual, -2), 3)
     is_person |= connected_to(is_thing, is_person) & grown(is_person, THING_REACH * scale)

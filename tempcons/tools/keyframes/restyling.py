@@ -14,16 +14,17 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import silhouette
 from tempcons.tools.keyframes.likeness import kept_detail, measure_likeness
 
-RECOLOURED = 17.0  # intensity; image models tint a picture by less
-CHANGED_FRACTION = 0.2  # of what surrounds the face
+RECOLOURED = 17.0  # a larger change of intensity counts as an edit; image models tint a picture by less
+CHANGED_FRACTION = 0.2  # a restyled picture has changed more than this fraction of the area outside the faces
 FACE_MARGIN = 0.3  # eye distances around the mesh, which make-up may reach
-# Sizes of detail, and the correlation from which a part is still the photograph. Noise spares the coarse detail.
+# Detail is compared at two sizes, because noise spares the coarse one. For each size, KEPT has the correlation from
+# which a part still counts as the photograph.
 FINE, COARSE = 1.0, 3.0
 KEPT = {FINE: 0.8, COARSE: 0.88}
-MAX_FACE_LOSS = 0.25  # by which the face's correlation may fall short of that part's
-SAME_SHADING = 0.8  # correlation of the coarse detail of a face that a style has only smoothed or roughened
-PERSON_BOX = (-3, -3), (3, 8)  # corners in eye distances, from between the eyes
-MIN_PART = 0.02  # of the frame, for a part to count
+MAX_FACE_LOSS = 0.25  # a face counts as swapped if its correlation is this much below that of its surroundings
+SAME_SHADING = 0.8  # a face that a style has only smoothed or roughened keeps this correlation of its coarse detail
+PERSON_BOX = (-3, -3), (3, 8)  # the corners of a box around a person, in eye distances from the bridge of the nose
+MIN_PART = 0.02  # the body or the background is compared only if it fills this fraction of the frame
 
 
 @dataclass(frozen=True)
@@ -32,8 +33,8 @@ class Change:
 
     picture: np.ndarray
     frame: np.ndarray
-    is_shown: np.ndarray  # (H, W) bool: what the picture has of the frame
-    heads: list[Head]  # in these pixels
+    is_shown: np.ndarray  # (H, W) bool: the part of the frame that the picture covers
+    heads: list[Head]  # the heads, in the pixels of these images
 
     @property
     def is_restyled(self) -> bool:
@@ -85,9 +86,8 @@ class Change:
 
     def _kept_around(self, head: Head, size: float) -> float:
         """Return how much of their detail hair and clothes keep or, if that is more, the background."""
-        is_person = (
-            segment_person(self.frame.astype(np.uint8), head.points[mesh.NOSE_BRIDGE, :2], head.pose.scale) > 0.5
-        )
+        eyes = head.points[mesh.NOSE_BRIDGE, :2]
+        is_person = segment_person(self.frame.astype(np.uint8), eyes, head.pose.scale) > 0.5
         parts = [self._around & side for side in (is_person, ~grown(is_person, 0.1 * head.pose.scale))]
         parts = [part for part in parts if part.mean() > MIN_PART]
         return max(kept_detail(self.picture, self.frame, parts, head.pose.scale, size), default=1.0)

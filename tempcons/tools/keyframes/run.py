@@ -3,7 +3,7 @@
 import logging
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from itertools import count, islice
+from itertools import islice
 from pathlib import Path
 
 from filelock import FileLock
@@ -11,6 +11,7 @@ from filelock import FileLock
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.compositing.filter_file import SUFFIX, save_filter
 from tempcons.errors import ConfigError, InputError, first_few
+from tempcons.tools.file_names import numbered_names
 from tempcons.tools.filters.apply import apply_filter
 from tempcons.tools.filters.people_renderer import PeopleRenderer
 from tempcons.tools.keyframes.canvas import write_frame
@@ -31,13 +32,13 @@ class Painted:
     """The results of ``tempcons paint``."""
 
     result: Path  # the video, or photo
-    filter: Path  # for ``tempcons apply``
+    filter: Path  # the filter file, for ``tempcons apply``
     layer: Path | None  # the edit as a separate layer, with ``render.layer``
     frame_ids: tuple[int, ...]  # the frame of each picture
     left_out: tuple[str, ...]  # locations of paint that is in neither video nor filter
     clip_only: tuple[str, ...] = ()  # locations of edits that are in the video, but not in the filter
     poorly_covered: tuple[tuple[int, int], ...] = ()  # first and last frame id of stretches that need a keyframe
-    next_frame: Path | None = None  # the frame to edit for them, with the edit so far
+    next_frame: Path | None = None  # the best frame for a further keyframe, with the edit so far
     is_restyled: bool = False  # whether the pictures were taken as a whole
 
 
@@ -55,9 +56,8 @@ def paint(source: Path, paths: Sequence[Path], settings: PaintSettings) -> Paint
     if not 1 <= len(paths) <= MAX_PICTURES:
         raise ConfigError("paint", f"{len(paths)} painted pictures", f"give 1 to {MAX_PICTURES}")
     if len(settings.frames) not in (0, len(paths)):
-        raise ConfigError(
-            "paint", f"frame lists {len(settings.frames)} frames for {len(paths)} pictures", "give one for each"
-        )
+        finding = f"frame lists {len(settings.frames)} frames for {len(paths)} pictures"
+        raise ConfigError("paint", finding, "give one for each")
     footage = Footage.open(source, settings.apply)
     with opencv_in_one_thread():  # the flow would otherwise depend on the number of cores
         baked = bake_pictures(footage, paths, settings)
@@ -90,8 +90,7 @@ def _write_results(baked: Baked, footage: Footage) -> dict[str, Path]:
         folder.mkdir(parents=True, exist_ok=True)
         with FileLock(folder / f".{name}.lock"):  # concurrent runs may share a folder
             taken = {path.stem.removesuffix("_layer") for path in folder.iterdir()}
-            stems = (name + f"_{number}" * (number > 1) for number in count(1))
-            stem = next(stem for stem in stems if stem not in taken)
+            stem = next(stem for stem in numbered_names(name) if stem not in taken)
             path = save_filter(folder / f"{stem}{SUFFIX}", baked.filter)
     except OSError as error:
         raise InputError("paint", f"can't write to {folder} ({error.strerror})", "set output.root") from error

@@ -20,14 +20,14 @@ from tempcons.faces.masks.person import segment_person
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.tools.keyframes.redrawing import is_redrawn
 
-# Intensity. An edit starts where the change exceeds STRONG, and extends as far as it exceeds WEAK.
+# An edit starts where the change of intensity exceeds STRONG, and extends as far as it exceeds WEAK.
 # Lower: compression artefacts count as edits. Higher: faint make-up is lost.
 WEAK, STRONG = 4.0, 14.0
 # Intensity of a change that counts even in a single pixel. Lower: specks of noise count. Higher: thin lines are lost.
 CERTAIN = 2 * STRONG
 # The blur before two images are compared. Lower: grain counts as a change. Higher: thin lines are lost.
 COMPARISON_BLUR_PX = 0.8
-# The picture's noise is this percentile of its difference to the frame, times this factor.
+# The picture's noise is the percentile NOISE_PERCENTILE of its difference to the frame, times NOISE_FACTOR.
 # Lower: noise counts as an edit. Higher: a large or faint edit is taken for noise.
 NOISE_PERCENTILE, NOISE_FACTOR = 30, 1.5
 # Fraction of the local contrast that a slightly shifted edge explains.
@@ -37,7 +37,7 @@ SHIFT_TOLERANCE = 0.6
 GAP = 0.1
 # Width of the smallest mark. Lower: specks of noise count. Higher: freckles and thin lines are lost.
 MIN_WIDTH = 0.05
-# Fraction of the pixels within that width that must have changed, and that must have a new colour.
+# Within MIN_WIDTH, the fraction MIN_DENSITY of the pixels must have changed, and MIN_NOVEL_DENSITY have a new colour.
 # Lower: scattered noise starts an edit. Higher: sparse marks, such as stubble, are lost.
 MIN_DENSITY, MIN_NOVEL_DENSITY = 0.3, 0.25
 # How far a weak change may extend from a strong one. Lower: soft shadows are cut. Higher: an edit leaks into noise.
@@ -66,13 +66,15 @@ REMOVAL_RATIO = 2
 # An eye or the mouth may be covered if this fraction of it, and of the skin around it, has changed.
 # Lower: make-up freezes the eyes or lips. Higher: they show through dark glasses or a veil.
 COVERED_FRACTION = 0.65
-# It is covered if it keeps less than this fraction of its contrast. Lower: it shows through. Higher: it freezes.
+# The mouth or an eye counts as covered if it keeps less than this fraction of its contrast.
+# Lower: it shows through. Higher: it freezes.
 COVERED_LIP_CONTRAST, COVERED_EYE_CONTRAST = 0.4, 0.7
 # Fraction of a mark that may lie off the skin, for the mark to go on the mesh.
 # Lower: make-up at the outline becomes a rigid sprite. Higher: a beard is cut off at the jaw.
 MAX_OVERHANG = 0.04
-# In a redrawn picture, a part is a slip of the image model if its area is below this fraction of the largest part's,
-# and below that of a square with this side. Lower: slips stay. Higher: an earring is lost.
+# In a redrawn picture, a changed part is an artefact of the image model if it is smaller than both the fraction
+# MIN_PART of the largest part and a square with the side MIN_PART_SIDE.
+# Lower: artefacts stay. Higher: an earring is lost.
 MIN_PART, MIN_PART_SIDE = 0.02, 2 * GAP
 
 # Changes of the lips' log colour from which they count as edited.
@@ -92,8 +94,9 @@ UNKNOWN_THING_SIDE = 2 * EDGE
 UNKNOWN_THING_RATIO = 2
 # The border of an added thing that may be transparent. Lower: it keeps a fringe of background. Higher: it thins out.
 SOFT_BORDER_PX = 1.5
-# Probabilities over which the segmenter's vote rises, where colours can't decide and where they are no mix of the two
-# sides. Lower: a halo of background. Higher: holes in hair that has the background's colour, or in a highlight.
+# Ranges of the segmenter's probability over which the matte turns opaque. PRIOR_RAMP applies where person and
+# background have the same colour, and HIGHLIGHT_RAMP where a pixel is no mix of their colours.
+# Lower: a halo of background. Higher: holes in hair that has the background's colour, or in a highlight.
 PRIOR_RAMP, HIGHLIGHT_RAMP = (0.1, 0.6), (0.1, 0.5)
 # Opacity from which a pixel counts as opaque. Lower: a hard edge. Higher: the old outline shows through.
 OPAQUE = 0.9
@@ -108,7 +111,7 @@ class Separation:
     picture: np.ndarray
     frame: np.ndarray
     points: np.ndarray  # (468, 3) the mesh
-    scale: float  # px per eye distance
+    scale: float  # the distance between the eyes, in px
     skin: np.ndarray  # where the mesh shows paint, and the eyes and mouth
     others: tuple[np.ndarray, ...] = ()  # the meshes of other people
 
@@ -168,9 +171,8 @@ class Separation:
         """The probabilities (H, W) of this person in the frame and in the picture."""
         eyes = self.points[mesh.NOSE_BRIDGE, :2]
         images = (image.astype(np.uint8) for image in (self.frame, self.picture))
-        masks = (
-            np.maximum(segment_person(image, eyes, self.scale, True), self.grown(self.face, -GAP)) for image in images
-        )
+        inner_face = self.grown(self.face, -GAP)
+        masks = (np.maximum(segment_person(image, eyes, self.scale, thorough=True), inner_face) for image in images)
         return [mask * self.grown(connected_to(mask > POSSIBLE_PERSON, self.face), EDGE) for mask in masks]
 
     @cached_property
@@ -187,7 +189,7 @@ class Separation:
 
     @cached_property
     def old_person(self) -> np.ndarray:
-        """The first of ``people``, with the things that the picture takes away and the segmenter doesn't know."""
+        """The person's probability (H, W) in the frame, plus removed objects that the segmenter misses."""
         outside = self.people[1] < LIKELY_PERSON
         surroundings = _filled(self.frame, outside & ~self.grown(self.changed | (self.people[0] > LIKELY_PERSON), EDGE))
         things = outside & (self.people[0] < 0.5) & self.changed & ~self.background
@@ -225,9 +227,9 @@ class Separation:
         is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (MIN_PART_SIDE * self.scale) ** 2))
         regions = [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
         # People who touch are one to the segmenter. An edit belongs to the one whose face is nearest to most of it.
-        own = distance_to(self.face)
+        to_face = distance_to(self.face)
         others = [distance_to(silhouette(points, self.skin.shape) > 0.5) for points in self.others]
-        return [region for region in regions if all(own[region].mean() <= other[region].mean() for other in others)]
+        return [region for region in regions if all(to_face[region].mean() <= other[region].mean() for other in others)]
 
     def feathered(self, regions: list[np.ndarray]) -> np.ndarray:
         """Return the union of some regions, with a soft edge: (H, W) in [0, 1]."""
@@ -238,7 +240,7 @@ class Separation:
     def own_lips(self) -> np.ndarray:
         """The weight of lips that are only redrawn, and the edit's shadow on them, as (H, W, 2).
 
-        Each frame's own lips speak better than the picture's, so the shadow is all that they take from it.
+        Each frame keeps its own lips, which move with the speech, and takes only the shadow from the picture.
         """
         size = self.skin.shape
         # The lower lip is compared, because a moustache may hang over the upper one.

@@ -4,9 +4,9 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from tempcons.errors import ConfigError, near_names
-from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_settings
+from tempcons.tools.filters.settings import SETTINGS, SHORT_NAMES, ApplySettings, parse_frame, parse_settings
 
-FOLDER = "painted"  # in ``output.root``
+FOLDER = "painted"  # the subfolder of ``output.root`` that gets the results
 PAINT_SETTINGS = {
     "frame": "frame ids or times, such as 12,4.5s",
     "poses": "true also writes frames with the head turned to either side",
@@ -23,9 +23,9 @@ class PaintSettings:
     """The settings of either command."""
 
     apply: ApplySettings
-    frames: tuple[int | str, ...] = ()  # ids or times
+    frames: tuple[int | str, ...] = ()  # the chosen frames, as ids or times
     poses: bool = False
-    restyled: bool | None = None  # None: the pictures decide
+    restyled: bool | None = None  # None detects from the pictures whether they are restyled
 
 
 def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> PaintSettings:
@@ -52,5 +52,5 @@ def parse_paint_settings(arguments: Iterable[str], known: Collection[str]) -> Pa
         raise ConfigError("config", f"restyled = {values['restyled']}", "use auto, true or false")
     if items and poses == "true":
         raise ConfigError("config", "frame and poses both choose frames", "give one of them")
-    frames = tuple(int(item) if item.isdecimal() else item for item in items)
+    frames = tuple(map(parse_frame, items))
     return PaintSettings(parse_settings(apply_arguments), frames, poses == "true", RESTYLED[restyled])

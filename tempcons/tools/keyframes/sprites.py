@@ -48,9 +48,10 @@ MAX_ON_FACE = 0.3
 CHECKED_MARGIN = 2 * GAP
 # The flow of a large sprite is computed on a square of this side. Lower: it misses small motions. Higher: it is slow.
 GRID_PX = 115
-# The blur of the keyframe, in steps of that grid. Lower: the flow follows aliasing. Higher: it has no detail to follow.
+# The blur of the keyframe, in steps of the flow's grid.
+# Lower: the flow follows aliasing. Higher: it has no detail to follow.
 GRID_BLUR = 0.27
-# Values of a sliding pixel's weight over which it loses its detail.
+# A part of the head that slides over the body loses its detail over this range of its transparency.
 # Lower: the edge of a beard is blurred. Higher: the pattern of a collar moves with the beard.
 SLIDING_RAMP = 0.2, 0.7
 # The blur of a mask's edge. Lower: the edge is jagged. Higher: it has a halo.
@@ -61,7 +62,7 @@ ANTIALIAS_PX = 0.7
 WINDOW, MIN_WINDOW_PX = 0.05, 2
 # Squared intensity of detail that is only noise. Lower: flat areas correlate by chance. Higher: faint detail is hidden.
 NOISE_VARIANCE = 0.5
-# Correlations of the two details over which an edit turns from opaque into a tint.
+# Correlations of the picture's and the frame's detail over which an edit turns from opaque into a tint.
 # Lower: the old hair shows through the new. Higher: a shadow carries the keyframe's detail along.
 TINT_RAMP = 0.6, 0.85
 # Changes of intensity over which an edit turns opaque, whatever its detail.
@@ -80,12 +81,12 @@ WIDE_SHRINK = 1.7 * GAP
 # Intensities over which a colour stops counting as a mix of the edit and the frame.
 # Lower: the collar moves with a beard. Higher: strands of another colour turn transparent.
 MIX_RAMP = STRONG, 3 * STRONG
-# Distances from a wide edit over which such a mix stops being considered. The effects are the same.
+# Distances from a wide edit over which colours stop counting as such a mix. Moving it acts like moving MIX_RAMP.
 MIX_REACH_RAMP = 4 * GAP, 6 * GAP
 # Opacity below which the matte's colour is faded out. Lower: noise of the background stays. Higher: fine hair darkens.
 FAINT_OPACITY = 0.15
 
-# Beyond the frame's border, a sprite is smoothed at these distances, and fades out between those.
+# Beyond the frame's border, a sprite is smoothed at the distances SMOOTHED_BEYOND, and fades out over FADED_BEYOND.
 # Lower: a hat that the border has cut ends too soon. Higher: its last row is drawn out into streaks.
 SMOOTHED_BEYOND, FADED_BEYOND = (0.15, 0.5), (0.6, 1.0)
 # How far a cut thing continues, as a fraction of its depth. Lower: a flat crown. Higher: a tall block.
@@ -97,10 +98,11 @@ REMOVAL_REACH = 0.5
 # The outline is buried if it lies this far inside the edited person.
 # Lower: old hair sticks out from under new hair. Higher: the background is replaced without need.
 BURIED_DEPTH = 2 * GAP
-# A zone of removal must hold a disc of the first radius, and extends the second from it, or the third from uncovered
-# background. A lower first value erases slivers of the person; lower other values leave a rim of the old outline.
+# A zone in which the person is removed must hold a disc of ZONE_RADIUS. It extends ZONE_REACH from the centre of that
+# disc, and UNCOVERED_REACH from uncovered background.
+# A lower radius erases slivers of the person. A lower reach leaves a rim of the old outline.
 ZONE_RADIUS, ZONE_REACH, UNCOVERED_REACH = 4 * GAP, 7 * GAP, 3 * GAP
-# The blur of that zone. Lower: its edge shows. Higher: the old outline shows through.
+# The blur of a zone of removal. Lower: its edge shows. Higher: the old outline shows through.
 ZONE_FEATHER = 0.02
 # Opacity or probability up to which a pixel counts as clean background.
 # Lower: little background is known. Higher: it has traces of the person.
@@ -126,9 +128,8 @@ def bake_sprites(
     plate = cache(lambda: _clean_plate(parts, other_frames if parts.grown(uncovered, -EDGE).any() else ()))
     sprites, lacking = [], keyframe.describe(parts.grown(uncovered, -EDGE / 2), "uncovered background")
     for is_body in set(on_body):
-        weight = parts.feathered(
-            [region for region, flag in zip(parts.regions, on_body, strict=True) if flag == is_body]
-        )
+        regions = [region for region, flag in zip(parts.regions, on_body, strict=True) if flag == is_body]
+        weight = parts.feathered(regions)
         support = was_person if is_body else was_person & (height < EARS) | parts.face
         lacking += keyframe.describe((weight > 0.5) & (height > CHIN), "on the body")[: int(is_body)]
         removed = _removal(parts, weight * opacity > OPAQUE, uncovered & (weight > 0))
@@ -138,9 +139,8 @@ def bake_sprites(
             sliding = ramp(height, (EARS, CHIN)) * ramp(distance_to(support) / parts.scale, (0, GAP))
             sliding *= _shows_through(parts)
         sprite = _cut_out(keyframe, opacity * (1 - sliding), weight, ramp(sliding, SLIDING_RAMP))
-        step = max(
-            1, parts.scale / GRID_EYES_PX, np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale))) / GRID_PX
-        )
+        mean_side = np.sqrt(np.prod(np.add(sprite.film.shape[:2], parts.scale)))
+        step = max(1, parts.scale / GRID_EYES_PX, mean_side / GRID_PX)
         source = cv2.convertScaleAbs(blur(parts.frame, GRID_BLUR * step))
         scene = Scene(source, (255 * masks).astype(np.uint8), plate() if removed.any() else None, step)
         sprites.append(replace(sprite, on_body=is_body, scene=scene))
@@ -157,7 +157,8 @@ def bake_sprites(
 
 def _is_on_body(parts: Separation, region: np.ndarray, heights: np.ndarray) -> bool:
     """Return whether a region, whose pixels have these heights (N,), rests on the body rather than on the head."""
-    hangs_down = (heights > CHIN).sum() > min(len(heights) / 2, parts.scale**2)  # half of it, or a square eye distance
+    # Half of the region, or one square eye distance of it, must lie below the chin.
+    hangs_down = (heights > CHIN).sum() > min(len(heights) / 2, parts.scale**2)
     return bool(hangs_down and parts.face[region].mean() < MAX_ON_FACE)
 
 
@@ -229,7 +230,7 @@ def _rounded_off(film: np.ndarray, scale: float) -> tuple[np.ndarray, np.ndarray
     inside = np.zeros(padded.shape[:2], bool)
     inside[margin:-margin, margin:-margin] = True
     beyond = distance_to(inside) / scale
-    for distance in SMOOTHED_BEYOND:  # or the last row would be drawn out into streaks
+    for distance in SMOOTHED_BEYOND:  # without smoothing, the last row would be drawn out into streaks
         padded += ramp(beyond, (distance / 4, distance))[..., None] * (blur(padded, distance * scale / 2) - padded)
     padded *= 1 - ramp(beyond, FADED_BEYOND)[..., None]
     inside[-margin:, margin:-margin] = True
@@ -246,7 +247,8 @@ def _removal(parts: Separation, replaced: np.ndarray, uncovered: np.ndarray) -> 
     kept = was_person & is_person & ~replaced
     kept &= parts.grown(parts.grown(kept, -EDGE), 2 * EDGE)  # a sliver along the outline is the segmenter's error
     outline = was_person & ~parts.grown(was_person, -EDGE)
-    buried = outline & parts.grown(is_person, -BURIED_DEPTH)  # by something that hides it in other frames too
+    # Where the outline lies deep under the edit, the edit hides it in other frames too.
+    buried = outline & parts.grown(is_person, -BURIED_DEPTH)
     to_replaced, to_kept = distance_to(replaced & outline & ~buried | uncovered), distance_to(kept | buried)
     zone = (to_replaced < to_kept) & (to_replaced < REMOVAL_REACH * parts.scale)
     zone &= parts.grown(parts.grown(zone, -ZONE_RADIUS), ZONE_REACH) | parts.grown(uncovered, UNCOVERED_REACH)

@@ -7,7 +7,7 @@ import pytest
 
 from tempcons.base.frames import Frames
 from tempcons.errors import InputError
-from tempcons.tools.deflicker.match import Alignment, match
+from tempcons.tools.temporal_alignment import Alignment, match
 from tempcons.video.clip_frames import Clip
 from tempcons.video.signatures import common_area, cuts_from_signatures, signatures
 

@@ -35,7 +35,7 @@ def output(tmp_path: Path) -> list[str]:
 
 
 @pytest.mark.journey
-def test_the_command(tmp_path, output):
+def test_the_command_writes_a_steady_video_without_torch(tmp_path, output):
     original, edited = encode(tmp_path / "original.mp4", ORIGINAL), tmp_path / "it's, edited.mp4"
     encode(edited, EDITED, sound_s=0.4)
     command = [sys.executable, "-X", "importtime", ROOT / "train.py", "steady", original, edited, *output]
@@ -54,7 +54,7 @@ def test_the_command(tmp_path, output):
     assert "Without flicker" in (folder / "report.html").read_text(encoding="utf-8")
 
 
-def test_without_an_original_and_from_a_folder(tmp_path, output):
+def test_a_folder_without_an_original_loses_its_flicker(tmp_path, output):
     images = write_images(EDITED, tmp_path / "images")
     result = tempcons.steady(images, *output, folder=tmp_path / "result")
     assert result.folder == tmp_path / "result" and result.report.stat().st_size
@@ -64,7 +64,7 @@ def test_without_an_original_and_from_a_folder(tmp_path, output):
 @pytest.mark.parametrize(
     ("name", "pixel_format"), [("deep.mp4", "yuv420p10le"), ("odd.mp4", "yuv420p"), ("animated.webp", "yuv420p")]
 )
-def test_formats_that_other_tools_write(tmp_path, output, name, pixel_format):
+def test_formats_that_other_tools_write_are_steadied(tmp_path, output, name, pixel_format):
     if name == "deep.mp4":
         encode(tmp_path / name, EDITED, pixel_format="yuv420p10le")
     elif name == "odd.mp4":

@@ -67,7 +67,7 @@ def test_the_face_changes_and_all_else_is_kept(tmp_path, frames, half, how):
     assert after.timestamps_s == pytest.approx(before.timestamps_s, abs=1e-3)
 
 
-def test_strength_times_and_stacks(tmp_path, frames, half):
+def test_double_strength_equals_a_stack_of_two_within_the_span(tmp_path, frames, half):
     clip = encode(tmp_path / "talk.mp4", frames)
     for filters, settings in ((half, ["strength=2"]), ([half, half], [])):
         edited = read_all(applied(filters, clip, "from=0.1s", "fade=0", *settings).result)
@@ -193,7 +193,7 @@ def test_a_video_of_one_frame_is_edited_as_a_photo(tmp_path, frames, half, pixel
         ("edit=beard a.mp4 a.mp4", "tempcons apply beard CLIP"),
     ],
 )
-def test_what_is_no_filter_is_called_what_it_is(tmp_path, frames, capsys, arguments, message):
+def test_the_error_for_a_file_that_is_no_filter_says_what_it_is(tmp_path, frames, capsys, arguments, message):
     Image.fromarray(frames[0]).save(tmp_path / "hat.png")
     encode(tmp_path / "a.mp4", frames[:2])
     ended = train(["apply", *arguments.split()], capsys, tmp_path)

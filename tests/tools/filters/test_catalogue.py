@@ -42,7 +42,7 @@ def test_the_packaged_files_match_the_list_and_are_small():
 
 
 @pytest.mark.parametrize("name", READY_MADE)
-def test_each_has_its_licences_and_is_documented(name, capsys):
+def test_each_filter_has_its_licences_and_is_documented(name, capsys):
     filter_ = find_filter(name)
     assert filter_.name == name and filter_.commercial_use == (name in OPEN)
     assert (set(filter_.licences.values()) == {"Apache-2.0"}) == (name in OPEN)
@@ -108,12 +108,12 @@ def test_a_smile_raises_both_corners_and_moves_what_is_stacked(demo):
         ("shades", "sunglasses"),
     ],
 )
-def test_aliases(text, name):
+def test_an_alias_finds_its_filter(text, name):
     assert is_filter_name(text) and find_filter(text).name == name
 
 
 @pytest.mark.parametrize("text", ["crimson", "Crimson", "#DC143C", "dc143c", "rgb(220, 20, 60)"])
-def test_colours(text):
+def test_all_notations_of_a_colour_give_the_same_lipstick(text):
     assert is_filter_name(f"lipstick:{text}")
     assert 255 * find_filter(f"lipstick:{text}").layers[0].colour == pytest.approx([220, 20, 60])
     assert parse_colour("dark red") == pytest.approx(parse_colour("#8b0000"))
@@ -152,7 +152,7 @@ def test_clip_names_are_not_mistaken_for_filters(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
-def test_the_command_stacks_them_without_torch(tmp_path, demo):
+def test_the_command_stacks_filters_without_torch(tmp_path, demo):
     Image.fromarray(demo[0]).save(tmp_path / "me.png")
     arguments = ["beard", "lipstick:#a01030", "smooth", str(tmp_path / "me.png"), f"output.root={tmp_path}"]
     code = f"import sys; from tempcons.commands.apply import main; main({arguments}); assert 'torch' not in sys.modules"

@@ -112,7 +112,7 @@ def test_a_mole_is_removed(tmp_path, take):
 
 
 @pytest.mark.parametrize("factor", [0.8, 2.1])
-def test_the_output_of_an_image_model(tmp_path, take, factor):
+def test_the_tint_and_noise_of_an_image_model_are_not_taken_for_paint(tmp_path, take, factor):
     frame, head = take.canvas
     picture = dot(frame, head, LEFT_CHEEK)
     painted = paint(tmp_path, take, brushes.through_image_model(picture, factor))
@@ -127,7 +127,7 @@ def test_the_output_of_an_image_model(tmp_path, take, factor):
 @pytest.mark.parametrize(
     ("name", "settings"), [("talk_frame_3 copy.png", []), ("a.png", ["frame=3"]), ("a.png", ["frame=0.13s"])]
 )
-def test_a_transparent_layer(tmp_path, take, name, settings):
+def test_a_transparent_layer_keeps_its_colour_and_opacity(tmp_path, take, name, settings):
     frame, head = take.canvas
     layer = np.full((*frame.shape[:2], 4), (*BLUE, 0), np.uint8)
     layer = dot(dot(layer, head, LEFT_CHEEK, (*BLUE, 255)), head, FOREHEAD, (*BLUE, 128))
@@ -254,7 +254,7 @@ def test_paint_keeps_its_colour_on_another_skin(tmp_path, take):
     assert colour_at(np.asarray(Image.open(applied.result)), head, LEFT_CHEEK) == pytest.approx(BLUE, abs=22)
 
 
-def test_a_photo(tmp_path, take):
+def test_a_photo_can_be_painted(tmp_path, take):
     frame, head = take.canvas
     Image.fromarray(frame).save(tmp_path / "me.png")
     Image.fromarray(dot(frame, head, CHIN)).save(tmp_path / "mine.png")
@@ -262,7 +262,7 @@ def test_a_photo(tmp_path, take):
     assert colour_at(np.asarray(Image.open(painted.result)), head, CHIN) == pytest.approx(BLUE, abs=8)
 
 
-def test_the_commands(tmp_path, take, capsys):
+def test_frame_writes_a_canvas_that_paint_refuses_while_it_is_unpainted(tmp_path, take, capsys):
     ended = train(["frame", str(take.path), "frame=3"], capsys, tmp_path)
     canvas = Path("outputs", "painted", "talk_frame_3.png")
     assert ended.code == 0 and f"frame: {canvas}" in ended.out and "tempcons paint " in ended.out

@@ -5,7 +5,7 @@ line, and jumps where frames were dropped.
 """
 
 import logging
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -13,18 +13,20 @@ import numpy as np
 
 from tempcons.base.frames import evenly_spaced
 from tempcons.errors import InputError
+from tempcons.tools.registration import aspect_difference
 from tempcons.video.clip_frames import Clip
 
 log = logging.getLogger(__name__)
 
-ASPECT_TOLERANCE = 0.03  # relative; tools round sides to multiples of 8 or 16
-MARGIN = 8  # frames
+ASPECT_TOLERANCE = 0.03  # aspect ratios may differ by this fraction, as tools round sides to multiples of 8 or 16
+MARGIN = 8  # the path may shift by this many frames beyond the expected range of offsets
 JUMP_COST = 0.05  # cost of skipping frames or going back, in units of one frame's similarity
-MIN_SIMILARITY = 0.2  # the mean similarity of unrelated videos is lower
+MIN_SIMILARITY = 0.2  # videos with a lower mean similarity count as unrelated
 SAMPLES = 64  # number of edited frames on which candidate lines are compared
-RATE_FACTORS = range(2, 11)  # by which tools skip or interpolate frames
-COMMON_FPS = (8, 10, 12, 15, 16, 24, 25, 30, 48, 50, 60)  # that tools resample to
-# Another rate than the nominal one must cut the mismatch to this fraction, and by more than this noise per frame.
+RATE_FACTORS = range(2, 11)  # the factors by which tools skip or interpolate frames
+COMMON_FPS = (8, 10, 12, 15, 16, 24, 25, 30, 48, 50, 60)  # frame rates that tools often resample to
+# Another frame rate replaces the nominal one only if its cost per frame is below MAX_COST_RATIO times the nominal cost,
+# by a margin of COST_NOISE.
 MAX_COST_RATIO, COST_NOISE = 0.5, 1e-4
 INTERPOLATED_STEP = 0.75  # original frames per edited frame below which the edit counts as interpolated
 
@@ -86,7 +88,7 @@ def match(edited: Clip, original: Clip, edited_signatures: np.ndarray, original_
         InputError: their aspect ratios or their content differ.
     """
     (height, width), (original_height, original_width) = edited.frames.size, original.frames.size
-    if abs(width / height / (original_width / original_height) - 1) > ASPECT_TOLERANCE:
+    if aspect_difference(edited.frames.size, original.frames.size) > ASPECT_TOLERANCE:
         finding = (
             f"{edited.source.name} is {width}x{height}, "
             f"{original.source.name} {original_width}x{original_height}: another shape (aspect ratio)"
@@ -116,12 +118,12 @@ def match_equally_long(
     An edit such as a depth map hardly resembles its original, and the best match by content is then chance.
     """
     positions = np.arange(len(edited_signatures), dtype=np.float64)
-    own = float((edited_signatures * original_signatures).sum(1).mean())
+    one_to_one = float((edited_signatures * original_signatures).sum(1).mean())
     with suppress(InputError):
         other = match(edited, original, edited_signatures, original_signatures)
-        if 1 - _similarity(other, edited_signatures, original_signatures) < MAX_COST_RATIO * (1 - own):
+        if 1 - _similarity(other, edited_signatures, original_signatures) < MAX_COST_RATIO * (1 - one_to_one):
             return other
-    if own < MIN_SIMILARITY:
+    if one_to_one < MIN_SIMILARITY:
         names = edited.source.name, original.source.name
         log.warning("steady: %s hardly resembles %s; their frames are paired one to one", *names)
     return Alignment(positions, positions)
@@ -157,6 +159,24 @@ def _other_rates(nominal: np.ndarray, original: Clip) -> Iterator[list[float]]:
     yield [same_duration, *(original.fps / fps for fps in COMMON_FPS)]
 
 
+def viterbi(costs: np.ndarray, steps: int, advance: Callable[..., tuple[np.ndarray, np.ndarray]]) -> list[int]:
+    """Return the ``steps + 1`` states along the cheapest path, by dynamic programming.
+
+    Args:
+        costs: (N,) the cost of starting in each state.
+        advance: takes the total costs (N,) so far and the step's number. It returns the total costs (N,) after that
+            step, and the best predecessor (N,) of each state.
+    """
+    predecessors = []
+    for step in range(steps):
+        costs, came_from = advance(costs, step)
+        predecessors.append(came_from)
+    path = [int(costs.argmin())]
+    for came_from in reversed(predecessors):
+        path.append(int(came_from[path[-1]]))
+    return path[::-1]
+
+
 def _best_offset(mismatch: Mismatch, line: np.ndarray) -> tuple[float, int]:
     """Return the lowest mean mismatch along a shifted line (T,) of positions, and that shift in frames."""
     start, stop = -round(line[-1]), len(mismatch.original)
@@ -171,18 +191,16 @@ def _best_path(mismatch: Mismatch, line: np.ndarray, offset: int) -> tuple[float
     spare = len(mismatch.original) - 1 - round(line[-1])
     start, stop = min(offset, 0) - MARGIN, max(offset, spare, 0) + MARGIN + 1
     shifts = np.arange(start, stop)
-    costs = np.abs(shifts) * COST_NOISE  # breaks the tie in a static video
-    came_from = np.empty((len(line), len(shifts)), np.int32)
-    for t, position in enumerate(np.rint(line).astype(int).tolist()):
+    positions = np.rint(line).astype(int)
+
+    def advance(costs: np.ndarray, t: int) -> tuple[np.ndarray, np.ndarray]:
         best = int(costs.argmin())
-        jumps = costs > costs[best] + JUMP_COST
-        came_from[t] = np.where(jumps, best, np.arange(len(shifts)))
+        came_from = np.where(costs > costs[best] + JUMP_COST, best, np.arange(len(shifts), dtype=np.int32))
         # Positions beyond the ends must cost less than a jump, or the path would keep jumping back to the last frame.
-        row = mismatch.row(t, position + start, position + stop, max_outside_cost=0.9 * JUMP_COST)
-        costs = np.where(jumps, costs[best] + JUMP_COST, costs) + row
-    path, state = np.empty(len(line), np.int64), int(costs.argmin())
-    for t in reversed(range(len(line))):
-        path[t], state = shifts[state], came_from[t, state]
-    nearest = (np.rint(line).astype(int) + path).tolist()
-    cost = sum(mismatch.row(t, index, index + 1)[0] for t, index in enumerate(nearest))
+        row = mismatch.row(t, positions[t] + start, positions[t] + stop, max_outside_cost=0.9 * JUMP_COST)
+        return np.minimum(costs, costs[best] + JUMP_COST) + row, came_from
+
+    start_costs = np.abs(shifts) * COST_NOISE  # breaks the tie in a static video
+    path = shifts[viterbi(start_costs, len(line), advance)[1:]]
+    cost = sum(mismatch.row(t, index, index + 1)[0] for t, index in enumerate(positions + path))
     return float(cost + JUMP_COST * np.count_nonzero(np.diff(path))) / len(line), Alignment(line + path[0], line + path)
