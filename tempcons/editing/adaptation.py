@@ -29,11 +29,8 @@ def add_difference(generator: Generator, asset: Asset | StyleFile, strength: flo
     state = edited.state_dict()
     changes = (asset if isinstance(asset, StyleFile) else decode_style(asset)).differences
     if unknown := sorted(name for name in changes if name not in state or state[name].shape != changes[name].shape):
-        raise WeightsError(
-            "edit",
-            f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}",
-            "learn it for this generator",
-        )
+        finding = f"{asset.record['name']} changes unknown layers: {', '.join(unknown[:3])}"
+        raise WeightsError("edit", finding, "learn it for this generator")
     for name, value in changes.items():
         state[name].add_(strength * value)
     return edited

@@ -25,9 +25,9 @@ class EditSource:
 
     editor: Editor
     strength: float = 1.0  # the usual scale of the change
-    # The part that it changes: the band around the "eyes" (glasses), the "face", or the "head" with its hair.
+    # The part that the edit changes: the band around the "eyes" (glasses), the "face", or the "head" with its hair.
     part: Part = "face"
-    is_surface: bool = False  # makes it a surface edit if its file sets no ``layer``
+    is_surface: bool = False  # whether the edit is a surface when its file sets no ``layer``
 
 
 @dataclass(frozen=True)
@@ -48,7 +48,7 @@ class EditConfig:
     layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
     # Overrides ``layer`` when the strength is negative.
     reversed_layer: Literal["surface", "accessory", "replacement", "auto"] | None = None
-    tinted: bool = False  # force dark lenses, since the generator's can be hard to tell from dark skin
+    tinted: bool = False  # force dark lenses; generated lenses can be hard to tell from dark skin
     surface: SurfaceConfig = field(default_factory=SurfaceConfig)
     check_result: bool = False  # test on one frame whether ``target`` shows, and adapt the strength
     protected_region: Literal["face", "upper_face"] | None = None  # what a replacement leaves as it is

@@ -23,7 +23,8 @@ from tempcons.networks.render import render_frames
 from tempcons.networks.weights.assets import load_state, save_state
 
 NOISE_WEIGHT_FILE = "kept_noise.safetensors"
-STYLE_STRIDE = 4  # a style needs the unedited frames only for a mask that is averaged over many more
+# For a style, only every fourth unedited frame is rendered. They serve only for a mask that is averaged over time.
+STYLE_STRIDE = 4
 
 
 def edit(
@@ -84,16 +85,16 @@ def edit(
     base, codes, generator = apply_edits(folder)
     edited = Rendering(codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder)
     stride = 1 if edits[0].frame_filter is None else STYLE_STRIDE
-    held = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
-    unedited = _render_unedited(base, latents.codes, held, context) if with_unedited else None
+    indices = np.concatenate([scene.start + np.arange(len(scene)) // stride * stride for scene in aligned.scenes])
+    unedited = _render_unedited(base, latents.codes, indices, context) if with_unedited else None
     return EditedCrops.of(
         edited, unedited, aligned, windows=windows, domain=config.domain, frame_filter=edits[0].frame_filter
     )
 
 
-def _render_unedited(generator: ImageGenerator, codes: Tensor, held: np.ndarray, context: Context) -> Rendering:
-    """Render the frames at the indices ``held`` (T,), each only once."""
-    rendered, positions = np.unique(held, return_inverse=True)
+def _render_unedited(generator: ImageGenerator, codes: Tensor, indices: np.ndarray, context: Context) -> Rendering:
+    """Render the frames at ``indices`` (T,), each only once."""
+    rendered, positions = np.unique(indices, return_inverse=True)
 
     def make(folder: Path) -> None:
         render_frames(generator, codes[rendered], folder / "frames.npy", context.family.device)

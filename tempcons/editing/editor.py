@@ -31,7 +31,7 @@ class Edit:
 
     apply: Callable[[Tensor, ImageGenerator], tuple[Tensor, ImageGenerator]]
     files: Sequence[dict[str, str]] = ()
-    frame_filter: FrameFilter | None = None  # of a style that has one
+    frame_filter: FrameFilter | None = None  # a style's filter for the whole frame, if it has one
 
 
 class Editor(ABC):
@@ -51,7 +51,7 @@ class Editor(ABC):
         """Do the work that needs no clip, such as training, and return the editor to load. A run calls this once.
 
         Args:
-            folder: of the run's outputs; None if nothing is to be written.
+            folder: the folder of the run's outputs; None if nothing is to be written.
         """
         return self
 
@@ -59,7 +59,7 @@ class Editor(ABC):
         """Return the editor to load for one inverted person. A run calls this on the result of :meth:`prepare`.
 
         Args:
-            geometry: of the inverted frames.
+            geometry: the face's geometry in the inverted frames.
         """
         return self
 

@@ -20,7 +20,8 @@ class FileEditor(Editor):
     """An editor that reads weights."""
 
     weights: str = ""  # the name of bundled or published weights
-    file: str | None = None  # the user's own. It takes the place of a style's weights, but not of other weights.
+    # The path of the user's own weights. If ``weights`` is set too, the file takes precedence only for a style.
+    file: str | None = None
 
     def __post_init__(self) -> None:
         if self.file is not None and not Path(self.file).is_file():
@@ -71,7 +72,7 @@ class TextTrainingConfig:
     lambda_direction: float = 0.0  # directional CLIP loss from ``edit.source`` to ``edit.target`` (StyleGAN-NADA)
     lambda_global: float = 0.0  # global CLIP loss towards ``edit.target`` (StyleCLIP)
     lambda_l2: float = 0.0  # mean squared change of the codes; only for a mapper
-    schedule: Schedule = "constant"  # of the learning rate
+    schedule: Schedule = "constant"  # how the learning rate changes over the steps
     clip: dict[str, float] = field(default_factory=lambda: {STYLE_CLIP: 1.0})  # loss weight of each CLIP model
 
     def __post_init__(self) -> None:

@@ -21,9 +21,10 @@ from tempcons.networks.family import Family
 from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 
-SAMPLED_FRAMES, GRID = 4, 64  # number of frames that are compared; side in px at which they are compared
-REMOVAL_DILATION = 4  # px at GRID; what an edit removes is larger in the clip than in a render of the codes
-CHANGE_RAMP = 0.02, 0.08  # image change on the [-1, 1] scale: all noise is kept below it, and none above it
+SAMPLED_FRAMES, GRID = 4, 64  # 4 frames are compared, at 64 x 64 px
+# The area that an edit removes is dilated by this many px at GRID: it is larger in the clip than in the render.
+REMOVAL_DILATION = 4
+CHANGE_RAMP = 0.02, 0.08  # the noise fades out over this range of the image's change, on the [-1, 1] scale
 STYLE_NOISE_WEIGHT = 0.8  # weight of the noise under a style (out-of-domain edit), whose lines follow the noise
 
 # The signature of change_at_strength_1, which callers may wrap in a cache.

@@ -19,8 +19,8 @@ from tempcons.errors import ConfigError, near_names
 from tempcons.video.span import Span
 
 BUNDLED = Catalogue()
-OF_EDIT = settings_of(EditConfig).keys() - {"definition"}
-OF_DEFINITION = settings_of(EditSource).keys() - {"editor"}
+EDIT_FIELDS = settings_of(EditConfig).keys() - {"definition"}
+DEFINITION_FIELDS = settings_of(EditSource).keys() - {"editor"}
 
 
 def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDLED, where: str = "edit") -> EditConfig:
@@ -38,13 +38,13 @@ def parse_edit(values: dict[str, Any], family: str, catalogue: Catalogue = BUNDL
     parts = [part for item in stack for part in _stack_item(str(item), values, catalogue)]
     if not parts:
         raise ConfigError("config", "edit.stack names no edits", "write, for example, edit.stack=[smile,beard:0.5]")
-    known = {*OF_EDIT, *EDITOR_SETTINGS, *catalogue.names("family"), *(name for part in parts for name in part)}
+    known = {*EDIT_FIELDS, *EDITOR_SETTINGS, *catalogue.names("family"), *(name for part in parts for name in part)}
     for name in values.keys() - known:
         raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
     edits = [_parse_single(part, family, catalogue, where) for part in parts]
-    own = {name: value for name, value in values.items() if name in OF_EDIT}
-    own |= {"name": "+".join(edit.name for edit in edits), "stack": edits}
-    return build_dataclass(EditConfig, ({"recipes": edits[0].recipes} if len(edits) == 1 else {}) | own, where)
+    edit_values = {name: value for name, value in values.items() if name in EDIT_FIELDS}
+    edit_values |= {"name": "+".join(edit.name for edit in edits), "stack": edits}
+    return build_dataclass(EditConfig, ({"recipes": edits[0].recipes} if len(edits) == 1 else {}) | edit_values, where)
 
 
 def parse_stack(stack: Sequence[str], family: str) -> EditConfig:
@@ -56,31 +56,34 @@ def _parse_single(values: dict[str, Any], family: str, catalogue: Catalogue, whe
     values = migrate_edit(values)
     families = [name for name in values if name in (family, *catalogue.names("family"))]
     families += [name for name in values if is_component(values[name]) and TARGET not in values]
-    own = {name: value for name, value in values.items() if name in OF_EDIT}
-    given = {name: value for name, value in values.items() if name not in (*OF_EDIT, *families)}
-    given |= values.get(family) or {}
-    if TARGET not in given:
+    edit_values = {name: value for name, value in values.items() if name in EDIT_FIELDS}
+    editor_values = {name: value for name, value in values.items() if name not in (*EDIT_FIELDS, *families)}
+    editor_values |= values.get(family) or {}
+    if TARGET not in editor_values:
         others = ", ".join(f"family={name}" for name in dict.fromkeys(families) if values[name])
         hint = f"choose {others}" if others else f"its file names no editor; add {TARGET}: MODULE.CLASS"
-        raise ConfigError("edit", f"{own.get('name', 'the edit')} does not exist for family={family}", hint)
-    definition = {name: given.pop(name) for name in OF_DEFINITION & given.keys()}
-    make_importable((component.target for component in components_in(given)), catalogue.folders)
-    component = Component.from_setting(given, f"{where}.{family}" if is_component(values.get(family)) else where)
-    unread = set(EDITOR_SETTINGS) - set(component.parameters())  # a run warns of them
-    settings = {name: value for name, value in given.items() if name not in unread}
-    offered: dict[str, Any] = {name: own[name] for name in ("source", "target") if name in own}
-    offered |= {"strength": definition["strength"]} if "strength" in definition else {}
+        raise ConfigError("edit", f"{edit_values.get('name', 'the edit')} does not exist for family={family}", hint)
+    definition = {name: editor_values.pop(name) for name in DEFINITION_FIELDS & editor_values.keys()}
+    make_importable((component.target for component in components_in(editor_values)), catalogue.folders)
+    section = f"{where}.{family}" if is_component(values.get(family)) else where
+    component = Component.from_setting(editor_values, section)
+    unused_names = set(EDITOR_SETTINGS) - set(component.parameters())  # a run warns of these settings later
+    settings = {name: value for name, value in editor_values.items() if name not in unused_names}
+    inherited: dict[str, Any] = {name: edit_values[name] for name in ("source", "target") if name in edit_values}
+    inherited |= {"strength": definition["strength"]} if "strength" in definition else {}
     _check_names(settings.keys() - (values.get(family) or {}).keys(), component, where)
-    definition["editor"] = Component(settings, component.where).build(Editor, **offered)
-    own = {"name": type(definition["editor"]).__name__} | own
-    return build_dataclass(EditConfig, own | {"definition": build_dataclass(EditSource, definition, where)}, where)
+    definition["editor"] = Component(settings, component.where).build(Editor, **inherited)
+    edit_values = {"name": type(definition["editor"]).__name__} | edit_values
+    edit_values["definition"] = build_dataclass(EditSource, definition, where)
+    return build_dataclass(EditConfig, edit_values, where)
 
 
 def _check_names(names: set[str], component: Component, where: str) -> None:
     """Raise ConfigError for a name at the top of an edit's file that is neither the edit's nor its editor's."""
-    if TARGET not in names:  # otherwise the editor's own check has the same prefix
+    # An editor that is named at the top of the file checks these names itself.
+    if TARGET not in names:
         for name in names - set(component.parameters()):
-            known = [*OF_EDIT, *TIMES, *component.parameters()]
+            known = [*EDIT_FIELDS, *TIMES, *component.parameters()]
             raise ConfigError("config", f"no setting {where}.{name}", near_names(str(name), known))
 
 

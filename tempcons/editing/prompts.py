@@ -50,13 +50,10 @@ def log_prompts(edit: EditConfig) -> None:
         # A token has at least one character, and each word adds at most one more token.
         if 2 * len(part.target) >= LENGTH and len(segment(part.target, vocabulary())) >= LENGTH:
             log.warning("edit: the text model reads only the first %d tokens of the text, about 50 words", LENGTH - 1)
-        if not part.check_result and not is_renderable(part):  # else the result itself is checked
+        if not part.check_result and not is_renderable(part):  # check_result tests a rendered frame instead
             argument = shlex.quote(f"edit.target={part.target}")
-            log.warning(
-                "edit: the generator can hardly show %r on a face; edit=nada_text %s trains it as a style",
-                part.target,
-                argument,
-            )
+            hint = f"edit=nada_text {argument} trains it as a style"
+            log.warning("edit: the generator can hardly show %r on a face; %s", part.target, hint)
 
 
 def is_renderable(part: EditConfig) -> bool:

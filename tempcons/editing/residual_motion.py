@@ -38,8 +38,8 @@ from tempcons.networks.residual_motion import warp_images
 from tempcons.networks.weights.assets import load_state, save_state
 
 SIZE, GRID = 256, 64  # the largest side in px at which flow is estimated, and the one at which it is stored
-FLOW_SIGMA = 0.5  # px at GRID; a less smooth warp puts kinks into lids and irises
-BORDER_PX = 3  # at GRID; the warp towards a border fades over this distance, as nothing lies beyond it
+FLOW_SIGMA = 0.5  # the flow's blur, in px at GRID; a less smooth warp puts kinks into lids and irises
+BORDER_PX = 3  # the warp fades out over this many px at GRID towards the border, as nothing lies beyond it
 PULL = 0.015  # weight of r_t^2; a correction fades within about eight frames
 # The direct edit's fields must also describe the source's motion, but only roughly. That motion is several times as
 # large as the corrections, so at its full weight it would take most of a long clip's fields.
@@ -64,7 +64,7 @@ class SourceMotion:
     """Makes renderings of consecutive frames move as their source does."""
 
     source: Aligned
-    mask: np.ndarray  # (T, GRID, GRID) in [0, 1], where they follow it
+    mask: np.ndarray  # (T, GRID, GRID) in [0, 1], where the renderings follow the source
     components: int  # flow fields to add, if the codes have room for as many
     cache: Cache
 
@@ -108,15 +108,12 @@ class SourceMotion:
             write_frames(folder / "frames.npy", (len(frames), *frames.size), images)
 
         folder = self.cache.get("warped", {"frames": frames, "fields": fields, "weights": weights}, make)
-        generator, codes = (
-            copy.deepcopy(require_stylegan(rendering.generator, "residual_motion")),
-            rendering.codes.clone(),
-        )
+        generator = copy.deepcopy(require_stylegan(rendering.generator, "residual_motion"))
+        codes = rendering.codes.clone()
         generator.motion = fields if generator.motion is None else torch.cat([fields, generator.motion])
         codes[:, -1, -len(generator.motion) :][:, : len(fields)] = weights
-        return replace(
-            rendering, codes=codes, generator=generator, frames=Frames.open(folder / "frames.npy"), folder=folder
-        )
+        warped = Frames.open(folder / "frames.npy")
+        return replace(rendering, codes=codes, generator=generator, frames=warped, folder=folder)
 
 
 def fit_motion(
@@ -147,9 +144,9 @@ def fit_motion(
 
     steps = torch.zeros(len(source), 2, 2 * GRID**2)
     indices = [index for scene in scenes for index in scene[:-1]]
-    with opencv_in_one_thread():  # as in DISFlow
-        found = track(in_threads(step_at, indices), "fitting the motion", len(indices))
-        for index, step in zip(indices, found, strict=True):
+    with opencv_in_one_thread():  # the flow would otherwise depend on the number of threads
+        estimates = track(in_threads(step_at, indices), "fitting the motion", len(indices))
+        for index, step in zip(indices, estimates, strict=True):
             steps[index] = step
     wobble, motion = steps[evenly_spaced(len(steps), MAX_PCA_FRAMES)].unbind(1)
     sample = torch.cat([wobble, source_weight * motion]) if source_weight else wobble

@@ -30,7 +30,7 @@ from tempcons.networks.weights import registry
 from tempcons.networks.weights.assets import Asset, read_asset, save_asset
 from tempcons.networks.weights.load import load_clip
 
-EPOCH_STEPS = 50  # between two checkpoints
+EPOCH_STEPS = 50  # the number of steps between two checkpoints
 # A shorter change of the CLIP features has no meaningful direction. Without this floor, the gradients of the first
 # steps, when both generators still render the same images, would dominate Adam's moments.
 MIN_CHANGE_NORM = 0.1

@@ -20,8 +20,8 @@ from tempcons.networks.weights.assets import load_asset
 
 PROMPT_TEMPLATES = ("{}", "a photo of {}", "a portrait of {}")
 TARGET_SCORE = 3.5  # a face's score for the prompt after the edit, in standard deviations among faces
-MIN_SCORE_GAIN = 1.0  # smallest increase of that score
-MAX_CHANGE_NORM = 4.5  # in standard deviations of the codes; longer changes break faces
+MIN_SCORE_GAIN = 1.0  # an edit aims to raise the score by at least this much
+MAX_CHANGE_NORM = 4.5  # the longest change, in standard deviations of the codes; longer changes break faces
 RIDGE_WEIGHT = 4.5  # weight of the ridge penalty on the change's length, relative to the data term
 
 

@@ -38,8 +38,8 @@ class CodeEditor(Editor):
 class Direction(FileEditor, CodeEditor):
     """A direction in W+, such as InterFaceGAN's. A bundled one for glasses or a beard replaces the person's own."""
 
-    rows: list[int] | None = None  # the rows of W+ that it moves; None for all
-    strength: float = 1.0  # the usual one, at which the person's own glasses or beard are gone
+    rows: list[int] | None = None  # the rows of W+ that the edit moves; None for all
+    strength: float = 1.0  # the edit's usual strength, at which the person's own glasses or beard are fully removed
 
     def change(self, family: Family, is_reversed: bool) -> Change:
         from tempcons.editing.directions import bundled_direction, to_w_plus
@@ -67,7 +67,7 @@ class GANSpace(FileEditor, CodeEditor):
     """A principal direction of W, in standard deviations."""
 
     component: int = 0
-    rows: list[int] | None = None  # the rows of W+ that it moves; None for all
+    rows: list[int] | None = None  # the rows of W+ that the edit moves; None for all
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -86,7 +86,7 @@ class SeFa(CodeEditor):
     """A direction that changes the styles most, computed from the generator's weights."""
 
     component: int = 0
-    rows: list[int] | None = None  # the rows of W+ that it analyses and moves; None for all
+    rows: list[int] | None = None  # the rows of W+ that are analysed and moved; None for all
 
     def __post_init__(self) -> None:
         check_number("edit.component", self.component, 0)
@@ -128,7 +128,7 @@ class Mapper(FileEditor, CodeEditor):
 class TextMapper(TrainedEditor, CodeEditor):
     """A latent mapper that is trained with StyleCLIP's objective."""
 
-    strength: float = 1.0  # the one at which it is trained
+    strength: float = 1.0  # the strength at which the mapper is trained
 
     def prepare(self, context: Context, folder: Path | None = None) -> TextMapper:
         from tempcons.editing.text import MapperTraining, train_towards_text

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-CLIP_STEP_FRACTION = 0.3  # steps of a learned style on a clip, relative to those before
+CLIP_STEP_FRACTION = 0.3  # the default of ``clip_steps``, as a fraction of ``steps``
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -96,7 +96,7 @@ class ExampleStyle(Style):
 
     examples: str | None = None  # the folder of the portraits
     steps: int = 400
-    clip_steps: int | None = None  # further ones with the clip's own frames; None: in proportion
+    clip_steps: int | None = None  # further training steps on the clip's own frames; None: in proportion to ``steps``
 
     def __post_init__(self) -> None:
         super().__post_init__()
@@ -128,7 +128,7 @@ class LearnedStyle(Style):
 
     examples: str
     steps: int
-    faces: int  # as many generated people as before, whose targets are in the cache
+    faces: int  # the number of generated people in the first training, whose targets are in the cache
 
     def adapt(self, latents: Latents, geometry: Geometry, context: Context, folder: Path | None = None) -> Editor:
         from tempcons.editing.kept_noise import with_style_noise

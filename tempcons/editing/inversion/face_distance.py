@@ -9,12 +9,14 @@ from tempcons.networks.perceptual import FeatureDistance
 
 FACE_RADII = 0.62, 0.78  # half axes of the face's oval, in half sides of the crop
 BACKGROUND_WEIGHT = 0.7  # loss weight outside the oval
-FACE_CENTRE = 0.08  # offset of the oval below the crop's centre
-INNER = (0.375, 0.84375), (0.28125, 0.71875)  # eyes, nose and mouth
-INNER_PX, MAX_UPSCALE = 180, 1.5  # height at which LPIPS sees the INNER region; limit of the upscaling
+FACE_CENTRE = 0.08  # how far the oval lies below the crop's centre, in half sides of the crop
+# The region of eyes, nose and mouth: its ranges of rows and columns, as fractions of the crop's side.
+INNER = (0.375, 0.84375), (0.28125, 0.71875)
+# For LPIPS, the INNER region is scaled to the height INNER_PX, but enlarged by at most MAX_UPSCALE.
+INNER_PX, MAX_UPSCALE = 180, 1.5
 MIN_LPIPS_PX = 64  # minimum size of LPIPS's input
 LIDS, LIPS = ((0.43, 0.52), (0.3, 0.7)), ((0.66, 0.82), (0.38, 0.62))
-LIDS_AND_LIPS_WEIGHT = 8.0  # relative to the surrounding skin
+LIDS_AND_LIPS_WEIGHT = 8.0  # the loss weight of lids and lips, relative to the surrounding skin
 
 
 def face_weight(images: Tensor, background: float) -> Tensor:

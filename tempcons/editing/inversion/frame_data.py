@@ -6,10 +6,10 @@ from torch.utils.data import DataLoader, Dataset, DistributedSampler
 
 from tempcons.base.frames import Frames
 
-EPOCH_STEPS = 50  # between two checkpoints
+EPOCH_STEPS = 50  # the number of steps between two checkpoints
 MAX_FIT_FRAMES = 72  # a longer clip is fitted to this many of its most diverse frames, in the same number of steps
-SIMILARITY_RADIUS = 0.7  # distance between motion scores, whose norm is about 1
-MAX_REPEATS = 4  # of a rare frame
+SIMILARITY_RADIUS = 0.7  # frames count as similar within this distance of their motion scores, whose norm is about 1
+MAX_REPEATS = 4  # a rare frame is sampled at most this many times as often as a common one
 
 
 class FrameDataset(Dataset):
@@ -33,7 +33,8 @@ def frame_loader(values: Tensor, frames: Frames, batch: int, seed: int) -> DataL
         values: (T, ...), one for each frame.
     """
     data = FrameDataset(values, frames, max(1, round(EPOCH_STEPS * batch / len(frames))))
-    return DataLoader(data, batch, sampler=DistributedSampler(data, 1, 0, seed=seed), drop_last=len(data) > batch)
+    sampler: DistributedSampler = DistributedSampler(data, num_replicas=1, rank=0, seed=seed)
+    return DataLoader(data, batch, sampler=sampler, drop_last=len(data) > batch)
 
 
 def farthest_point_sample(values: Tensor, count: int) -> list[int]:

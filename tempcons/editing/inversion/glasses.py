@@ -14,7 +14,7 @@ from tempcons.networks.face_encoder import FaceEncoder
 from tempcons.networks.linear_probes import LinearProbes
 from tempcons.networks.weights.assets import load_asset
 
-STRENGTH = 0.8  # of the eyeglasses direction that is added
+STRENGTH = 0.8  # the strength at which the eyeglasses direction is added to the initial codes
 
 
 @torch.no_grad()

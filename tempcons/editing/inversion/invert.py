@@ -65,7 +65,7 @@ def joint_codes(
     def run(stage: Pass, start: Encode | Path) -> Path:
         def make(folder: Path) -> None:
             family.to_device()
-            if stage == "rough_codes":  # it resumes from a draft's, if there is one
+            if stage == "rough_codes":  # the coarse pass resumes from a draft's checkpoint, if there is one
                 with suppress(NotCachedError):
                     resume_draft(replace(context.cache, dry_run=True).get("draft_codes", depends, make), folder)
             codes = project_clip(start, aligned.frames, config, context, folder, stage)
@@ -165,10 +165,9 @@ def tune(codes: Tensor, frames: Frames, config: PivotalConfig, context: Context,
 def reconstruction_psnr(generator: ImageGenerator, codes: Tensor, aligned: Frames, device: torch.device) -> float:
     """Return the PSNR in dB over evenly spaced frames (of their mean squared error); moves the generator to the CPU."""
     generator.to(device)
-    indices = evenly_spaced(len(codes), PSNR_FRAMES)
-    rendered = (generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu() for index in indices)
-    errors = [
-        (image - aligned.images([index])).div(2).square().mean() for index, image in zip(indices, rendered, strict=True)
-    ]
+    errors = []
+    for index in evenly_spaced(len(codes), PSNR_FRAMES):
+        image = generator.synthesis(codes[[index]].to(device)).clamp(-1, 1).cpu()
+        errors.append((image - aligned.images([index])).div(2).square().mean())
     generator.to("cpu")
     return float(-10 * torch.log10(torch.stack(errors).mean()))

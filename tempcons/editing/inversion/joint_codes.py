@@ -45,15 +45,18 @@ from tempcons.networks.training.typical_codes import WhitenedLatentSpace, atypic
 from tempcons.networks.weights.assets import load_state, save_state
 
 MAX_DEVIATION = 3.0  # the encoder's whitened codes are clamped to this many standard deviations
-INITIAL_MEAN_WEIGHT = 0.7  # their mean is shrunk by this factor
+INITIAL_MEAN_WEIGHT = 0.7  # the mean of the encoder's whitened codes is shrunk by this factor
 RIDGE = 1.0  # regularises the fit of the directions to the encoder's codes, which jitter
 # Frames per batch. The first is rendered in full; of the others only eyes and mouth, which takes a third of the time.
 BATCH, COARSE_BATCH = 3, 4
-INNER_WEIGHT = 0.15  # weight of those partial frames for the shared code, since they show neither hair nor outline
+INNER_WEIGHT = 0.15  # the weight of partly rendered frames for the shared code; they show neither hair nor outline
 CALM_MOTION_RANK = 3.2  # a face with a higher motion rank, such as a speaking one, gets a longer fine pass
-GRADIENT_HISTORY, WARM_UP = 128, 15  # gradients that the preconditioner keeps; steps until it has seen enough
+# The preconditioner keeps the last GRADIENT_HISTORY gradients. The learning rate rises over the first WARM_UP steps,
+# while the preconditioner has only a few.
+GRADIENT_HISTORY, WARM_UP = 128, 15
 FINE_LR_FACTOR, FINE_WARM_UP = 0.6, 3  # learning rate factor and warm-up steps after a coarse pass
-STATE, DRAFT = "state.safetensors", "draft.ckpt"  # the coarse pass's final state; its checkpoint after one epoch
+# The file STATE holds the coarse pass's final state, and DRAFT its checkpoint after one epoch.
+STATE, DRAFT = "state.safetensors", "draft.ckpt"
 
 Pass = Literal["draft_codes", "rough_codes", "codes"]
 
@@ -96,9 +99,8 @@ def project_clip(
         module.continue_from(start / STATE)
     else:
         encoded = typical.whiten(start(frames.select(selected))).clamp(-MAX_DEVIATION, MAX_DEVIATION)
-        module.initialise(
-            typical.whiten(typical(encoded - (1 - INITIAL_MEAN_WEIGHT) * encoded.mean(0)) + glasses), scores[selected]
-        )
+        initial_codes = typical(encoded - (1 - INITIAL_MEAN_WEIGHT) * encoded.mean(0)) + glasses
+        module.initialise(typical.whiten(initial_codes), scores[selected])
     oversampled = oversample_rare_frames(scores, selected)
     loader = frame_loader(scores[oversampled], frames.select(oversampled), module.batch, context.seed)
     stop_step = min(steps, len(loader)) if stage == "draft_codes" else steps
@@ -116,7 +118,7 @@ def resume_draft(draft: Path, folder: Path) -> None:
     if not (folder / LAST_CHECKPOINT).exists():
         (folder / LAST_CHECKPOINT).parent.mkdir(exist_ok=True)
         shutil.copy(draft / DRAFT, folder)
-        (folder / DRAFT).replace(folder / LAST_CHECKPOINT)  # atomic
+        (folder / DRAFT).replace(folder / LAST_CHECKPOINT)  # renaming is atomic, unlike copying
 
 
 def scale_gradient(values: Tensor, factors: Tensor) -> Tensor:

@@ -34,10 +34,13 @@ NUM_FRAMES, NUM_FRAMES_FINEST = 48, 16
 # Scale of the last row relative to the codes' deviations; with a larger one, jitter of the codes shows in the noise.
 MOTION_SCALE = 0.05
 BETAS = (0.8, 0.9)  # Adam's betas, low because there are few steps
-MAX_LENGTH_FACTOR = 8  # in multiples of MAX_FIT_FRAMES; a longer clip repeats its poses
-NUM_FRAMES_COARSE, COARSE_STEP_RATIO = 28, 0.6  # frames and fraction of the steps, per unit of length factor
-COARSE_BATCH = 2  # frames
-MAX_SIZE_FOR_MORE_FRAMES = 512  # px; with a larger generator, more frames and their features would fill a GPU of 8 GB
+# The effort grows with a clip's length up to this multiple of MAX_FIT_FRAMES. A longer clip only repeats its poses.
+MAX_LENGTH_FACTOR = 8
+# For each unit of ``length_factor``, the coarse pass gets this many frames, and this fraction of the configured steps.
+NUM_FRAMES_COARSE, COARSE_STEP_RATIO = 28, 0.6
+COARSE_BATCH = 2  # frames per step of the coarse pass
+# A long clip is fitted to more frames only up to this generator size in px. Above it, they would fill a GPU of 8 GB.
+MAX_SIZE_FOR_MORE_FRAMES = 512
 FINE_MOTION_FACTOR = 0.3  # learning rate factor of the motion components after the coarse pass
 
 Renderer = FaceGenerator | Thumbnails
@@ -95,7 +98,7 @@ def fit_noise(
         name = "coarse noise" if renderer is proxy else f"noise up to {noises[-1].shape[1]} px"
         fit(module, loader, folder / name, context.trainer.alone(), name, steps=steps, metric="psnr_db")
         module.requires_grad_(False)
-        samples.clear()  # half a gigabyte, which the trainer would hold on to
+        samples.clear()  # frees half a gigabyte, which the trainer would hold on to
 
     # More components in the larger maps take longer and don't improve the result.
     components = {size: config.changes * (length if size < FEATURE_SIZE else 1) for size in sorted(config.sizes)}
@@ -113,7 +116,7 @@ def fit_noise(
         count = round(growth * NUM_FRAMES) if generator.size <= MAX_SIZE_FOR_MORE_FRAMES else NUM_FRAMES
         fit_maps(generator, noises, steps_for(min(len(frames), MAX_FIT_FRAMES), growth * config.steps), count)
     if config.finest_steps:
-        count = min(length, 2) * NUM_FRAMES_FINEST  # each takes 11 MB
+        count = min(length, 2) * NUM_FRAMES_FINEST  # each frame takes 11 MB
         fit_maps(generator, generator.learn_noises([config.finest_size]), config.finest_steps, count)
     return codes
 

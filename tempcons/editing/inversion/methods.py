@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 class Encoder(Inversion):
     """The codes of an encoder, frame by frame."""
 
-    network: Literal["encoder", "e4e", "restyle_psp", "restyle_e4e"] = "encoder"  # the first ships with the package
+    network: Literal["encoder", "e4e", "restyle_psp", "restyle_e4e"] = "encoder"  # only "encoder" is bundled
 
     @property
     def encoder(self) -> str:
@@ -52,7 +52,8 @@ class Projection(Inversion):
 class PivotedInversion(Inversion):
     """A method that starts from the codes of another."""
 
-    pivot: Inversion = field(default_factory=Encoder)  # in the settings, a component or the name of an option
+    # The method that gives the starting codes. Settings may give it as a component, or as the name of an option.
+    pivot: Inversion = field(default_factory=Encoder)
 
     @property
     def encoder(self) -> str | None:

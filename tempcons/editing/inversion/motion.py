@@ -8,24 +8,22 @@ from tempcons.base.frames import Frames, evenly_spaced
 from tempcons.editing.inversion.face_distance import face_weight
 from tempcons.faces.region import EYES, MOUTH, rectangle
 
-CROP_SIZE = 128  # px at which eyes and mouth are analysed; the head is analysed at half of it
-MAX_PCA_FRAMES, BATCH = 400, 16  # frames that the components are computed from; frames that are read at once
+CROP_SIZE = 128  # the side in px at which eyes and mouth are analysed; the head is analysed at half that size
+MAX_PCA_FRAMES, BATCH = 400, 16  # the components are computed from at most 400 frames, read 16 at a time
 BACKGROUND_WEIGHT = 0.1  # weight of the pixels outside the face
 WHITENING = 0.35  # 0 keeps the components' variances, 1 equalises them
-MAX_MOTION_RANK = 6.0  # learning rate and steps of the codes grow with the motion rank
+MAX_MOTION_RANK = 6.0  # caps the motion rank, because the learning rate and the number of steps grow with it
 
 
 def motion_scores(frames: Frames, components: int) -> Tensor:
     """Return scores (T, K), K about ``components``: a third each for head, eyes and mouth, so that blinks get one."""
-    samples = zip(
-        *map(_region_pixels, _batches(frames.select(evenly_spaced(len(frames), MAX_PCA_FRAMES)))), strict=True
-    )
+    sampled_frames = frames.select(evenly_spaced(len(frames), MAX_PCA_FRAMES))
+    samples = zip(*map(_region_pixels, _batches(sampled_frames)), strict=True)
     bases = [_principal_axes(torch.cat(region), max(1, components // 3)) for region in samples]
 
     def scores(batch: Frames) -> Tensor:
-        return torch.cat(
-            [(region - mean) @ axes for region, (mean, axes) in zip(_region_pixels(batch), bases, strict=True)], dim=1
-        )
+        regions = zip(_region_pixels(batch), bases, strict=True)
+        return torch.cat([(pixels - mean) @ axes for pixels, (mean, axes) in regions], dim=1)
 
     return torch.cat([scores(batch) for batch in _batches(frames)])
 

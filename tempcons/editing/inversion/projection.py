@@ -19,11 +19,10 @@ def project(frames: Frames, family: Family, config: ProjectionConfig, checkpoint
     so that the same frames give the same codes. ``checkpointing`` enables gradient checkpointing in the generator.
     """
     family.generator.checkpointing = checkpointing
-    batches = [range(start, min(start + config.batch, len(frames))) for start in range(0, len(frames), config.batch)]
+    batches = [slice(start, start + config.batch) for start in range(0, len(frames), config.batch)]
     try:
-        return torch.cat(
-            [project_batch(frames.images(batch), family, config) for batch in track(batches, "optimising codes")]
-        )
+        images = map(frames.images, track(batches, "optimising codes"))
+        return torch.cat([project_batch(batch, family, config) for batch in images])
     finally:
         family.generator.checkpointing = False
 
@@ -37,9 +36,8 @@ def project_batch(images: Tensor, family: Family, config: ProjectionConfig) -> T
     for step in range(config.steps):
         optimiser.param_groups[0]["lr"] = config.lr * projector_lr_factor(step / config.steps)
         rendered = downscale(family.generator.synthesis(codes), config.size)
-        distance = family.perceptual.distance_of_features(
-            family.perceptual.features(rendered.clamp(-1, 1)), target_features
-        )
+        features = family.perceptual.features(rendered.clamp(-1, 1))
+        distance = family.perceptual.distance_of_features(features, target_features)
         # Sum over the batch, so that a frame's code doesn't depend on the other frames.
         squared = (rendered - target).square().mean(dim=(1, 2, 3))
         loss = (config.lambda_lpips * distance + config.lambda_l2 * squared).sum()

@@ -28,11 +28,11 @@ class NoiseConfig:
     """Per-channel noise maps of the generator, fitted to the detail that codes can't reproduce."""
 
     steps: int  # optimiser steps for a clip of 32 frames
-    sizes: list[int]  # px of the layers whose noise is learned
+    sizes: list[int]  # resolutions in px of the layers whose noise is learned
     # motion components of the noise maps (more in a long clip); unused if the generator reads all rows of the codes
     changes: int
-    finest_size: int  # px of a layer whose noise is fitted on its own, after the others
-    finest_ratio: float  # steps for that layer as a multiple of ``steps``, whatever the clip's length; 0 disables it
+    finest_size: int  # resolution in px of a layer whose noise is fitted on its own, after the others
+    finest_ratio: float  # steps for the finest layer as a multiple of ``steps``, for any clip length; 0 skips it
     lr: float  # peak learning rate of Adam
     # weights of squared error and LPIPS
     lambda_l2: float

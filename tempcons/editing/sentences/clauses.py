@@ -26,7 +26,7 @@ class Clause:
     """A part of a text."""
 
     words: list[str]
-    conjunction: str = ""  # before it
+    conjunction: str = ""  # the word that joins this clause to the previous one
     intent: Intent = "add"
 
 
@@ -34,17 +34,17 @@ def split_clauses(tokens: Sequence[str]) -> list[Clause]:
     """Return the clauses of a text. A verb applies to all of its objects: "remove the glasses and the beard"."""
     clauses: list[Clause] = []
     for clause in _pieces(tokens):
-        previous, said = clauses[-1] if clauses else None, set(clause.words)
+        previous, terms = clauses[-1] if clauses else None, set(clause.words)
         clause.intent = _intent(clause, previous)
-        if "shave" in said and not content(clause.words):
+        if "shave" in terms and not content(clause.words):
             clause.words.append("beard")
-        if previous and set(content(clause.words)) <= known.SIZES.keys() and not _is_adjectives(clause, 2):
-            # It is about the clause before: "a beard, just a little", "he wears glasses, take them off".
+        if previous and set(content(clause.words)) <= known.SIZES.keys() and not _is_adjectives(clause, least=2):
+            # This clause modifies the previous one: "a beard, just a little", "he wears glasses, take them off".
             previous.words += [word for word in clause.words if known.is_modifier(word) or word in known.SIZES]
-            if clause.intent == "remove" or (said & ADD and said & {"one", "some"}):
+            if clause.intent == "remove" or (terms & ADD and terms & {"one", "some"}):
                 previous.intent = clause.intent
             continue
-        if previous and said & OPENERS - NEGATION and previous.intent == "add" and _is_statement(previous):
+        if previous and terms & OPENERS - NEGATION and previous.intent == "add" and _is_statement(previous):
             previous.intent = "describe"
         clauses.append(clause)
     _complete(clauses)
@@ -60,11 +60,11 @@ def _pieces(tokens: Sequence[str]) -> Iterator[Clause]:
     """Cut at conjunctions, and where a verb or a negation begins a new request without one."""
     clause = Clause([])
     for word in tokens:
-        said, is_full = set(clause.words), bool(content(clause.words))
-        links = ("to", "into", "with", "for", "by") if said & REPLACE - {"change", "turn", "from"} else ("to", "into")
-        is_link = is_full and word in links and bool(said & REPLACE)
+        terms, is_full = set(clause.words), bool(content(clause.words))
+        links = ("to", "into", "with", "for", "by") if terms & REPLACE - {"change", "turn", "from"} else ("to", "into")
+        is_link = is_full and word in links and bool(terms & REPLACE)
         is_closed = is_full and (clause.words[-1] in CLOSERS or clause.words[-1].endswith("%"))
-        is_conjunction = word in CONJUNCTIONS and (is_full or word not in ("with", "wearing") or not said & OPENERS)
+        is_conjunction = word in CONJUNCTIONS and (is_full or word not in ("with", "wearing") or not terms & OPENERS)
         if is_link or is_conjunction or is_closed or (is_full and word in OPENERS):
             clause.intent = "replace" if is_link else "add"
             yield from [clause] if clause.words else []
@@ -75,19 +75,19 @@ def _pieces(tokens: Sequence[str]) -> Iterator[Clause]:
 
 
 def _intent(clause: Clause, previous: Clause | None) -> Intent:
-    said, first = set(clause.words), clause.words[0]
+    terms, first = set(clause.words), clause.words[0]
     negations = [index for index, word in enumerate(clause.words) if word in NEGATION]
-    if said & KEEP and not (said & {"leave", "leaving"} and "a" in said):  # "shave, but leave a goatee"
-        return "remove" if negations or said & REMOVE else "keep"
+    if terms & KEEP and not (terms & {"leave", "leaving"} and "a" in terms):  # "shave, but leave a goatee"
+        return "remove" if negations or terms & REMOVE else "keep"
     # "Don't give him a beard" asks for nothing, while "give him no beard" does.
-    if negations and (said & REMOVE or ADD & set(clause.words[negations[-1] :])):
+    if negations and (terms & REMOVE or ADD & set(clause.words[negations[-1] :])):
         return "keep"
-    if clause.intent == "replace" or "instead-of" in said or (previous and first == "not" and content(said)):
+    if clause.intent == "replace" or "instead-of" in terms or (previous and first == "not" and content(terms)):
         return "replace"
-    if negations or said & REMOVE:
+    if negations or terms & REMOVE:
         return "remove"
-    if previous and previous.intent in ("remove", "keep") and not said & OPENERS:
-        is_object = first in known.THINGS | known.PARTS and len(content(said)) == 1
+    if previous and previous.intent in ("remove", "keep") and not terms & OPENERS:
+        is_object = first in known.THINGS | known.PARTS and len(content(terms)) == 1
         is_object |= first in POSSESSIVES and (content(clause.words) or [""])[-1] in NOUNS | words("feature")
         is_listed = clause.conjunction == "and" or (clause.conjunction == "," and previous.words[0] != "no")
         if clause.conjunction in ("or", "nor") or (is_listed and is_object):
@@ -100,16 +100,16 @@ def _is_statement(clause: Clause) -> bool:
 
 
 def _is_adjectives(clause: Clause, least: int = 1) -> bool:
-    said = [word for word in content(clause.words) if word not in known.NOISE]
-    is_adjective = [word in HAIRSTYLES or word in known.SIZES or known.is_colour(word) for word in said]
-    return len(said) >= least and (is_adjective[-1] or known.is_colour(" ".join(said))) and not NOUNS & set(said)
+    terms = [word for word in content(clause.words) if word not in known.NOISE]
+    is_adjective = [word in HAIRSTYLES or word in known.SIZES or known.is_colour(word) for word in terms]
+    return len(terms) >= least and (is_adjective[-1] or known.is_colour(" ".join(terms))) and not NOUNS & set(terms)
 
 
 def _complete(clauses: Sequence[Clause]) -> None:
     """Complete clauses from their neighbours: "long, blond hair", "change the hair to red", "green hair and eyes"."""
     for index, clause in enumerate(clauses):
-        before, after, said = clauses[:index][::-1], clauses[index + 1 :], content(clause.words)
-        if len(said) == 1 and said[0] in known.DYED.keys() - known.THINGS and clause.intent == "add":
+        before, after, terms = clauses[:index][::-1], clauses[index + 1 :], content(clause.words)
+        if len(terms) == 1 and terms[0] in known.DYED.keys() - known.THINGS and clause.intent == "add":
             joined = [other for other in after[:1] if other.conjunction == "and"]
             joined = joined or (list(before[:1]) if clause.conjunction == "and" else [])
             clause.words += [word for other in joined for word in other.words if known.is_colour(word)]

@@ -4,9 +4,9 @@ import unicodedata
 
 from tempcons.errors import ConfigError
 
-MAX_LENGTH = 1000  # characters of a text; text encoders read about 50 words
-MAX_LIST_LENGTH = 20_000  # characters of a setting with several texts: a sweep, a stack, or people
-MAX_LISTED = 8  # unknown characters that an error lists
+MAX_LENGTH = 1000  # the most characters that a text may have; text encoders read about 50 words
+MAX_LIST_LENGTH = 20_000  # the most characters in a setting with several texts: a sweep, a stack, or people
+MAX_LISTED = 8  # an error lists at most this many unknown characters
 
 
 def check_length(setting: str, text: str, limit: int = MAX_LENGTH) -> None:

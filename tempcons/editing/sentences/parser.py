@@ -31,11 +31,11 @@ class Request:
     is_prompt: bool = False
     strength: float = 1.0
     filter: str = ""  # the ready-made filter or the effect that shows it, if there is one
-    text: str = field(default="", compare=False)  # words that ask for this alone
+    text: str = field(default="", compare=False)  # a phrase that asks for only this edit
 
     @property
     def retouches(self) -> tuple[Retouch, ...]:
-        """The retouches that take the generator's place; none if a run needs it."""
+        """The retouches that take the generator's place; none if the edit needs the generator."""
         return tuple(replace(part, strength=self.strength * part.strength) for part in retouches_named(self.filter))
 
     def __str__(self) -> str:
@@ -50,7 +50,7 @@ class Reading:
     text: str
     requests: list[Request]
     ignored: Sequence[str] = ()
-    corrected: dict[str, str] = field(default_factory=dict)  # misspelt words
+    corrected: dict[str, str] = field(default_factory=dict)  # the correction of each misspelt word
 
     @property
     def notes(self) -> list[str]:
@@ -112,16 +112,16 @@ def _read(text: str, names: Collection[str]) -> Reading:
     has_known = any(mentions and clause.intent != "keep" for clause, mentions in clauses)
     if " " not in text and (corrected or not has_known) and get_close_matches(text, names, cutoff=MISSPELLING_CUTOFF):
         return Reading(text, [Request(text, text=text)])
-    found = _requests(clauses, has_known, ignored)
-    said = set(re.findall(r"[\w']+", text.lower()))
-    is_plain = not (ignored or corrected or said & known.INSTRUCTIONS - {"of", "in", "on", "off"})
-    is_plain &= all(request.is_prompt and request.strength == 1 for request in found)
+    requests = _requests(clauses, has_known, ignored)
+    terms = set(re.findall(r"[\w']+", text.lower()))
+    is_plain = not (ignored or corrected or terms & known.INSTRUCTIONS - {"of", "in", "on", "off"})
+    is_plain &= all(request.is_prompt and request.strength == 1 for request in requests)
     # The text model does best with the user's own words: "a man with a mustache".
     if is_plain and not has_known and all(clause.intent == "add" for clause, _ in clauses):
-        found = [Request(text, True, text=text)]
-    elif is_plain and len(found) == 1:
-        found = [replace(found[0], edit=text)]
-    return Reading(text, found, list(dict.fromkeys(ignored)), corrected)
+        requests = [Request(text, is_prompt=True, text=text)]
+    elif is_plain and len(requests) == 1:
+        requests = [replace(requests[0], edit=text)]
+    return Reading(text, requests, list(dict.fromkeys(ignored)), corrected)
 
 
 def _requests(clauses: Sequence[tuple[Clause, list[Mention]]], has_known: bool, ignored: list[str]) -> list[Request]:
@@ -163,29 +163,28 @@ def _mentions(clause: Clause, names: Collection[str]) -> list[Mention]:
 
 def _resolve(mention: Mention, is_removed: bool) -> Request:
     """Work out the direction and the strength."""
-    entry, said = mention.entry, mention.modifiers
-    degree = math.prod(
-        float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(said)
-    )
-    size = next((known.SIZES[word] for word in said if word in known.SIZES), 1.0)
+    entry, terms = mention.entry, mention.modifiers
+    factors = (float(word[:-1]) / 100 if word.endswith("%") else known.DEGREES.get(word, 1) for word in set(terms))
+    degree = math.prod(factors)
+    size = next((known.SIZES[word] for word in terms if word in known.SIZES), 1.0)
     is_quality = bool(entry.edit) and entry.group not in WORN  # "more feminine" and "less old" are plain comparatives
-    if is_removed or ("less" in said and size == 1):
+    if is_removed or ("less" in terms and size == 1):
         amount = degree * (1 if is_removed or is_quality else WEAKER)
         return _request(known.ENTRIES[entry.opposite], amount) if entry.opposite else _request(entry, -amount)
-    if "less" in said:  # "a less bushy beard" is still a beard
+    if "less" in terms:  # "a less bushy beard" is still a beard
         return _request(entry, WEAKER if size > 1 else 1.0)
-    if size != 1 and not any(word.endswith("%") for word in said):
+    if size != 1 and not any(word.endswith("%") for word in terms):
         return _request(entry, size)
-    return _request(entry, 1 + (STRONGER - 1) * degree if "more" in said and not is_quality else degree)
+    return _request(entry, 1 + (STRONGER - 1) * degree if "more" in terms and not is_quality else degree)
 
 
 def _request(entry: VocabularyEntry, strength: float) -> Request:
-    request = Request(entry.edit or entry.phrase, not entry.edit, 1.0, entry.filter, entry.phrase)
+    request = Request(entry.edit or entry.phrase, is_prompt=not entry.edit, filter=entry.filter, text=entry.phrase)
     return _with_strength(request, strength)
 
 
 def _with_strength(request: Request, strength: float) -> Request:
-    """Set the strength, and word it: the page names an edit by a text without punctuation."""
+    """Set the strength, and put it into the request's text. The page needs that text without punctuation."""
     if strength == request.strength:
         return request
     phrase = re.sub(r"^no | \d+ percent$", "", request.text)
@@ -194,23 +193,21 @@ def _with_strength(request: Request, strength: float) -> Request:
 
 
 def _check_possible(prompt: Request) -> None:
-    said, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
-    if known.STYLES & set(said) or ("style" in said and not known.words("part", "feature", "hairstyle") & set(said)):
+    terms, target = content(tokenize(prompt.edit)[0]), shlex.quote(f"edit.target={prompt.edit}")
+    if known.STYLES & set(terms) or ("style" in terms and not known.words("part", "feature", "hairstyle") & set(terms)):
         remedy = (
             "restyle one keyframe in any image editor, and tempcons paint or the page propagates it (docs/paint.md); "
             f"or train it with edit=nada_text {target}; ready styles: cartoon, sketch, princess, elf, zombie"
         )
         raise ConfigError("edit", f"{prompt.text!r} is a style, which a prompt can't make", remedy)
-    for word in (word for word in said if word in known.IMPOSSIBLE):
+    for word in (word for word in terms if word in known.IMPOSSIBLE):
         finding = f"{prompt.text!r} can't be made: {known.IMPOSSIBLE[word]}"
         raise ConfigError("edit", finding, f"a run with {target} tries it anyway")
 
 
 def _nearest(prompt: str) -> str:
     """List three known edits: those for the same part of the head, or else those of the most similar spelling."""
-    said, phrases = (
-        content(tokenize(prompt)[0]),
-        [entry.phrase for entry in known.ENTRIES.values() if entry.filter or entry.edit],
-    )
-    related = (known.NEAREST[word] for word in reversed(said) if word in known.NEAREST)
-    return next(related, ", ".join(get_close_matches(" ".join(said), phrases, cutoff=0)))
+    terms = content(tokenize(prompt)[0])
+    phrases = [entry.phrase for entry in known.ENTRIES.values() if entry.filter or entry.edit]
+    related = (known.NEAREST[word] for word in reversed(terms) if word in known.NEAREST)
+    return next(related, ", ".join(get_close_matches(" ".join(terms), phrases, cutoff=0)))

@@ -45,12 +45,12 @@ SKIN_TONE = _words(r"skin(ned)?|tan|tanned|sun(burn|tan)\w*|pale|complexion")
 class Scope:
     """What a prompt may change."""
 
-    needs_replacement: bool  # a surface can't show it
-    only_part: str | None  # "hair" (or headwear), "eyes", "mouth" or "ears", if it names nothing else
+    needs_replacement: bool  # a surface layer can't show the change
+    only_part: str | None  # "hair" (or headwear), "eyes", "mouth" or "ears", if the prompt names nothing else
     region: SurfaceRegion
     changes_skin_tone: bool
     removes_hair: bool
-    has_vivid_hair: bool  # too rare in photographs: the generator would colour the clothes instead
+    has_vivid_hair: bool  # the hair colour is so rare in photographs that the generator would tint the clothes
 
     def confine(self, config: SurfaceConfig) -> SurfaceConfig:
         """Confine a surface to the region, and keep the skin tone unless the prompt names it.

@@ -10,7 +10,7 @@ from tempcons.editing.sentences.vocabulary import TABLE
 
 VALID = frozenset(re.findall("[a-z]+", str(TABLE)))  # words that are never corrected
 YEARS_PER_STRENGTH = 30
-MIDDLE_AGE = 35  # the person's age isn't known, so a wanted age gives only the direction
+MIDDLE_AGE = 35  # a requested age from this on means "older", as the person's own age isn't known
 WEIGHT = re.compile(
     r"(?:(?<!\d):+ ?|(?:strength|weight|intensity):? |(?<![\w/.])(?=\d?\.\d))(\d?\.?\d+)(?![\w%]| ?[%y])"
 )
@@ -50,7 +50,7 @@ def _corrections(tokens: set[str]) -> dict[str, str]:
     near = {word: [target for target in sorted(targets) if _is_slip(word, target)] for word in unknown}
     splits = [(word, word[:index], word[index:]) for word in unknown for index in range(3, len(word))]
     glued = {word: f"{first} {second}" for word, first, second in splits if first in targets and second in known.NOUNS}
-    return glued | {word: get_close_matches(word, meant, 1, 0)[0] for word, meant in near.items() if meant}
+    return glued | {word: get_close_matches(word, meant, n=1, cutoff=0)[0] for word, meant in near.items() if meant}
 
 
 def _is_slip(word: str, meant: str) -> bool:
@@ -59,10 +59,9 @@ def _is_slip(word: str, meant: str) -> bool:
         return True
     if word[0] != meant[0] or abs(len(word) - len(meant)) > len(meant) // 4:
         return False
-    has_same_consonants = len(word) == len(meant) > 4 and re.sub("[aeiouy]", "a", word) == re.sub(
-        "[aeiouy]", "a", meant
-    )
-    cutoff = 0.75 if len(meant) > 7 and word[:4] == meant[:4] else 0.85  # long words have few neighbours
+    pattern, meant_pattern = (re.sub("[aeiouy]", "a", text) for text in (word, meant))
+    has_same_consonants = len(word) > 4 and pattern == meant_pattern
+    cutoff = 0.75 if len(meant) > 7 and word[:4] == meant[:4] else 0.85  # long words are rarely confused
     return sorted(word) == sorted(meant) or has_same_consonants or bool(get_close_matches(word, [meant], 1, cutoff))
 
 

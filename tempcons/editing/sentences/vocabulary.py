@@ -38,15 +38,11 @@ IMPOSSIBLE, ROLES, NEAREST = map(_by_word, ("impossible", "roles", "nearest"))
 DEGREES, SIZES = ({word: float(factor) for word, factor in _by_word(name).items()} for name in ("degrees", "sizes"))
 STYLES, PARTS, THINGS, NOISE = frozenset(TABLE["styles"].split()), words("part"), words("thing"), words("noise")
 MARKERS = words("add", "remove", "removed", "negation", "keep", "kept", "replace") | {"instead-of"}
-INSTRUCTIONS = MARKERS | words("filler")  # a prompt is better without them
+INSTRUCTIONS = MARKERS | words("filler")  # these words are dropped from a prompt
 EMPTY = INSTRUCTIONS | words("article", "subject", "conjunction")
 NOUNS = PARTS | THINGS | frozenset(IMPOSSIBLE)
-DYED: dict[str, Dye] = {
-    "hair": "hair",
-    "lips": "lipstick",
-    "lipstick": "lipstick",
-    "eyes": "eyes",
-}  # the dye of each noun
+# The nouns that can take a colour, and the dye that gives it to them.
+DYED: dict[str, Dye] = {"hair": "hair", "lips": "lipstick", "lipstick": "lipstick", "eyes": "eyes"}
 
 
 def is_modifier(word: str) -> bool:

@@ -1,6 +1,6 @@
 """What a style's examples have in common: their mean shape, and their skin and features in a frontal view.
 
-The same for generated photos tells what of this is the style, and what any face has.
+Comparing it with the atlas of generated photos separates the style from what any face has.
 
 Source: the shape-free appearance of Cootes, Edwards and Taylor, "Active Appearance Models", 1998.
 """
@@ -21,13 +21,16 @@ from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 
-EYE_DISTANCE_PX, ORIGIN = 118.0, np.array([(CROP_PX - 1) / 2, 240.0, 0.0])  # of the frontal view
-DETAIL_SIGMA = 7.0  # px; a mean blurs finer detail, so that comes from the most typical example
+# The scale of the frontal view, and the position of the head's origin in it, in px.
+EYE_DISTANCE_PX, ORIGIN = 118.0, np.array([(CROP_PX - 1) / 2, 240.0, 0.0])
+# Detail finer than this blur in px comes from the most typical example, because averaging blurs it.
+DETAIL_SIGMA = 7.0
 SEGMENTATION_PX = 256
-MAX_LEAK = 0.25  # fraction of the outer ring above the chin that may be skin, as the tips of long ears are
-SAME_LIGHT = 0.05  # standard deviation of the skin tones, as logarithms
-BLACK_LEVEL = 0.03  # added before a logarithm
-CAST_SIGMA = 24.0  # px; slower changes of hue are taken for coloured light
+# The segmentation has leaked if more than this fraction of the outer ring above the chin is skin. Long ears cover less.
+MAX_LEAK = 0.25
+SAME_LIGHT = 0.05  # examples share their light if the standard deviation of their log skin tones is below about this
+BLACK_LEVEL = 0.03  # added to colours before taking the logarithm, to keep black finite
+CAST_SIGMA = 24.0  # changes of hue that survive this blur in px are taken for coloured light
 
 
 @dataclass(frozen=True)
@@ -89,9 +92,8 @@ def mean_atlas(
 def sharp_atlas(examples: Iterable[AlignedPortrait]) -> Atlas:
     """Return the mean of the examples, with the detail and the outline of the most typical one, without their hair."""
     mean = mean_atlas(examples, hair_on_face)
-    typical, warp, texture, _ = max(
-        _frontal_views(examples, mean.shape), key=lambda view: _typicality(view[0], view[2], mean)
-    )
+    views = _frontal_views(examples, mean.shape)
+    typical, warp, texture, _ = max(views, key=lambda view: _typicality(view[0], view[2], mean))
     skin = warp.covered * warp(segment_skin(typical)).clip(0, 1)
     face = silhouette(mean.points[: mesh.POINTS], GRID)
     hair = face * warp(blur(hair_on_face(typical).astype(np.float32), 2.0)).clip(0, 1)
@@ -102,7 +104,7 @@ def sharp_atlas(examples: Iterable[AlignedPortrait]) -> Atlas:
     texture += masked_blur(mean.texture - texture, known * face, DETAIL_SIGMA) * blur(face, DETAIL_SIGMA)[..., None]
     # Coloured light averages out over different examples, but not over one picture or the frames of one clip.
     same_light = float(np.exp(-np.square(mean.tones.std(0).mean() / SAME_LIGHT)))
-    # Red lips are no light: taking their hue off the skin around them would turn it cyan.
+    # Leave out the lips: taking their red hue off the skin around them would turn it cyan.
     lips = grown(fill_polygon(mean.points[mesh.OUTER_LIPS], GRID) > 0.5, FEATURE_PX)
     texture -= same_light * masked_blur(texture - luma(texture)[..., None], known * face * ~lips, CAST_SIGMA)
     # Next to the face, the side that is turned to the camera stands for both.
@@ -166,8 +168,8 @@ def _frontal_views(
 def _typicality(portrait: AlignedPortrait, texture: np.ndarray, mean: Atlas) -> float:
     """Return how close an example's features are to the mean's, with a bonus for a sharp and frontal one."""
     face = mean.skin >= min(0.7, mean.skin.max())
-    own, shared = luma(texture), luma(mean.texture)
-    bands = [(blur(image, 1.5) - blur(image, 2 * DETAIL_SIGMA))[face] for image in (own, shared)]
-    sharpness = (own - blur(own, 1.0))[face].std() / (bands[0].std() + 1e-6)
+    example, average = luma(texture), luma(mean.texture)
+    bands = [(blur(image, 1.5) - blur(image, 2 * DETAIL_SIGMA))[face] for image in (example, average)]
+    sharpness = (example - blur(example, 1.0))[face].std() / (bands[0].std() + 1e-6)
     distance = (bands[0] - bands[1]).std() / (bands[1].std() + 1e-6)
     return float(2 * sharpness - distance - 0.5 * abs(load_template().pose_of(portrait.points).view[0]))

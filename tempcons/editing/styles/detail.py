@@ -6,11 +6,11 @@ The trunk, which makes the features at 128 px, and the 256 px head are frozen. T
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+import cv2
 import numpy as np
 import torch
 import torch.nn.functional as F
 from kornia.filters import gaussian_blur2d
-from pytorch_lightning.utilities.types import OptimizerLRScheduler
 from torch import Tensor, nn
 
 from tempcons.base.arrays import blur, pixel_grid, resized_square, sample
@@ -22,18 +22,22 @@ from tempcons.networks.flow import DISFlow
 from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyleGAN
 from tempcons.networks.training.losses import laplacian, sharpness_loss
 
-FULL_SIZE = 2 * CROP_PX  # px of the generator's largest images
-RATE, KERNEL_RATE = 8e-3, 16e-3  # see PeopleTraining.optimiser
-WINDOW, WINDOW_SPREAD = (0.375, 0.375), 0.18  # fractions of the side: extent of a step, and its distance from the nose
-# The features of a person take 16 MB, and longer than a step. So steps draw from a pool of people that changes slowly.
+FULL_SIZE = 2 * CROP_PX  # the side in px of the generator's largest images
+# A step renders a window of the height and width WINDOW. Its distance from the nose has the standard deviation
+# WINDOW_SPREAD. Both are fractions of the image's side.
+WINDOW, WINDOW_SPREAD = (0.375, 0.375), 0.18
+# A person's features take 16 MB, and computing them takes longer than a step. So the steps sample from POOL people, of
+# whom one is replaced every STEPS_PER_PERSON steps.
 POOL, STEPS_PER_PERSON = 24, 10
 # An unsharp mask on the head's image, with its blur in px. Without it, the edges that an inversion keeps in its noise
 # maps come out softer than the head renders them.
 SHARPENING, SHARPENING_SIGMA = 0.5, 1.0
-DETAIL_SIGMA = 1.5  # px at CROP_PX; finer detail comes from the target
-GRID_PERIOD, GRID_CELLS = 4, 12  # px at CROP_PX; periods across the area in which a pattern is measured
-GRAIN_BLOCK, GRAIN_FLOOR = 8, 0.02  # px at CROP_PX; the Laplacian of a flat area in [-1, 1], with its rounding
-# Relative to LPIPS, which has the same weight at both sizes.
+DETAIL_SIGMA = 1.5  # detail finer than this blur, in px at CROP_PX, comes from the target
+GRID_PERIOD, GRID_CELLS = 4, 12  # the grid loss finds patterns that repeat every 4 px at CROP_PX, over 12 periods
+# Grain is measured in blocks of GRAIN_BLOCK px at CROP_PX. GRAIN_FLOOR is the Laplacian that rounding leaves in a flat
+# area, on the [-1, 1] scale.
+GRAIN_BLOCK, GRAIN_FLOOR = 8, 0.02
+# The weights of the losses, relative to LPIPS, which has the same weight at both sizes.
 LAMBDA_L1, LAMBDA_SHARP, LAMBDA_GRID, LAMBDA_GRAIN, LAMBDA_BANDS = 1.0, 0.4, 20.0, 0.5, 4.0
 
 
@@ -42,9 +46,9 @@ class TrainingPerson(NamedTuple):
 
     code: Tensor  # (1, L, D)
     features: Tensor  # (1, C, BEFORE_HEAD, BEFORE_HEAD)
-    coarse: Tensor  # the head's image
-    fine: Tensor  # the same at CROP_PX, with the detail of the target
-    weights: Tensor  # (HEAD_SIZE, HEAD_SIZE) of the pixels
+    coarse: Tensor  # the image of the generator's 256 px head
+    fine: Tensor  # ``coarse`` enlarged to CROP_PX, with the detail of the target
+    weights: Tensor  # (HEAD_SIZE, HEAD_SIZE) the loss weight of each pixel
     nose: np.ndarray  # (2,) x and y as fractions of the side
 
 
@@ -55,13 +59,22 @@ class DetailTraining(PeopleTraining):
     at 1024 px. The wavelet bands for that size learn to interpolate the image of 512 px.
     """
 
+    rate = 8e-3
+
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.start: dict[str, Tensor] = {}
         self.person = lru_cache(POOL + 8)(self._prepare)
 
     def trained_weights(self) -> dict[str, nn.Parameter]:
-        return detail_weights(self.network)
+        """Return the kernels and biases above ``BEFORE_HEAD`` px. The weights that modulate them stay frozen."""
+        layers = *self.network.blocks[list(self.network.channels).index(BEFORE_HEAD) :], self.network.output
+        late = {id(parameter) for layer in layers for parameter in layer.parameters()}
+        return {
+            name: parameter
+            for name, parameter in self.network.named_parameters()
+            if id(parameter) in late and not name.endswith(("modulation.weight", "noise.weight"))
+        }
 
     @property
     def network(self) -> MobileStyleGAN:
@@ -79,18 +92,15 @@ class DetailTraining(PeopleTraining):
         coarse, head = F.avg_pool2d(fine, 2), person.coarse[(..., *window)]
         rows, columns = (slice(2 * part.start, 2 * part.stop) for part in window)
         target = person.fine[..., rows, columns]
-        top, left = random.integers(2, size=2)  # so that the stride of the perceptual network meets every phase
+        top, left = random.integers(2, size=2)  # a random offset keeps the stride of LPIPS from printing a grid
         error = F.avg_pool2d((fine - target).abs(), 2) + (coarse - head).abs()
-        loss = self._distance(coarse, head) + self._distance(fine[..., top:, left:], target[..., top:, left:])
+        loss = self.lpips_loss(coarse, head) + self.lpips_loss(fine[..., top:, left:], target[..., top:, left:])
         loss = loss + LAMBDA_L1 * (person.weights[window] * error).mean() + LAMBDA_SHARP * sharpness_loss(coarse, head)
         loss = loss + LAMBDA_GRID * grid_loss(fine - target, GRID_PERIOD, GRID_CELLS)
         loss = loss + LAMBDA_GRAIN * grain_loss(fine, target)
         loss = loss + LAMBDA_BANDS * interpolation_loss(full)
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
         return loss
-
-    def configure_optimizers(self) -> OptimizerLRScheduler:
-        return self.optimiser(RATE, KERNEL_RATE)
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
         """Add the style whose detail is learned to the weights."""
@@ -101,9 +111,6 @@ class DetailTraining(PeopleTraining):
     def differences(self) -> dict[str, Tensor]:
         """Return the style's differences. Those of the frozen layers are the very tensors that were added."""
         return self.start | super().differences()
-
-    def _distance(self, image: Tensor, target: Tensor) -> Tensor:
-        return self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
 
     @torch.no_grad()
     def _prepare(self, number: int) -> TrainingPerson:
@@ -116,17 +123,6 @@ class DetailTraining(PeopleTraining):
         return TrainingPerson(code, features[0], coarse, fine.to(coarse), weights.to(coarse), nose)
 
 
-def detail_weights(generator: MobileStyleGAN) -> dict[str, nn.Parameter]:
-    """Return the kernels and biases of the layers above ``BEFORE_HEAD`` px. How the codes modulate them stays."""
-    layers = *generator.blocks[list(generator.channels).index(BEFORE_HEAD) :], generator.output
-    late = {id(parameter) for layer in layers for parameter in layer.parameters()}
-    return {
-        name: parameter
-        for name, parameter in generator.named_parameters()
-        if id(parameter) in late and not name.endswith(("modulation.weight", "noise.weight"))
-    }
-
-
 def with_detail(image: np.ndarray, target: np.ndarray) -> np.ndarray:
     """Enlarge an image (S, S, 3) uint8 to the size of a target (2S, 2S, 3) uint8, and give it the target's detail.
 
@@ -137,8 +133,8 @@ def with_detail(image: np.ndarray, target: np.ndarray) -> np.ndarray:
     """
     size = len(target)
     enlarged, target = resized_square(image.astype(np.float32), size), target.astype(np.float32)
-    flow = DISFlow(1).estimate(*(luma(blur(x, 1.0)).clip(0, 255).astype(np.uint8) for x in (enlarged, target)))
-    warped = sample(target, pixel_grid(target.shape) + blur(flow, 3.0), 4)
+    flow = DISFlow(upscale=1).estimate(*(luma(blur(x, 1.0)).clip(0, 255).astype(np.uint8) for x in (enlarged, target)))
+    warped = sample(target, pixel_grid(target.shape) + blur(flow, 3.0), cv2.INTER_LANCZOS4)
     return (warped + blur(enlarged - warped, DETAIL_SIGMA)).clip(0, 255)
 
 

@@ -15,10 +15,10 @@ from tempcons.faces.mesh_tracking import LOST
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import RgbBuffer
 
-MIN_CONFIDENCE = 0.5  # of a mesh that fits; see ``Measurement``
-GUESS_SCORE = 0.5  # the detector's threshold, for a mesh that it hasn't confirmed
-SURE_SCORE = 0.8  # of a detection that is a face even if no mesh fits it
-FALLBACK_WEIGHT = 0.8  # a mesh from a blurred picture, or on a lying face, must fit clearly better than another
+MIN_CONFIDENCE = 0.5  # a mesh with at least this confidence fits its face
+GUESS_SCORE = 0.5  # the score of a face that only the mesh network has found; it equals the detector's threshold
+SURE_SCORE = 0.8  # a detection with this score counts as a face even if no mesh fits it
+FALLBACK_WEIGHT = 0.8  # lowers the rank of a mesh from a blurred picture, or of a face that isn't upright
 
 
 @dataclass(frozen=True)
@@ -26,13 +26,13 @@ class ExampleFace:
     """A face in an example picture."""
 
     points: np.ndarray  # (468, 3) in the picture's pixels
-    confidence: float  # of the mesh, in [0, 1]
-    score: float  # of the detector, in [0, 1]
-    rank: float  # among the meshes of the same face; the highest is kept
+    confidence: float  # the mesh's confidence, in [0, 1]
+    score: float  # the detector's score, in [0, 1]
+    rank: float  # when several meshes cover one face, the one with the highest rank is kept
 
     @property
     def eye_distance(self) -> float:
-        """In the picture's pixels, as if the face were frontal."""
+        """The distance between the eyes in the picture's pixels, as if the face were frontal."""
         return float(load_template().pose_of(self.points).scale)
 
     def overlaps(self, other: "ExampleFace") -> bool:

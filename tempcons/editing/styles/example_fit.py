@@ -17,12 +17,14 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 from tempcons.video.buffer import RgbBuffer
 
-# Each pair: below the first value an example is left out, below the second it is used with a warning.
+# In these two pairs, an example below the first value is left out, and one below the second is used with a warning.
 EYE_DISTANCES_PX = 24, 40  # a portrait of 256 px has about 60
 MESH_FITS = 0.25, 0.5  # photos, paintings and 3D characters have 0.8 or more, bare outlines 0.5, anime less than 0.1
-MIN_SHARPNESS = 0.38  # portraits that are enlarged from 48 px have less, soft paintings 0.44 or more
-MAX_HAIR = 0.5  # fraction of the face
-SHIFTS = (0.02, 0.02), (-0.02, 0.02), (0.0, -0.03)  # of the mesh's start, as fractions of the crop
+# An example with a lower ``sharpness`` gets a warning, such as one enlarged from 48 px. Soft paintings reach 0.44.
+MIN_SHARPNESS = 0.38
+MAX_HAIR = 0.5  # an example gets a warning if hair covers more than this fraction of the face
+# The mesh is fitted again from starting points with these offsets, as fractions of the crop.
+SHIFTS = (0.02, 0.02), (-0.02, 0.02), (0.0, -0.03)
 
 KEYFRAME = (
     "restyle the person in one frame instead (`tempcons frame CLIP`), and propagate it with "
@@ -36,7 +38,7 @@ HUMAN = "use portraits with human proportions that show both eyes, the nose and 
 class Fault:
     """What is wrong with an example."""
 
-    finding: str  # continues the example's name
+    finding: str  # the rest of a sentence that begins with the example's name
     remedy: str
     is_usable: bool = False
 
@@ -45,7 +47,7 @@ def find_fault(portrait: AlignedPortrait, eye_distance: float) -> Fault | None:
     """Return the worst fault of an example; None if it has none.
 
     Args:
-        eye_distance: in px of the picture that it was cropped from.
+        eye_distance: the distance between the eyes, in px of the picture that the portrait was cropped from.
     """
     faults = []
     if eye_distance < EYE_DISTANCES_PX[1]:
@@ -55,9 +57,9 @@ def find_fault(portrait: AlignedPortrait, eye_distance: float) -> Fault | None:
         finding = "has a face that the face mesh doesn't fit (as in anime), so its eyes and mouth would be misplaced"
         faults.append(Fault(finding, HUMAN, fit >= MESH_FITS[0]))
     if sharpness(portrait) < MIN_SHARPNESS:
-        faults.append(Fault("is blurred or enlarged, which gives a blurred style", SHARPER, True))
+        faults.append(Fault("is blurred or enlarged, which gives a blurred style", SHARPER, is_usable=True))
     if hair_on_face(portrait)[silhouette(portrait.points, GRID) > 0.5].mean() > MAX_HAIR:
-        faults.append(Fault("has hair over most of its face, and hair isn't learned", HUMAN, True))
+        faults.append(Fault("has hair over most of its face, and hair isn't learned", HUMAN, is_usable=True))
     return min(faults, key=lambda fault: fault.is_usable, default=None)
 
 

@@ -12,14 +12,14 @@ from tempcons.faces.raster import fill_polygon, silhouette
 BROWS = [70, 63, 105, 66, 107, 55, 65, 52, 53, 46], [300, 293, 334, 296, 336, 285, 295, 282, 283, 276]
 # Lengths in px of an aligned portrait, whose eyes are about 125 px apart.
 HAIRLINE_PX = 12  # hair that reaches no further into the mesh only frames the face
-STRAND_PX = 45  # how far strands, which the parser is too coarse for, may reach beyond its hair
-FEATURE_PX = 12  # around the mesh's eyes, brows and lips: drawn ones are larger, and have lashes
-MARGIN_PX = 5  # for the soft edge of hair, and its shadow
-GAP_PX = 8  # half the width of the skin between two strands that is too narrow to use
-# Fractions of hair above a brow, and around an eye or the lips, from which none of it is used: half a brow is worse
-# than none.
+STRAND_PX = 45  # how far strands may reach beyond the parser's hair mask, which is too coarse for them
+FEATURE_PX = 12  # the margin around the mesh's eyes, brows and lips: drawn ones are larger, and have lashes
+MARGIN_PX = 5  # the hair's mask is dilated by this, to include its soft edge and its shadow
+GAP_PX = 8  # gaps between strands are closed up to twice this width
+# A brow is left out entirely if hair covers the fraction BROW_COVERED of the strip above it, since half a brow is worse
+# than none. An eye or the lips are left out if hair covers the fraction COVERED of them.
 BROW_COVERED, COVERED = 0.5, 0.2
-ABOVE_BROW_PX = 26
+ABOVE_BROW_PX = 26  # the height of the strip above a brow
 COLOUR_BINS = 16
 
 
@@ -37,7 +37,7 @@ def hair_on_face(portrait: AlignedPortrait) -> np.ndarray:
         for contours in (BROWS, (mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.OUTER_LIPS))
     )
     left, right = portrait.points[BROWS[0], 0].max(), portrait.points[BROWS[1], 0].min()
-    for brow in brows:  # the tip of a fringe often hangs between them
+    for brow in brows:  # the tip of a fringe often hangs between the brows
         brow[:, round(left) : round(right)] = False
     features, near = np.any(brows + others, axis=0), grown(parsed, STRAND_PX) & grown(face, FEATURE_PX)
     strands = _has_colour_of(portrait.pixels, parsed & near, face & (masks.face > 0.5) & ~features) & ~features

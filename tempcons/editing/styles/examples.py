@@ -1,7 +1,7 @@
 """Find and align the faces in a user's example pictures."""
 
 import logging
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
@@ -23,19 +23,18 @@ from tempcons.video.images import image_paths
 
 log = logging.getLogger(__name__)
 
-MAX_SIDE = 2048  # px; larger pictures are scaled down first
+MAX_SIDE = 2048  # a picture with a longer side in px is scaled down first
 MIN_RELATIVE_SIZE = 0.5  # a face that is smaller than this fraction of a picture's largest is a bystander's
-NAMED_IN_ERROR = 5  # examples
+NAMED_IN_ERROR = 5  # an error names at most this many examples
 UNREADABLE, NO_FACE = Fault("can't be read", "use pictures such as PNG or JPEG"), Fault("shows no face", HUMAN)
 BYSTANDER = Fault("is much smaller than the picture's largest face", "to use it, crop it into a picture of its own")
 
 
+@dataclass(eq=False)
 class Examples(PortraitFolder):
     """The usable examples, with a name for each that tells the user which picture it is from."""
 
-    def __init__(self, folder: Path, names: list[str]) -> None:
-        super().__init__(folder)
-        self.names = names
+    names: list[str]
 
 
 def list_examples(path: Path) -> list[Path]:

@@ -14,8 +14,8 @@ from tempcons.networks.weights.style_header import KIND, holds_style
 
 FORMAT = 2  # format 1 lacks the size and the frame filter's sharpening
 SCALE = ":scale"  # suffix of the factors of a tensor that is stored in 8 bits
-MIN_QUANTISED = 8192  # values; smaller tensors keep 16 bits
-DEFAULT_SIZE = 256  # px that a style was trained for, if its file doesn't say
+MIN_QUANTISED = 8192  # a kernel with at least this many values is stored in 8 bits; smaller ones keep 16 bits
+DEFAULT_SIZE = 256  # the side in px that a style was trained for, if its file doesn't say
 LICENCE = "NVIDIA Source Code License, research and evaluation only; and that of its examples"
 
 
@@ -23,10 +23,10 @@ LICENCE = "NVIDIA Source Code License, research and evaluation only; and that of
 class StyleFile:
     """A loaded style."""
 
-    differences: dict[str, Tensor]  # by the names of the generator's state dict
+    differences: dict[str, Tensor]  # the changes of the weights, by their names in the generator's state dict
     frame_filter: FrameFilter | None  # None for plain differences, such as those trained from a text
-    record: dict[str, str]  # for the manifest
-    size: int = DEFAULT_SIZE  # px of the largest images that it was trained for
+    record: dict[str, str]  # the file's entry in a run's manifest
+    size: int = DEFAULT_SIZE  # the side in px of the largest images that the style was trained for
 
 
 def save_style(
@@ -57,9 +57,8 @@ def read_style(path: Path, family: str) -> StyleFile:
         WeightsError: it is no style, is damaged or too new, or was learned for another family.
     """
     if not holds_style(path):
-        raise WeightsError(
-            "edit", f"{path} is not a style file, or is damaged", "use the file that edit=examples wrote"
-        )
+        finding = f"{path} is not a style file, or is damaged"
+        raise WeightsError("edit", finding, "use the file that edit=examples wrote")
     asset = read_asset(path, KIND)
     return decode_style(replace(asset, record=asset.record | {"card": str(path)}), family)
 

@@ -11,12 +11,14 @@ from tempcons.compositing.style_layer.frame_filter import BLACK_LEVEL, CROP_PX, 
 from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces.raster import silhouette
 
-SIZE = 256  # px; many examples are no sharper
+SIZE = 256  # the side in px at which texture is compared; many examples are no sharper
 CANDIDATES = *(FrameFilter(smoothing) for smoothing in (0.0, 0.06, 0.12, 0.2)), FrameFilter(smoothing=0.2, lines=0.8)
-FACE = slice(SIZE * 3 // 10, SIZE * 17 // 20), slice(SIZE * 3 // 10, SIZE * 7 // 10)  # of an aligned portrait
-MAX_SATURATION = 1.15  # more would change a person's skin tone
+# The rows and columns of the face in an aligned portrait.
+FACE = slice(SIZE * 3 // 10, SIZE * 17 // 20), slice(SIZE * 3 // 10, SIZE * 7 // 10)
+MAX_SATURATION = 1.15  # the largest factor on the saturation; more would change a person's skin tone
 PAPER_SATURATION, PAPER_BRIGHTNESS = 0.3, 0.65  # examples that are less colourful and brighter are drawings on paper
-# Intensity by which the colours of a head may deviate from one hue. Pencil has under 1, dim photos 3, paintings 7.
+# Examples count as pencil drawings only if their colours deviate from a single hue by less than this intensity. Pencil
+# measures under 1, dim photos 3, and paintings 7.
 PAPER_HUE_SPREAD = 3.0
 
 

@@ -1,7 +1,7 @@
 """Generated people to train a style on. They resemble inverted clips more than the generator's own samples do.
 
-Those are well lit, smile, and have open eyes and plain noise maps. People in videos speak, blink and sit in dim rooms,
-and an inversion keeps much of them in per-channel noise maps.
+The generator's samples are well lit, smile, and have open eyes and plain noise maps. People in videos speak, blink and
+sit in dim rooms, and an inversion keeps much of them in per-channel noise maps.
 """
 
 import copy
@@ -26,7 +26,7 @@ from tempcons.networks.mobile_stylegan import BEFORE_HEAD, HEAD_SIZE, MobileStyl
 from tempcons.networks.weights.assets import load_asset
 from tempcons.networks.weights.stored import save_codes, saved_codes
 
-NOISE_SIZES = 16, 32, 64, 128  # px
+NOISE_SIZES = 16, 32, 64, 128  # the resolutions in px of the layers that get per-channel noise
 NOISE_OCTAVES = {1: 0.06, 4: 0.03}  # standard deviation by the size of the grain in px
 # Latent directions: the fraction of the people who get one, and the range of its strength.
 VARIATIONS = {
@@ -36,8 +36,9 @@ VARIATIONS = {
     "beard": (0.12, 0.6, 1.2),
     "older": (0.2, 0.2, 0.8),
 }
-BLINK_STRENGTHS = 0.9, 1.3  # of the direction "closed_eyes"
-BLINK_EVERY = 5  # people
+BLINK_STRENGTHS = 0.9, 1.3  # the range of strengths of the direction "closed_eyes"
+BLINK_EVERY = 5  # every fifth person blinks
+# This fraction of the people is relit, with an exposure and a gamma from these ranges.
 RELIT_FRACTION, EXPOSURES, GAMMAS = 0.5, (0.35, 1.5), (0.8, 1.6)
 
 
@@ -104,11 +105,9 @@ def generate_people(count: int, context: Context) -> GeneratedPeople:
 
     @torch.no_grad()
     def make(folder: Path) -> None:
-        generator, encoder, codes = (
-            NoisyGenerator(family.stylegan("a style")).to(family.device),
-            load_own_encoder()[0],
-            [],
-        )
+        generator = NoisyGenerator(family.stylegan("a style")).to(family.device)
+        encoder = load_own_encoder()[0]
+        codes = []
         for number in track(range(count), "generating faces", count):
             random = np.random.default_rng([context.seed, number])
             generator.select(number)

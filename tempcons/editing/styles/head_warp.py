@@ -11,7 +11,7 @@ from tempcons.faces.template import RING_DEPTH, load_template
 
 RING_DISTANCES = 0.35, 1.2  # eye distances from the face's outline
 RING_SLOPE = 0.7  # the rings lead backwards as ears do, so that the far side of a turned head is foreshortened
-SMOOTHING_PX = 1.5  # hides the edges of the triangles
+SMOOTHING_PX = 1.5  # the blur of the warp, which hides the edges of the triangles
 
 
 def with_rings(points: np.ndarray) -> np.ndarray:

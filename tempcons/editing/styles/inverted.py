@@ -5,6 +5,7 @@ is weak on a clip, and leaves its eyes half open in a blink.
 """
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
@@ -21,7 +22,7 @@ from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
 from tempcons.networks.context import Context
 from tempcons.networks.generator import require_stylegan
 
-OPEN_FRAMES, CLOSED_FRAMES = 16, 4  # of each clip, at most
+OPEN_FRAMES, CLOSED_FRAMES = 16, 4  # the most frames with open and with closed eyes that are taken from a clip
 
 
 class InvertedClip(NamedTuple):
@@ -35,16 +36,15 @@ class InvertedFrame(NamedTuple):
     """One frame of an inverted clip."""
 
     code: Tensor  # (1, L, D)
-    noises: list[Tensor]  # of the clip's generator
+    noises: list[Tensor]  # the noise maps of the clip's generator
     blinks: bool
 
 
+@dataclass(eq=False)
 class InvertedPeople(PortraitFolder):
     """Portraits of inverted ``frames``."""
 
-    def __init__(self, folder: Path, frames: Sequence[InvertedFrame]) -> None:
-        super().__init__(folder)
-        self.frames = frames
+    frames: Sequence[InvertedFrame]
 
 
 def choose_frames(clip: InvertedClip) -> list[InvertedFrame]:

@@ -26,7 +26,7 @@ from tempcons.editing.styles.filter_fit import fit_frame_filter
 from tempcons.editing.styles.generated import GeneratedPeople, NoisyGenerator, blinks, generate_people, has_two_outputs
 from tempcons.editing.styles.inverted import InvertedClip, InvertedPeople, render_inverted
 from tempcons.editing.styles.portrait import AlignedPortrait, PortraitFolder
-from tempcons.editing.styles.target_preview import save_target_preview
+from tempcons.editing.styles.target_preview import save_sheet, save_target_preview
 from tempcons.editing.styles.training import StyleTraining
 from tempcons.editing.styles.transfer import transfer_style
 from tempcons.faces.head import MASK_PX
@@ -36,11 +36,11 @@ from tempcons.networks.training.fit import fit
 
 STYLE_FILE, PREVIEW_FILE = "style.safetensors", "style_preview.jpg"
 STEPS_PER_PERSON, MIN_PEOPLE = 3, 2
-DETAIL_FRACTION = 0.75  # steps for the layers above 128 px, relative to those before
-DETAIL_SHARPENING = 0.7  # of a face with learned detail; more turns its pores into grain that flickers
-REFERENCE_PEOPLE = 40  # whose mean stands for a photo
-ADDED_RAMP = 0.15, 0.4  # change of the logarithms of the colours
-EPOCH_STEPS = 50  # between two checkpoints
+DETAIL_FRACTION = 0.75  # steps for the layers above 128 px, as a fraction of the main training's steps
+DETAIL_SHARPENING = 0.7  # the sharpening of a style with learned detail; more turns pores into flickering grain
+REFERENCE_PEOPLE = 40  # the mean photo is computed from at most this many generated people
+ADDED_RAMP = 0.15, 0.4  # over this range of the change in log colour, a pixel starts to count as added by the style
+EPOCH_STEPS = 50  # the number of steps between two checkpoints
 PREVIEW_COLUMNS, PREVIEW_PX = 6, 320
 
 Training = StyleTraining | DetailTraining
@@ -128,7 +128,8 @@ def make_targets(
 
     def make(folder: Path) -> dict[str, Any]:
         photos = [people[number] for number in range(min(len(people), REFERENCE_PEOPLE)) if not blinks(number)]
-        photos = sorted(photos, key=lambda photo: photo.masks.glasses.sum())[: max(3 * len(photos) // 4, 1)]  # no rims
+        # Drop the quarter that shows the most glasses, so that the mean photo has no rims.
+        photos = sorted(photos, key=lambda photo: photo.masks.glasses.sum())[: max(3 * len(photos) // 4, 1)]
         if isinstance(examples, FrameFilter):
             frame_filter, atlases = examples, None
         else:
@@ -170,8 +171,5 @@ def _save_preview(path: Path, examples: PortraitFolder, people: GeneratedPeople,
         generator.select(number)
         styled.append(generator.render(people.codes[[number]]))
     shown = [examples[index].pixels for index in evenly_spaced(len(examples), len(numbers))]
-    sheet = Image.new("RGB", (len(numbers) * PREVIEW_PX, 3 * PREVIEW_PX), "white")
-    for row, images in enumerate([shown, [people[number].pixels for number in numbers], styled]):
-        for column, image in enumerate(images):
-            sheet.paste(Image.fromarray(resized_square(image, PREVIEW_PX)), (column * PREVIEW_PX, row * PREVIEW_PX))
-    sheet.save(path, quality=92)
+    rows = shown, [people[number].pixels for number in numbers], styled
+    save_sheet(path, [[Image.fromarray(resized_square(image, PREVIEW_PX)) for image in row] for row in rows])

@@ -28,9 +28,10 @@ class AlignedPortrait:
     """A face that is aligned like FFHQ."""
 
     pixels: np.ndarray  # (CROP_PX, CROP_PX, 3) uint8
-    points: np.ndarray  # (468, 3) px
+    points: np.ndarray  # (468, 3) the mesh, in px
     classes: np.ndarray  # (MASK_PX, MASK_PX, 7) probabilities of the head parser
-    added: np.ndarray | None = None  # (MASK_PX, MASK_PX) of a target: where the style changes more than the face
+    # Only a training target has this mask (MASK_PX, MASK_PX). It marks what the style changes outside the face.
+    added: np.ndarray | None = None
 
     @classmethod
     def of(cls, pixels: np.ndarray, points: np.ndarray | None = None) -> AlignedPortrait:
@@ -57,16 +58,18 @@ class AlignedPortrait:
 
     def save(self, folder: Path, number: int) -> None:
         """Add the portrait to a :class:`PortraitFolder`."""
-        np.savez(
-            folder / f"{number:04}.npz", **{name: array for name, array in vars(self).items() if array is not None}
-        )
+        arrays = {name: array for name, array in vars(self).items() if array is not None}
+        np.savez(folder / f"{number:04}.npz", **arrays)
 
 
+@dataclass(eq=False)
 class PortraitFolder:
     """Portraits on disk. They are read one at a time, so memory doesn't grow with their number."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder, self.paths = folder, sorted(folder.glob("*.npz"))
+    folder: Path
+
+    def __post_init__(self) -> None:
+        self.paths = sorted(self.folder.glob("*.npz"))
 
     def cache_key(self) -> list[str]:
         return [hash_file_once(path) for path in self.paths]

@@ -26,18 +26,25 @@ def save_target_preview(path: Path, examples: Examples, people: PortraitFolder, 
         for number in range(columns)
     ]
     tiles += [_tile(example, name, with_mesh=True) for example, name in zip(examples, examples.names, strict=True)]
-    sheet = Image.new("RGB", (columns * TILE_PX, -(-len(tiles) // columns) * TILE_PX), "white")
-    for index, tile in enumerate(tiles):
-        sheet.paste(tile, (index % columns * TILE_PX, index // columns * TILE_PX))
-    sheet.save(path, quality=92)
+    save_sheet(path, [tiles[start : start + columns] for start in range(0, len(tiles), columns)])
     log.info("style: %s shows the targets of the training; if they look wrong, stop and change the examples", path)
+
+
+def save_sheet(path: Path, rows: list[list[Image.Image]]) -> None:
+    """Write rows of equally large square tiles as one picture. Short rows end in white."""
+    side = rows[0][0].width
+    sheet = Image.new("RGB", (max(map(len, rows)) * side, len(rows) * side), "white")
+    for row, tiles in enumerate(rows):
+        for column, tile in enumerate(tiles):
+            sheet.paste(tile, (column * side, row * side))
+    sheet.save(path, quality=92)
 
 
 def _tile(portrait: AlignedPortrait, caption: str, with_mesh: bool = False) -> Image.Image:
     pixels = portrait.pixels.copy()
     if with_mesh:
         contours = [portrait.points[contour, :2].round().astype("int32") for contour in CONTOURS]
-        cv2.polylines(pixels, contours, True, CONTOUR_COLOUR, 1, cv2.LINE_AA)
+        cv2.polylines(pixels, contours, isClosed=True, color=CONTOUR_COLOUR, lineType=cv2.LINE_AA)
     tile = Image.fromarray(pixels).resize((TILE_PX, TILE_PX), Image.Resampling.LANCZOS)
     # A file's name may hold bytes that are no text.
     caption = caption.encode(errors="replace").decode()

@@ -21,24 +21,17 @@ from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.training.module import PartialCheckpointModule, scheduled
 from tempcons.networks.training.muon import Muon, is_kernel
 
-FIRST_LAYER = 3  # of 16 px, which can still add ears; training earlier layers loses the person's lips and likeness
-# Learning rates relative to the mean magnitude of each tensor, which varies a hundredfold: Adam's and Muon's.
-RATE, KERNEL_RATE, MOMENTUM = 4e-3, 8e-3, 0.9
+# Training starts at this layer, of 16 px, which can still add ears. Training earlier layers loses the person's
+# likeness.
+FIRST_LAYER = 3
+FROZEN_NAMES = "style.", "input.", "modulation", "noise"  # weights with one of these in their name are not trained
+MOMENTUM = 0.9  # Muon's momentum for kernels
 WINDOW = 0.5, 0.94  # height and width that a step renders, as fractions of the side
-WINDOW_SPREAD = 0.12  # standard deviation of its distance from the nose, in the same unit
+WINDOW_SPREAD = 0.12  # standard deviation of the window's distance from the nose, as a fraction of the side
 FEATURES = mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.INNER_LIPS
-LAMBDA_GRID, GRID_PERIOD, GRID_CELLS = 6.0, 8, 5  # relative to LPIPS; px; periods across the area of a pattern
-LAMBDA_L1, FEATURE_WEIGHT = 1.5, 4.0  # relative to LPIPS; extra weight of eyes and lips
-
-
-def trained_weights(generator: FaceGenerator) -> dict[str, nn.Parameter]:
-    """Return the kernels and biases from ``FIRST_LAYER`` on. How the codes modulate them stays."""
-    frozen = {id(p) for layer in generator.convolutions()[:FIRST_LAYER] for p in layer.parameters()}
-    return {
-        name: parameter
-        for name, parameter in generator.named_parameters()
-        if id(parameter) not in frozen and not any(part in name for part in ("style.", "input.", "modulation", "noise"))
-    }
+GRID_PERIOD, GRID_CELLS = 8, 5  # the grid loss finds patterns that repeat every 8 px, over 5 periods
+LAMBDA_L1, LAMBDA_GRID = 1.5, 6.0  # the weights of the losses, relative to LPIPS
+FEATURE_WEIGHT = 4.0  # the extra weight of eyes and lips in the L1 loss
 
 
 class PeopleTraining(PartialCheckpointModule):
@@ -48,12 +41,13 @@ class PeopleTraining(PartialCheckpointModule):
 
     Args:
         generator: a copy of it is trained.
-        codes: (N, L, D) of the generated people.
+        codes: (N, L, D) the codes of the generated people.
         targets: the same people in the style.
         inverted: frames of inverted clips and their targets, which make up every second person.
     """
 
     trained = ("weights",)
+    rate = 4e-3  # the learning rate, relative to each tensor's mean magnitude; kernels get twice as much
 
     def __init__(
         self,
@@ -89,15 +83,18 @@ class PeopleTraining(PartialCheckpointModule):
         self.generator.select(number)
         return self.codes[[number]].to(self.device), self.targets[number]
 
-    def optimiser(self, rate: float, kernel_rate: float) -> OptimizerLRScheduler:
+    def configure_optimizers(self) -> OptimizerLRScheduler:
         """Return Muon with a cosine schedule, at rates relative to each tensor's scale, which varies a hundredfold."""
-        groups = [
-            {"params": [weight], "lr": kernel_rate * base.abs().mean().item(), "momentum": MOMENTUM}
-            if is_kernel(weight)
-            else {"params": [weight], "lr": rate * base.abs().mean().item()}
-            for weight, base in zip(self.weights, self.base.values(), strict=True)
-        ]
+        groups = []
+        for weight, base in zip(self.weights, self.base.values(), strict=True):
+            lr = self.rate * base.abs().mean().item()
+            options = {"lr": 2 * lr, "momentum": MOMENTUM} if is_kernel(weight) else {"lr": lr}
+            groups.append({"params": [weight], **options})
         return scheduled(Muon(groups, betas=(0.9, 0.99), fused=True), self.steps, "cosine")
+
+    def lpips_loss(self, image: Tensor, target: Tensor) -> Tensor:
+        """Return the mean LPIPS of images (B, 3, H, W), which may exceed [-1, 1]."""
+        return self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
 
     def differences(self) -> dict[str, Tensor]:
         """Return the trained weights minus the generator's own."""
@@ -112,25 +109,31 @@ class StyleTraining(PeopleTraining):
     """
 
     def trained_weights(self) -> dict[str, nn.Parameter]:
-        return trained_weights(self.generator.network)
+        """Return the kernels and biases from ``FIRST_LAYER`` on. The layers that modulate them stay frozen."""
+        network = self.generator.network
+        frozen = {id(p) for layer in network.convolutions()[:FIRST_LAYER] for p in layer.parameters()}
+        return {
+            name: weight
+            for name, weight in network.named_parameters()
+            if id(weight) not in frozen and not any(part in name for part in FROZEN_NAMES)
+        }
 
     def training_step(self, batch: Any, batch_idx: int) -> Tensor:
         random, (code, portrait) = np.random.default_rng([self.seed, self.global_step]), self.select(self.global_step)
         centre = random.normal(portrait.points[mesh.NOSE_TIP, :2] / CROP_PX - [0, 0.04], WINDOW_SPREAD)
-        image, target, weight = self.render_pair(code, portrait, centre, WINDOW, self.generator.network.size)
+        image, target, weight = self.render_pair(code, portrait, centre)
         loss = LAMBDA_L1 * (weight * (image - target).abs()).mean()
         loss = loss + LAMBDA_GRID * grid_loss(image - target, GRID_PERIOD, GRID_CELLS)
-        loss = loss + self.lpips.distance_of_features(self.lpips.features(image), self.lpips.features(target)).mean()
+        loss = loss + self.lpips_loss(image, target)
         self.log("loss", loss.detach(), on_step=False, on_epoch=True, batch_size=1)
         return loss
 
-    def render_pair(
-        self, code: Tensor, portrait: AlignedPortrait, centre: np.ndarray, extent: tuple[float, float], size: int
-    ) -> tuple[Tensor, Tensor, Tensor]:
-        """Return a window (1, 3, h, w) of the image at ``size`` px, the same of its target, and its pixels' weights."""
+    def render_pair(self, code: Tensor, portrait: AlignedPortrait, centre: np.ndarray) -> tuple[Tensor, Tensor, Tensor]:
+        """Return a window (1, 3, h, w) of the image, the same window of its target, and the pixels' weights."""
         network = self.generator.network
         if isinstance(network, MobileStyleGAN) and has_two_outputs(network):
-            rows, columns = window_around(centre, extent, size)
+            size = network.size
+            rows, columns = window_around(centre, WINDOW, size)
             image = network.render_window(code, rows, columns, size)
         else:  # this network renders the whole image anyway
             size = CROP_PX
@@ -138,9 +141,6 @@ class StyleTraining(PeopleTraining):
             image = F.interpolate(network.synthesis(code), size, mode="area")[..., rows, columns]
         target = F.avg_pool2d(to_images(portrait.pixels[None]), CROP_PX // size)[..., rows, columns]
         return image, target.to(image), pixel_weights(portrait, size)[rows, columns].to(image)
-
-    def configure_optimizers(self) -> OptimizerLRScheduler:
-        return self.optimiser(RATE, KERNEL_RATE)
 
     def add_differences(self, differences: dict[str, Tensor]) -> None:
         """Add the result of an earlier training to the weights."""

@@ -21,12 +21,13 @@ from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template
 
 EYES = mesh.LEFT_EYE, mesh.RIGHT_EYE
-NATURAL_DEVIATIONS = 2.5  # a skin colour within so many standard deviations of the photos' is no part of a style
-EYE_EXPOSURE = 0.4  # eyes take this power of the skin's brightness, which is partly light and partly pigment
+NATURAL_DEVIATIONS = 2.5  # a skin colour within this many standard deviations of the photos' mean counts as natural
+# The eyes' brightness follows the skin's with this exponent, because the skin's is partly light and partly pigment.
+EYE_EXPOSURE = 0.4
 MOUTH_RAMP = 0.05, 0.6  # eye distances from the lips, over which the style's proportions set in
-LIGHT_SIGMA = 14.0  # px
-PROTRUSION_PX = 45  # in the atlas
-OWN_CONTRAST = 0.25  # of logarithms; the person's weaker detail gives way to the style's
+LIGHT_SIGMA = 14.0  # the blur in px that separates a person's lighting from their detail
+PROTRUSION_PX = 45  # skin that lies this far beside the face in the atlas sticks out further than human ears
+OWN_CONTRAST = 0.25  # the person's detail gives way to the style's below this contrast, in log colours
 
 
 def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blinking: bool) -> np.ndarray:
@@ -41,15 +42,16 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
     outer_ring = slice(-len(mesh.OUTLINE), None)
     before[outer_ring] = after[outer_ring]
     reshape, from_style = HeadWarp(before, after), HeadWarp(style.points, after)
-    own, usual, masks = reshape(to_log(person.image)), HeadWarp(photo.points, after)(photo.texture), person.masks
+    source, masks = reshape(to_log(person.image)), person.masks
+    mean_photo = HeadWarp(photo.points, after)(photo.texture)
     eyes, mouth = _openings(after, EYES), _openings(after, [mesh.INNER_LIPS])
-    _follow_gaze(from_style, own, after)
-    texture, tone = from_style(style.texture), skin_tone(own, after)
+    _follow_gaze(from_style, source, after)
+    texture, tone = from_style(style.texture), skin_tone(source, after)
 
     face = silhouette(after[: mesh.POINTS], GRID)
     skin = ramp(reshape(masks.face + masks.skin + masks.glasses), (0.3, 0.7))
     around_eyes = blur(cv2.dilate(eyes, disc(21)), 4.0)
-    ratio = own - usual - tone
+    ratio = source - mean_photo - tone
     light = masked_blur(ratio, face * skin * (1 - around_eyes) * (1 - mouth), LIGHT_SIGMA)
     light *= ramp(blur(face, LIGHT_SIGMA), (0.0, 0.5))[..., None]
     detail = ratio - light
@@ -58,7 +60,7 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
     kept = np.maximum((0.3 + 0.7 * energy / (energy + OWN_CONTRAST**2)) * (1 - around_eyes), rims)
     styled = texture + tone + skin_cast(style, photo) + light + (kept * blur(face, 3.0))[..., None] * detail
     if is_blinking:
-        lids = own + masked_blur(styled - own, 1 - around_eyes, 8.0)
+        lids = source + masked_blur(styled - source, 1 - around_eyes, 8.0)
         styled = _blend(styled, lids, ramp(around_eyes, (0.0, 0.7)))
     else:
         style_tone = style.tones.mean(0)
@@ -68,8 +70,8 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
         unknown = from_style(style.occluded).clip(0, 1)
         occluded = ramp(blur(unknown, 6.0), (0.05, 0.8))
         occluded += around_eyes * (unknown - occluded)  # the soft border must not fade the style's eyes
-        styled = _blend(styled, own + skin_tone(styled - own, after), occluded)
-    styled = _blend(styled, own, blur(cv2.dilate(mouth, disc(5)), 1.5))
+        styled = _blend(styled, source + skin_tone(styled - source, after), occluded)
+    styled = _blend(styled, source, blur(cv2.dilate(mouth, disc(5)), 1.5))
 
     # Within the face, the person's hair stays in front. Beyond it, the examples' skin shows where photos have none.
     examples_skin = from_style(style.skin).clip(0, 1) * cv2.erode(from_style.covered, disc(9))
@@ -77,8 +79,9 @@ def transfer_style(person: AlignedPortrait, style: Atlas, photo: Atlas, is_blink
     outer = from_style(_protrusions(style)).clip(0, 1)
     if outer.any():  # the person's own ears would show behind the new ones
         any_skin = blur(cv2.dilate(np.maximum(skin, face), disc(11)), 2.0).clip(0, 1)
-        own = _blend(own, fill_holes(own, 1 - any_skin), ramp(blur(outer, 8.0), (0.0, 0.4)) * (1 - blur(face, 2.0)))
-    return from_log(_blend(own, styled, (inner + outer * examples_skin).clip(0, 1)))
+        near_ears = ramp(blur(outer, 8.0), (0.0, 0.4)) * (1 - blur(face, 2.0))
+        source = _blend(source, fill_holes(source, 1 - any_skin), near_ears)
+    return from_log(_blend(source, styled, (inner + outer * examples_skin).clip(0, 1)))
 
 
 def restyle_mesh(person: AlignedPortrait, style: Atlas, photo: Atlas) -> np.ndarray:
@@ -108,9 +111,9 @@ def _protrusions(style: Atlas) -> np.ndarray:
     return 1 - ramp(distance, (1.4 * PROTRUSION_PX, 2 * PROTRUSION_PX))
 
 
-def _follow_gaze(warp: HeadWarp, own: np.ndarray, points: np.ndarray) -> None:
+def _follow_gaze(warp: HeadWarp, source: np.ndarray, points: np.ndarray) -> None:
     """Shift the middle of each eye in a warp as far as the person's irises, the darkest parts, are off centre."""
-    x, brightness, shifts = pixel_grid(GRID)[..., 0], luma(own), []
+    x, brightness, shifts = pixel_grid(GRID)[..., 0], luma(source), []
     for eye in EYES:
         inside = cv2.erode(fill_polygon(points[eye], GRID), disc(3)) > 0.5
         if inside.any():

@@ -185,13 +185,13 @@ def test_longer_clips_get_more_steps():
     assert [steps_for(frames, 300, 0.5) for frames in (8, 32, 128)] == [150, 300, 600]
 
 
-def test_farthest_point_sampling():
+def test_farthest_point_sampling_takes_the_middle_and_both_extremes():
     values = torch.tensor([[0.0], [0.1], [5.0], [0.2], [-5.0], [4.9]])
     assert farthest_point_sample(values, 3) in ([0, 2, 4], [1, 2, 4], [2, 3, 4])
     assert farthest_point_sample(values, 9) == list(range(6))
 
 
-def test_the_rate_of_the_projector():
+def test_the_projectors_rate_warms_up_and_decays_to_zero():
     assert [projector_lr_factor(progress) for progress in (0, 0.05, 0.5, 1)] == pytest.approx([0.05, 1, 1, 0], abs=1e-6)
 
 
@@ -239,5 +239,5 @@ def test_motion_rank_counts_components_of_similar_strength():
     assert motion_rank(scores) == MAX_MOTION_RANK and motion_rank(0 * scores) == 0
 
 
-def test_the_length_factor_of_a_clip():
+def test_the_length_factor_grows_with_the_clip_up_to_a_limit():
     assert [length_factor(frames) for frames in (1, 72, 90, 91, 175, 300, 1800)] == [1, 1, 1, 2, 3, 4, 8]

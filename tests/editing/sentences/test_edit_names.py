@@ -35,7 +35,7 @@ def stacked(*texts: str) -> EditConfig:
 
 
 @pytest.mark.parametrize(("name", "text"), [(name, text) for name in NAMED for text in NAMED[name].split("; ")])
-def test_everyday_names_and_negations(name, text):
+def test_everyday_names_and_negations_resolve_to_edits(name, text):
     assert expand_arguments([f"edit={text}"]) == [f"edit={name}"]
     assert [(part.name, part.strength) for part in stacked(f"{text}:0.5").parts] == [(name, 0.5)]
 
@@ -81,7 +81,7 @@ def test_next_to_a_source_an_everyday_name_is_the_target():
     assert expand_arguments(["edit.source=young", "edit=old"])[1:] == ["edit.target=old", "edit=words"]
 
 
-def test_names_in_sweeps_and_for_people():
+def test_everyday_names_resolve_in_sweeps_and_for_people():
     assert expand_arguments(["-m", "edit=glasses,no beard,smile"]) == ["-m", "edit=eyeglasses,beard_off,smile"]
     config = compose("people=[glasses,no beard]")
     assert [person.edit.name for person in (config, *config.others)] == ["eyeglasses", "beard_off"]

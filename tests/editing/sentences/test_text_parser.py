@@ -83,7 +83,7 @@ def test_the_command_says_how_it_reads_a_text(text, meaning, capsys):
 
 
 @pytest.mark.parametrize("text", PHRASES)
-def test_the_pages_tiles_mean_the_same(text):
+def test_the_page_reads_a_text_as_the_command_does(text):
     for request, tile in zip(
         parse_text(text, NAMES).requests, tiles_for_text(text, [*LIBRARY.tiles.values()]), strict=True
     ):

@@ -16,7 +16,7 @@ from tempcons.run.stages.style_size import family_for_styles
 BIAS = "to_rgb1.bias"
 
 
-def test_weights_come_back_from_a_byte_each(tmp_path):
+def test_weights_survive_being_stored_in_8_bits(tmp_path):
     path = tmp_path / "mine.safetensors"
     kernel = torch.randn(128, 256, 1, 1) * torch.logspace(-2, 1, 128).view(-1, 1, 1, 1)
     save_style(path, {"kernel": kernel}, PENCIL, "mobile")
