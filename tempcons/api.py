@@ -29,6 +29,11 @@ class Result:
         video: the edited clip or photo. Without compositing, the aligned crops side by side.
         report: a page that compares the source, the direct edit and the result. Not written for photos.
         metrics: the metrics of the result.
+
+    Example:
+        >>> import tempcons
+        >>> result = tempcons.edit("demo", "nada_sketch")  # doctest: +SKIP
+        >>> print(result.video, result.metrics["e_warp"])  # doctest: +SKIP
     """
 
     folder: Path
@@ -52,6 +57,10 @@ def edit(
 
     Raises:
         TempconsError: invalid input or settings.
+
+    Example:
+        >>> import tempcons
+        >>> tempcons.edit("talk.mp4", "beard", "edit.strength=1.3").video  # doctest: +SKIP
     """
     edit = f"[{','.join(edit)}]" if isinstance(edit, list) and all(isinstance(name, str) for name in edit) else edit
     for value in (*settings, *([] if edit is None else [edit])):
@@ -111,6 +120,15 @@ def steady(*arguments: Any, folder: str | Path | None = None) -> Any:
 
     Raises:
         TempconsError: invalid input or settings.
+
+    Example:
+        >>> import numpy as np, tempcons
+        >>> original = np.random.default_rng(0).integers(60, 180, (1, 64, 64, 3), np.uint8).repeat(12, axis=0)
+        >>> edited = original.copy()
+        >>> edited[::2] += 20
+        >>> brightness = tempcons.steady(original, edited).mean(axis=(1, 2, 3))
+        >>> bool(np.abs(np.diff(brightness)).max() < 2)
+        True
     """
     from tempcons.tools.deflicker.settings import is_setting, parse_steady_settings
 
@@ -148,6 +166,11 @@ def apply(
 
     Raises:
         TempconsError: an invalid filter or setting.
+
+    Example:
+        >>> import tempcons
+        >>> [outcome] = tempcons.apply(["older", "glasses"], "talk.mp4", "strength=1.3")  # doctest: +SKIP
+        >>> print(outcome.error or outcome.result)  # doctest: +SKIP
     """
     from tempcons.compositing.filter import stack
     from tempcons.tools.filters.batch import apply_to_all
@@ -168,6 +191,10 @@ def frame(clip: str | Path, *settings: str) -> list[Path]:
 
     Raises:
         TempconsError: invalid input or settings.
+
+    Example:
+        >>> import tempcons
+        >>> [picture] = tempcons.frame("talk.mp4", "frame=4.5s")  # doctest: +SKIP
     """
     from tempcons.tools.keyframes.canvas import write_frames
     from tempcons.tools.keyframes.settings import FRAME_SETTINGS, parse_paint_settings
@@ -185,6 +212,10 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
 
     Raises:
         TempconsError: invalid input, such as a picture that is not a frame of the clip.
+
+    Example:
+        >>> import tempcons
+        >>> tempcons.paint("talk.mp4", "frame_with_hat.png")  # doctest: +SKIP
     """
     from tempcons.tools.keyframes import run
     from tempcons.tools.keyframes.settings import PAINT_COMMAND_SETTINGS, parse_paint_settings
@@ -198,6 +229,12 @@ def compose(*settings: str) -> Config:
 
     Raises:
         ConfigError: unknown or invalid settings.
+
+    Example:
+        >>> import tempcons
+        >>> config = tempcons.compose("edit=nada_sketch", "lambda_r=50")
+        >>> config.edit.name, config.recipe.lambda_r
+        ('nada_sketch', 50.0)
     """
     from tempcons.base.settings.folders import folders_in
     from tempcons.run import arguments

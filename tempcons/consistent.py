@@ -34,6 +34,11 @@ class Consistent:
         metrics: those of the result, such as "e_warp" and "lpips", and each stage's, such as "direct/e_warp".
             With a source, "source/e_warp" is its own error; one below that may have cost detail or motion.
         frame_ids: the id of each frame in its clip. A run may have edited only some reference frames.
+
+    Example:
+        >>> import tempcons
+        >>> result = tempcons.make_consistent(generator, codes)  # doctest: +SKIP
+        >>> result.save("outputs/mine")  # doctest: +SKIP
     """
 
     codes: Tensor
@@ -104,6 +109,13 @@ def make_consistent(
 
     Raises:
         TempconsError: invalid input or settings, or training diverged.
+
+    Example:
+        >>> import tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> result = tempcons.make_consistent(generator, codes)  # doctest: +SKIP
+        >>> result.metrics["e_warp_reduction"]  # doctest: +SKIP
     """
     from tempcons.consistency.method import set_up, unwrapped
     from tempcons.networks.device import explain_memory
@@ -130,6 +142,11 @@ def load(folder: str | Path, generator: nn.Module | str | Path | None = None, la
 
     Raises:
         TempconsError: the folder has no such result, its file is damaged or newer, or the generator is another.
+
+    Example:
+        >>> import tempcons
+        >>> result = tempcons.load("outputs/latest")  # doctest: +SKIP
+        >>> first_frame = result.generator(result.codes[:1])  # doctest: +SKIP
     """
 
     from tempcons.consistency.result_file import read_result
@@ -155,6 +172,13 @@ def prepare_phases(
 
     Raises:
         TempconsError: invalid input or settings.
+
+    Example:
+        >>> import pytorch_lightning as pl, tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> phases = tempcons.prepare_phases(generator, codes)
+        >>> pl.Trainer(max_epochs=2).fit(phases.latent_phase(), phases.pairs())  # doctest: +SKIP
     """
     from tempcons.consistency.method import set_up
 

@@ -16,6 +16,14 @@ class TempconsError(Exception):
     """An error that the user can fix: it names the stage, the problem, and the remedy.
 
     ``train.py`` and the command-line tools print it as one message and exit with code 1.
+
+    Example:
+        >>> import tempcons
+        >>> try:
+        ...     tempcons.steady()
+        ... except tempcons.TempconsError as error:
+        ...     print(error.stage, error.what, error.hint, sep=" | ")
+        steady | no video given | give the original and the edit, or only the edit
     """
 
     def __init__(self, stage: str, what: str, hint: str = "") -> None:

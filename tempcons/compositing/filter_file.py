@@ -30,6 +30,13 @@ def save_filter(path: Path, filter_: Filter) -> Path:
 
     Raises:
         InputError: it can't be written; nothing is left under the final name.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> path = tempcons.save_filter(Path("subtle.safetensors"), tempcons.find_filter("lipstick").scaled(0.5))
+        >>> len(tempcons.find_filter(str(path)).layers)
+        1
     """
     encoded = [encode_layer(layer) for layer in filter_.layers]
     arrays = {

@@ -31,7 +31,7 @@ def weighted_mean(image: np.ndarray, weights: np.ndarray) -> np.ndarray:
     return np.average(image.reshape(weights.size, -1), 0, weights.ravel())
 
 
-def masked_mean(image: np.ndarray, mask: np.ndarray) -> np.ndarray:
+def mean_within(image: np.ndarray, mask: np.ndarray) -> np.ndarray:
     """Return the mean (C,) of an image (H, W) or (H, W, C) within a soft mask (H, W), or 0 if the mask is empty."""
     return mask.ravel() @ image.reshape(mask.size, -1) / (mask.sum() + 1e-6)
 

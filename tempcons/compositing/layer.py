@@ -37,7 +37,22 @@ STRENGTH, COLOUR, FLAG = Bounds(1e-6, 100), Bounds(0, 1, (3,)), Bounds(0, 1)
 
 
 class Layer:
-    """One part of an edit. A kind of layer is a frozen dataclass that implements :meth:`render`."""
+    """One part of an edit. A kind of layer is a frozen dataclass that implements :meth:`render`.
+
+    Example:
+        >>> import tempcons
+        >>> from dataclasses import dataclass
+        >>> @dataclass(frozen=True)
+        ... class Shadow(tempcons.Layer):
+        ...     strength: float = 0.25
+        ...
+        ...     def render(self, head, frame, amount=1.0):
+        ...         window = tempcons.Viewport.around(head.points, frame.size).slices
+        ...         before = frame.read(window)
+        ...         frame.write(window, before, (before / (1 + amount * self.strength)).astype("uint8"))
+        >>> Shadow().scaled(2)
+        Shadow(strength=0.5)
+    """
 
     stored: ClassVar[Mapping[str, Bounds]] = {"strength": STRENGTH}  # the fields that go into a filter file
     needs_face: ClassVar[bool] = True  # whether the layer changes only frames that show a face

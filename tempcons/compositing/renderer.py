@@ -17,6 +17,14 @@ class Renderer:
 
     Args:
         track_start: needed only if frames are skipped, or already show another edit.
+
+    Example:
+        >>> import numpy as np, tempcons
+        >>> frames = [tempcons.RgbBuffer(np.zeros((90, 160, 3), np.uint8))]  # stands for your video
+        >>> tracker = tempcons.Tracker(tempcons.PersonChoice(), tempcons.choose_parser(commercial_use=True), fps=30)
+        >>> renderer = tempcons.Renderer(tempcons.find_filter("lipstick").layers)
+        >>> for frame_id, (frame, heads) in enumerate(tracker(frames)):
+        ...     renderer.render(frame_id, frame, heads)  # the result is frame.pixels
     """
 
     def __init__(self, layers: Sequence[Layer], track_start: TrackStart | None = None) -> None:

@@ -22,7 +22,14 @@ MIN_SOFTNESS_PX, MAX_SOFTNESS_PX = 0.4, 2.5
 
 @dataclass(frozen=True)
 class Viewport:
-    """A pixel-aligned rectangle in a frame, with a grid that has one sample per ``step`` x ``step`` pixels."""
+    """A pixel-aligned rectangle in a frame, with a grid that has one sample per ``step`` x ``step`` pixels.
+
+    Example:
+        >>> import numpy as np, tempcons
+        >>> view = tempcons.Viewport(left=10, top=20, size=(40, 60), step=4)
+        >>> view.downsample(np.zeros((90, 160, 3), np.uint8)[view.slices]).shape
+        (10, 15, 3)
+    """
 
     left: int
     top: int

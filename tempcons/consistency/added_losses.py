@@ -27,6 +27,15 @@ class AddedLoss(nn.Module, ABC):
 
     Attributes:
         phases: "phase1", "phase2" or both. When the loss changes, only these phases run again.
+
+    Example:
+        >>> import tempcons
+        >>> class WarpedL1(tempcons.AddedLoss):
+        ...     def forward(self, pair, flow, batch):
+        ...         difference = (pair.small - flow.warped).abs().mean(dim=1, keepdim=True)
+        ...         return tempcons.masked_mean(difference, flow.mask)
+        >>> list(WarpedL1().phases)
+        ['phase1', 'phase2']
     """
 
     phases: Collection[str] = PHASE_NAMES

@@ -77,6 +77,14 @@ class FlowMaskCallback(pl.Callback):
         flow: flow network.
         size: resolution in px at which flow is computed; images are downscaled to it by area averaging.
         recipe: provides k of the visibility mask, and whether masks are detached.
+
+    Example:
+        >>> import tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> phases = tempcons.prepare_phases(generator, codes)
+        >>> phase = phases.latent_phase()
+        >>> phase.flow_masks = tempcons.FlowMaskCallback(tempcons.DISFlow(), size=64, recipe=phases.recipe)
     """
 
     def __init__(self, flow: FlowNetwork, size: int, recipe: Recipe) -> None:

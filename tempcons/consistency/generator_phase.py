@@ -31,6 +31,16 @@ class GeneratorTunePhase(ConsistencyPhase):
         recipe: loss weights and optimiser settings.
         in_domain: if true, minimise Eq. 5; otherwise Eq. 8, with the last layers frozen.
         seed: seed of the sampled codes. It is combined with the step number, so a resumed run samples the same codes.
+
+    Example:
+        >>> import pytorch_lightning as pl, tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> phases = tempcons.prepare_phases(generator, codes)
+        >>> phase = phases.generator_phase()
+        >>> pl.Trainer(max_epochs=2).fit(phase, phases.pairs())  # doctest: +SKIP
+        >>> phase.render(codes).shape
+        torch.Size([4, 3, 64, 64])
     """
 
     phase_name, trained = "phase2", ("generator",)

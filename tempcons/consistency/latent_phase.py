@@ -31,6 +31,16 @@ class LatentMLPPhase(ConsistencyPhase):
         recipe: loss weights, optimiser settings and the step size alpha.
         proxy: low-resolution network that replaces the generator during training; None uses the generator.
         thumbnails: the earlier name of ``proxy``.
+
+    Example:
+        >>> import pytorch_lightning as pl, tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> phases = tempcons.prepare_phases(generator, codes)
+        >>> phase = phases.latent_phase()
+        >>> pl.Trainer(max_epochs=2).fit(phase, phases.pairs())  # doctest: +SKIP
+        >>> phase.refine(codes).shape
+        torch.Size([4, 4, 8, 8])
     """
 
     phase_name, trained = "phase1", ("mapper",)

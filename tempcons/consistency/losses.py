@@ -14,7 +14,14 @@ from tempcons.networks.training.losses import local_regularisation_loss as local
 
 
 def masked_mean(values: Tensor, mask: Tensor) -> Tensor:
-    """Average (B, 1, H, W) values over each sample's mask, then over the batch. An empty mask gives 0."""
+    """Average (B, 1, H, W) values over each sample's mask, then over the batch. An empty mask gives 0.
+
+    Example:
+        >>> import tempcons, torch
+        >>> values, mask = torch.tensor([[[[1.0, 3.0, 50.0]]]]), torch.tensor([[[[1.0, 1.0, 0.0]]]])
+        >>> round(tempcons.masked_mean(values, mask).item(), 3)
+        2.0
+    """
     dims = (1, 2, 3)
     return ((values * mask).sum(dims) / mask.sum(dims).clamp_min(1e-6)).mean()
 

@@ -116,6 +116,15 @@ class AnchorPairDataModule(pl.LightningDataModule):
         workers: number of data loader processes.
         rare_frames: every third step takes pairs by the ``rarity`` of their second frame, if the edit has one.
         validation: the pairs that :meth:`val_dataloader` gives; None for no validation.
+
+    Example:
+        >>> import tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> phases = tempcons.prepare_phases(generator, codes)
+        >>> batch = next(iter(phases.pairs().train_dataloader()))
+        >>> batch["direct"].shape
+        torch.Size([1, 2, 3, 64, 64])
     """
 
     def __init__(
@@ -177,5 +186,11 @@ class AnchorPairDataModule(pl.LightningDataModule):
 
 
 def stack_pair(values: Tensor) -> Tensor:
-    """Reshape (B, 2, ...) to (2B, ...), with the B anchors first."""
+    """Reshape (B, 2, ...) to (2B, ...), with the B anchors first.
+
+    Example:
+        >>> import tempcons, torch
+        >>> tempcons.stack_pair(torch.tensor([[0, 5], [0, 7]]))
+        tensor([0, 0, 5, 7])
+    """
     return values.transpose(0, 1).flatten(0, 1)

@@ -23,6 +23,14 @@ class FlowNetwork(ABC):
     """Estimates forward and backward flow between two batches of images. One with weights is an ``nn.Module`` too.
 
     L_eps has a gradient only if the flow has one.
+
+    Example:
+        >>> import tempcons, torch
+        >>> class NoMotion(tempcons.FlowNetwork):
+        ...     def pair(self, a, b):
+        ...         return torch.zeros_like(a[:, :2]), torch.zeros_like(b[:, :2])
+        >>> tempcons.WarpError(flow=NoMotion())(torch.zeros(2, 3, 32, 32))
+        tensor(0.)
     """
 
     name: str  # for reports; by default that of the class
@@ -54,7 +62,15 @@ class OpenCVFlow(FlowNetwork):
 
 
 class DISFlow(OpenCVFlow):
-    """Dense inverse search (Kroeger et al. 2016) on images enlarged ``upscale`` times; 2 helps at 128 px."""
+    """Dense inverse search (Kroeger et al. 2016) on images enlarged ``upscale`` times; 2 helps at 128 px.
+
+    Example:
+        >>> import tempcons, torch
+        >>> a = torch.rand(1, 3, 64, 64)
+        >>> forward, backward = tempcons.DISFlow().pair(a, a.roll(2, dims=3))
+        >>> round(forward[0, 0].median().item())  # px to the right
+        2
+    """
 
     def __init__(self, upscale: int = 2) -> None:
         self.upscale, self.name = upscale, f"dis-medium-x{upscale}"
@@ -68,7 +84,15 @@ class DISFlow(OpenCVFlow):
 
 
 class FarnebackFlow(OpenCVFlow):
-    """Polynomial expansion (Farneback 2003); its errors differ from those of DIS, so it can cross-check metrics."""
+    """Polynomial expansion (Farneback 2003); its errors differ from those of DIS, so it can cross-check metrics.
+
+    Example:
+        >>> import tempcons, torch
+        >>> a = torch.rand(1, 3, 64, 64)
+        >>> forward, backward = tempcons.FarnebackFlow().pair(a, a.roll(2, dims=3))
+        >>> round(forward[0, 0].median().item())  # px to the right
+        2
+    """
 
     name = "farneback-w15-x1"
 

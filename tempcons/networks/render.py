@@ -19,7 +19,16 @@ def render_batch(memory: int, size: int) -> int:
 
 
 def render_frames(generator: ImageGenerator, codes: Tensor, path: Path | None, device: torch.device) -> Frames:
-    """Render (T, L, D) codes in batches into a ``.npy`` file, or for None in memory. The generator ends on the CPU."""
+    """Render (T, L, D) codes in batches into a ``.npy`` file, or for None in memory. The generator ends on the CPU.
+
+    Example:
+        >>> import tempcons, torch
+        >>> generator = torch.nn.Sequential(torch.nn.ConvTranspose2d(4, 3, 8, stride=8), torch.nn.Tanh())
+        >>> codes = torch.randn(1, 4, 8, 8) + 0.1 * torch.randn(4, 4, 8, 8)
+        >>> edited = tempcons.prepare_phases(generator, codes).video
+        >>> tempcons.render_frames(edited.generator, edited.codes, None, torch.device("cpu")).take(0).shape
+        (64, 64, 3)
+    """
     generator.to(device)
 
     @torch.no_grad()

@@ -34,6 +34,11 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
         TempconsError: invalid input or settings.
         NotCachedError: a dry run reached a stage that isn't cached.
         KeyboardInterrupt: the run was stopped. Finished stages and the last checkpoint stay in the cache.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), Path("outputs/sketch"))  # doctest: +SKIP
     """
     config = config.for_this_machine()
     downloads = without_downloads(config) if config.dry_run else nullcontext()

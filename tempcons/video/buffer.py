@@ -52,7 +52,16 @@ def _reduced(image: np.ndarray, step: int) -> np.ndarray:
 
 
 class RgbBuffer:
-    """A frame of ``pixels`` (H, W, 3) uint8; the array that is given is never changed."""
+    """A frame of ``pixels`` (H, W, 3) uint8; the array that is given is never changed.
+
+    Example:
+        >>> import numpy as np, tempcons
+        >>> frame, window = tempcons.RgbBuffer(np.zeros((2, 3, 3), np.uint8)), np.s_[0:1, 0:2]
+        >>> before = frame.read(window)
+        >>> frame.write(window, before, before + 9)
+        >>> frame.pixels[..., 0].tolist()
+        [[9, 9, 0], [0, 0, 0]]
+    """
 
     def __init__(self, pixels: np.ndarray) -> None:
         self.source = self.pixels = pixels

@@ -19,8 +19,8 @@ from tempcons.compositing.layers.scalp import SKULL
 from tempcons.faces import mesh
 from tempcons.faces.attributes import attribute_features
 from tempcons.faces.masks.hands import HandTracker
-from tempcons.faces.masks.open_parser import PERSON_SIZE, PERSON_WEIGHTS
 from tempcons.faces.masks.parsing import load_parser, parse
+from tempcons.faces.masks.person import PERSON_SIZE, PERSON_WEIGHTS
 from tempcons.faces.mesh_detection import HeadImage
 from tempcons.faces.raster import fill_polygon, silhouette
 from tempcons.faces.template import load_template

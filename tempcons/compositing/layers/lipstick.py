@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import gray, masked_mean, ramp
+from tempcons.compositing.image_ops import gray, mean_within, ramp
 from tempcons.compositing.layers.dye import DyeLayer
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.light import SKIN_HUE, estimate_light
@@ -66,7 +66,7 @@ class Lipstick(DyeLayer):
         source = before.astype(np.float32)
         lips = lip_mask(head, view, source)
         brightness = gray(source) + DARK
-        mean = masked_mean(brightness, lips).item() + 1e-3
+        mean = mean_within(brightness, lips).item() + 1e-3
         sigma = SHADING_SIGMA * scale
         smooth = (blur(brightness * lips, sigma) + 0.01 * mean) / (blur(lips, sigma) + 0.01)
         # Brighter pixels at the edge are skin or teeth, not highlights.
@@ -97,7 +97,7 @@ def lip_mask(head: Head, view: Viewport, image: np.ndarray) -> np.ndarray:
     redness = colours[..., 0] - colours[..., 1]
     # In profile the mesh's lips can lie on the teeth. Real lips are at least as red as the skin.
     red, green, _ = np.log(head.light + DARK).tolist()
-    paler = max(masked_mean(redness, core).item(), red - green) - redness
+    paler = max(mean_within(redness, core).item(), red - green) - redness
     is_turned = float(ramp(np.abs(head.pose.view[0]), TURNED))
     teeth = ramp(paler, TEETH_RAMP) * np.maximum(ramp(opening, (0.05, 0.2)), is_turned)
     return visible * inside * (1 - ramp(opening, (0.35, 0.7))) * (1 - teeth) * (1 - ramp(paler, NON_LIP_RAMP))
@@ -108,7 +108,7 @@ def _log_odds(colours: np.ndarray, first: np.ndarray, second: np.ndarray) -> np.
 
     Uses linear discriminant analysis. The result is near 0 everywhere if both masks have the same colours.
     """
-    means, scatter = [masked_mean(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
+    means, scatter = [mean_within(colours, mask) for mask in (first, second)], 1e-4 * np.eye(3)
     for mean, mask in zip(means, (first, second), strict=True):
         centred = colours.reshape(-1, 3) - mean
         scatter += (centred.T * mask.ravel()) @ centred / (2 * mask.sum() + 1e-6)

@@ -11,7 +11,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur
-from tempcons.compositing.image_ops import gray, masked_mean, ramp
+from tempcons.compositing.image_ops import gray, mean_within, ramp
 from tempcons.compositing.layer import Layer, Order
 from tempcons.compositing.layers.surface import DARK
 from tempcons.compositing.viewport import Viewport
@@ -108,6 +108,6 @@ def _skin_mask(head: Head, grid: Viewport, hull: np.ndarray, image: np.ndarray) 
     # No parser labels beards, and some miss hair. Exclude both by their difference from the cheekbones' colour.
     colours = np.log(blur(image, FEATHER * unit) + DARK)
     cheeks = skin * fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3 * skin
-    difference = colours - masked_mean(colours, cheeks)
+    difference = colours - mean_within(colours, cheeks)
     paler = difference[..., 2] - difference[..., 0]
     return skin * (1 - ramp(paler, HUE_RAMP)) * (1 - ramp(-gray(difference), DARKNESS_RAMP))

@@ -12,7 +12,7 @@ import cv2
 import numpy as np
 
 from tempcons.base.arrays import blur, masked_blur
-from tempcons.compositing.image_ops import disc, gray, masked_mean, ramp
+from tempcons.compositing.image_ops import disc, gray, mean_within, ramp
 from tempcons.compositing.layer import FLAG, STRENGTH, Layer, Order
 from tempcons.compositing.layers.smooth_skin import ABOVE_BEARD, beard_area, points_with_forehead
 from tempcons.compositing.layers.surface import DARK
@@ -91,14 +91,14 @@ def _bare_skin(
     skin = (1 - 2 * blur(outside, FEATHER * unit)).clip(0) * (1 - 6 * blur(eyes, EYE_MARGIN * unit)).clip(0)
     skin *= grid.from_crop(1 - in_front(masks, glasses=True), head.quad)
     cheeks = skin * (fill_polygon(points[ABOVE_BEARD], grid.grid) + 1e-3)
-    cheek_colour = masked_mean(colours, cheeks)
+    cheek_colour = mean_within(colours, cheeks)
     difference = masked_blur(colours, skin, 2 * FEATHER * unit) - cheek_colour  # too blurred to show a crease
     paleness = difference[..., 2] - difference[..., 0]
     is_paler = ramp(paleness + 0.1 * gray(difference).clip(max=0), BEARD_PALENESS_RAMP)
     is_darker = ramp(-gray(difference), BEARD_DARKNESS_RAMP)
     # The geometric mean is high only where there is contrast everywhere: in a beard, but not between wrinkles.
     density = masked_blur(np.log(roughness + MIN_ROUGHNESS), skin, 3 * FEATHER * unit)
-    is_rough = ramp(density - masked_mean(density, cheeks), BEARD_ROUGHNESS_RAMP)
+    is_rough = ramp(density - mean_within(density, cheeks), BEARD_ROUGHNESS_RAMP)
     is_rough *= 1 if may_have_beard else ramp(paleness, (-0.02, 0.03))  # dense wrinkles are redder than the cheeks
     skin *= 1 - is_rough * blur(beard_area(head, grid), 2 * FEATHER * unit)
     return skin * (1 - is_paler * ramp(-gray(difference), (-0.05, 0.1))) * (1 - is_darker)

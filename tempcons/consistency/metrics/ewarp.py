@@ -103,6 +103,12 @@ def e_warp(a: Tensor, b: Tensor, flow: Tensor, mask: Tensor, value_range: ValueR
         ValueError: mismatched shapes, or images outside the range.
 
     Source: Xu et al. 2022, Eq. 9.
+
+    Example:
+        >>> import tempcons, torch
+        >>> black, grey = -torch.ones(1, 3, 8, 8), torch.zeros(1, 3, 8, 8)
+        >>> tempcons.e_warp(black, grey, flow=torch.zeros(1, 2, 8, 8), mask=torch.ones(1, 1, 8, 8)).item()
+        0.75
     """
     check_shape(mask, (len(a), 1, *a.shape[-2:]), "mask")
     value_range, flow = value_range or range_of(a), flow.float()

@@ -20,6 +20,11 @@ def choose_parser(commercial_use: bool) -> Callable[[], Parser]:
 
     Raises:
         WeightsError: a network can't be fetched.
+
+    Example:
+        >>> import tempcons
+        >>> parser = tempcons.choose_parser(commercial_use=True)
+        >>> tracker = tempcons.Tracker(tempcons.PersonChoice(), parser, fps=30)
     """
     fetch_packaged(tracking_weights(commercial_use))
     return open_parser.OpenParser if commercial_use else trained_parser

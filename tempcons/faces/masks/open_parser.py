@@ -14,7 +14,6 @@ from tempcons.faces.head import MASK_PX
 from tempcons.faces.masks.covering import find_covering
 from tempcons.faces.masks.mask_tracker import MaskTracker, Snapshot
 from tempcons.faces.masks.person import PERSON_SIZE, segment_view
-from tempcons.faces.masks.person import PERSON_WEIGHTS as PERSON_WEIGHTS
 from tempcons.faces.masks.skin_model import DISC, SkinModel
 from tempcons.faces.mesh_detection import HeadImage, MeshDetection
 from tempcons.faces.mesh_tracking import mesh_in_crop

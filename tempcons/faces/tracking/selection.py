@@ -18,7 +18,13 @@ AMBIGUOUS_SIZE = 0.75  # above this ratio of two faces' sides, the user has to c
 
 @dataclass(frozen=True)
 class PersonChoice:
-    """Which people to track, from ``align.face`` and ``align.face_box``."""
+    """Which people to track, from ``align.face`` and ``align.face_box``.
+
+    Example:
+        >>> import tempcons
+        >>> tempcons.PersonChoice(face="1").is_named, tempcons.PersonChoice(face="all").is_named
+        (True, False)
+    """
 
     # "auto" (the most prominent person of the first scene), "largest" (that of each scene), "all", or the number of a
     # person; see :class:`~.reidentification.People`

@@ -43,6 +43,13 @@ class Tracker:
         people, appearances: the person of each track, and their descriptor in its first frame.
         cuts: positions of the frames that begin a new scene.
         shows_others: for each frame, whether it has faces, but no selected one.
+
+    Example:
+        >>> import numpy as np, tempcons
+        >>> tracker = tempcons.Tracker(tempcons.PersonChoice(), tempcons.choose_parser(commercial_use=True), fps=30)
+        >>> black = np.zeros((2, 90, 160, 3), np.uint8)
+        >>> [len(heads) for frame, heads in tracker(map(tempcons.RgbBuffer, black))]
+        [0, 0]
     """
 
     choice: PersonChoice

@@ -14,6 +14,13 @@ def pretrained_raft(weights: str, updates: int = 12) -> RaftFlow:
 
     Raises:
         TempconsError: the weights are missing or damaged, or there is no update.
+
+    Example:
+        >>> import tempcons, torch
+        >>> a = torch.rand(1, 3, 64, 64)
+        >>> forward, backward = tempcons.pretrained_raft("flow", updates=2).pair(a, a.roll(2, dims=3))
+        >>> round(forward[0, 0].median().item())  # px to the right
+        2
     """
     check_number("family.flow.updates", updates, 1)
     if weights not in list_assets():

@@ -14,7 +14,17 @@ if TYPE_CHECKING:
 
 
 class Baseline(ABC):
-    """Another method that makes the same edit."""
+    """Another method that makes the same edit.
+
+    Example:
+        >>> import tempcons
+        >>> class Damped(tempcons.Baseline):
+        ...     def frames(self, edited, latents, recipe, context):
+        ...         codes = edited.codes.lerp(edited.codes.mean(0), 0.5)
+        ...         return tempcons.render_frames(edited.generator, codes, None, context.family.device)
+        >>> Damped().official_weights()
+        []
+    """
 
     def official_weights(self) -> list[str]:
         """Return the names of the weights that this baseline needs to download."""

@@ -30,6 +30,11 @@ def write_sweep_page(folder: Path) -> Path:
 
     Raises:
         InputError: ``folder`` has no sweep, or no job is finished.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> tempcons.write_sweep_page(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
     """
     jobs, metrics = read_jobs(folder), read_metrics(folder)
     table = jobs_table(jobs, metrics)
@@ -66,6 +71,12 @@ def draw_pareto(metrics: pd.DataFrame) -> Figure:
     """Plot E_warp and E_lai against LPIPS to the direct edit: jobs, each edit's Pareto front, and other methods.
 
     Jobs that differ only in their seed are one point, with bars of one standard deviation.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> metrics = tempcons.read_metrics(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> tempcons.draw_pareto(metrics).savefig("pareto.png")  # doctest: +SKIP
     """
     errors = [error for error in ERRORS if error in metrics and metrics[error].notna().any()] or ["e_warp"]
     figure = Figure(figsize=(2 + 6 * len(errors), 5), layout="constrained")

@@ -42,6 +42,12 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.D
 
     Raises:
         InputError: no sweep in ``folder``; with ``metrics``, also if no job is finished.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> jobs = tempcons.read_jobs(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> jobs[jobs.state == "failed"].error  # doctest: +SKIP
     """
     files = sorted(folder.glob("*/config/overrides.yaml"), key=lambda path: path.stat().st_mtime)
     # A job that was killed while Hydra wrote its settings leaves an empty file.
@@ -110,6 +116,12 @@ def read_metrics(folder: Path) -> pd.DataFrame:
 
     Raises:
         InputError: no sweep in ``folder``, or nothing finished.
+
+    Example:
+        >>> import tempcons
+        >>> from pathlib import Path
+        >>> metrics = tempcons.read_metrics(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
+        >>> metrics[metrics.is_result].groupby("settings").e_warp.mean()  # doctest: +SKIP
     """
     jobs = read_jobs(folder)
     done = jobs[jobs.state == "done"].drop(columns=SETTINGS_WITH_COLUMNS, errors="ignore")

@@ -1,7 +1,5 @@
 """The public metric, on videos whose errors are known."""
 
-import doctest
-
 import pytest
 import torch
 from pans import LAI_ERROR, pan
@@ -9,7 +7,6 @@ from torchmetrics import MeanSquaredError, MetricCollection
 
 from tempcons import DISFlow, WarpError
 from tempcons.base.frames import Frames, to_images
-from tempcons.consistency.metrics import warp_error
 from tempcons.consistency.metrics.evaluate import Evaluator
 
 SOURCE, VIDEO = (to_images(pan(flicker, frames=4)) for flicker in (0, 2))
@@ -87,7 +84,3 @@ def test_the_two_errors_are_never_mixed():
     metric.update(VIDEO, SOURCE)
     with pytest.raises(ValueError, match="one WarpError for each"):
         metric.compute()
-
-
-def test_the_docstrings_example_runs():
-    assert tuple(doctest.testmod(warp_error)) == (0, 4)
