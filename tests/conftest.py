@@ -20,7 +20,7 @@ os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [str(SITE), os.environ.g
 
 import pytest
 import torch
-from shared_work import share_composition, share_generator, share_recipes, share_tracking
+from shared_work import IS_CACHING, share_composition, share_generator, share_recipes, share_tracking
 
 from tempcons.base.runtime.allocator import keep_freed_memory, release_freed_memory
 
@@ -58,10 +58,9 @@ def pytest_runtest_logstart() -> None:
 @pytest.fixture(autouse=True, scope="session")
 def shared_work() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
-        share_composition(patch)
-        share_recipes(patch)
-        share_tracking(patch)
-        share_generator(patch)
+        if IS_CACHING:
+            for share in share_composition, share_recipes, share_tracking, share_generator:
+                share(patch)
         yield
 
 

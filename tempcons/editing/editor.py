@@ -27,6 +27,12 @@ class Edit:
 
     ``apply`` maps codes (T, L, D) and the clip's generator, both on the CPU, to the edited ones. It changes neither in
     place.
+
+    Example:
+        >>> import tempcons, torch
+        >>> halve = tempcons.Edit(lambda codes, generator: (codes / 2, generator))
+        >>> halve.apply(torch.ones(1, 1, 2), None)[0]
+        tensor([[[0.5000, 0.5000]]])
     """
 
     apply: Callable[[Tensor, ImageGenerator], tuple[Tensor, ImageGenerator]]
@@ -39,6 +45,14 @@ class Editor(ABC):
 
     Attributes:
         domain: "in" if the edit stays within the generator's images, "out" if it adapts the generator to others.
+
+    Example:
+        >>> import tempcons
+        >>> class Average(tempcons.Editor):
+        ...     def load(self, family, strength):
+        ...         return tempcons.Edit(lambda codes, generator: (codes.lerp(family.mean_code, strength), generator))
+        >>> Average().domain
+        'in'
     """
 
     domain: ClassVar[Domain] = "in"

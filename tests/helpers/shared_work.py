@@ -1,88 +1,52 @@
 """Shortcuts for work that hundreds of tests repeat, such as composing the settings. They change no result.
 
-Those for Hydra use its private parts. A test that starts the real command in a new process runs without them.
+Each caches the results of one function. TEMPCONS_TEST_CACHES=0 switches them all off.
 """
 
 import copy
 import hashlib
+import os
 import pickle
 import re
-from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
 import numpy as np
 import pytest
-from hydra._internal import defaults_list
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
-from hydra._internal.config_repository import ConfigRepository
-from hydra._internal.hydra import Hydra
-from hydra.core.config_store import ConfigStore
+from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, grammar_parser
 
 from tempcons.base.settings.folders import CONF
+from tempcons.base.settings.hydra_internals import compose_privately
 from tempcons.base.settings.recipes import resolve_recipes
 from tempcons.networks.lite import LiteNetwork
 
-MERGE = "_compose_config_from_defaults_list"
+IS_CACHING = os.environ.get("TEMPCONS_TEST_CACHES") != "0"
 OTHER_SECTIONS = "align", "clip", "inversion", "logger", "metrics", "output", "render", "stitch", "sweep", "trainer"
 MAX_BYTES = 300 << 20  # of remembered outputs
 
 
+@cache
+def _pickled_composition(name: str, choices: tuple[str, ...]) -> bytes:
+    return pickle.dumps(compose_privately(name, choices))  # unpickling is several times as fast as a deep copy
+
+
+def compose_from_cache(name: str, overrides: list[str], with_hydra: bool = False) -> DictConfig:
+    """Compose each choice of config groups once, and let Hydra apply the other overrides to a copy."""
+    parsed = OverridesParser.create().parse_overrides(list(overrides))
+    if with_hydra or any(item.is_hydra_override() or item.is_sweep_override() for item in parsed):
+        return compose_privately(name, overrides, with_hydra)  # a test may change the files in its hydra.searchpath
+    choices = [item for item in parsed if (CONF / item.key_or_group).is_dir() and not isinstance(item.value(), dict)]
+    config = pickle.loads(_pickled_composition(name, tuple(item.input_line for item in choices)))
+    ConfigLoaderImpl._apply_overrides_to_config([item for item in parsed if item not in choices], config)
+    return config
+
+
 def share_composition(patch: pytest.MonkeyPatch) -> None:
-    """Read and merge the files of ``conf/`` once, and parse each ``${...}`` once.
-
-    Hydra still chooses the options and applies the overrides each time. Nothing is shared if a test adds a folder.
-    """
-    parse, load, merge = cache(grammar_parser.parse), ConfigRepository.load_config, getattr(ConfigLoaderImpl, MERGE)
-    files, merged = {}, {}
-
-    def bundled_sources(repo) -> tuple | None:
-        sources = tuple((type(source), source.path) for source in repo.get_sources())
-        return sources if {path for _, path in sources} == {"hydra.conf", str(CONF), ""} else None
-
-    def load_once(repo, config_path):
-        if (sources := bundled_sources(repo)) is None:
-            return load(repo, config_path)
-        if (sources, config_path) not in files:
-            files[sources, config_path] = load(repo, config_path)
-        return files[sources, config_path]
-
-    def merge_once(loader, defaults, repo):
-        copies = copy.copy(repo)  # merging changes the files' configs in place
-        copies.load_config = lambda config_path: copy.deepcopy(repo.load_config(config_path))
-        if (sources := bundled_sources(repo)) is None:  # the primary file may have been read before a folder was added
-            return merge(loader, defaults, copies)
-        if (key := (sources, *((entry.config_path, entry.package, entry.primary) for entry in defaults))) not in merged:
-            merged[key] = merge(loader, defaults, copies)
-        return copy.deepcopy(merged[key])
-
-    def map_if_needed(overrides, defaults, self_added):
-        """Hydra builds this map for each file, and reads it only for a default such as ``${edit}``."""
-        return create_map(overrides, defaults, self_added) if any(d.is_interpolation() for d in defaults) else None
-
-    def copy_quickly(config: DictConfig, memo: dict) -> DictConfig:
-        """Pickling copies a whole configuration several times as fast. It would also copy the parent of a section."""
-        if config._get_parent() is None:
-            with suppress(pickle.PicklingError):  # the schemas of Hydra's plugins are imported twice
-                return pickle.loads(pickle.dumps(config))
-        return deep_copy(config, memo)
-
-    def mode_if_needed(hydra, config_name, overrides):
-        """Hydra composes all settings a second time to read ``hydra.mode``, which no bundled file sets."""
-        is_bundled = bundled_sources(hydra.config_loader.repository) and config_name == "config"
-        return None if is_bundled and "hydra" not in " ".join(overrides) else get_mode(hydra, config_name, overrides)
-
-    get_mode = Hydra.get_mode
-    patch.setattr(Hydra, "get_mode", mode_if_needed)
-    create_map, deep_copy = defaults_list._create_interpolation_map, DictConfig.__deepcopy__
-    patch.setattr(DictConfig, "__deepcopy__", copy_quickly)
-    patch.setattr(defaults_list, "_create_interpolation_map", map_if_needed)
-    patch.setattr(ConfigStore, "__deepcopy__", lambda store, memo: store, raising=False)  # it copies what it loads
-    for module in ("base", "_utils"):
-        patch.setattr(f"omegaconf.{module}.parse", parse)
-    patch.setattr(ConfigRepository, "load_config", load_once)
-    patch.setattr(ConfigLoaderImpl, MERGE, merge_once)
+    """Cache the settings of ``compose_overrides``, and OmegaConf's parse tree of each ``${...}``."""
+    patch.setattr("tempcons.base.settings.cli.compose_privately", compose_from_cache)
+    patch.setattr("omegaconf.base.parse", cache(grammar_parser.parse))
 
 
 def share_recipes(patch: pytest.MonkeyPatch) -> None:

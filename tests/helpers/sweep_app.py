@@ -11,10 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import hydra
-import pytest
 from hydra.core.hydra_config import HydraConfig
 from omegaconf import DictConfig
-from shared_work import share_composition
 
 from tempcons.base.cache import write_json
 from tempcons.errors import ConfigError
@@ -70,5 +68,4 @@ if __name__ == "__main__":
     import_module("tempcons.run.sweep.page").plot_url = lambda *_: (
         ""
     )  # the plots take seconds, and have tests of their own
-    share_composition(pytest.MonkeyPatch())
     train()

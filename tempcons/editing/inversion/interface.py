@@ -17,7 +17,16 @@ if TYPE_CHECKING:
 
 
 class Inversion(ABC):
-    """A way from aligned frames to codes, which ``inversion`` names with ``_target_``."""
+    """A way from aligned frames to codes, which ``inversion`` names with ``_target_``.
+
+    Example:
+        >>> import tempcons
+        >>> class MeanFace(tempcons.Inversion):
+        ...     def encode(self, frames, context):
+        ...         return context.family.mean_code.repeat(len(frames), 1, 1)
+        >>> MeanFace().encoder is None
+        True
+    """
 
     @property
     def encoder(self) -> str | None:

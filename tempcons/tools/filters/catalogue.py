@@ -77,6 +77,11 @@ def find_filter(text: str) -> Filter:
 
     Raises:
         TempconsError: no such filter or colour, an edit that has no filter, or a file that can't be used.
+
+    Example:
+        >>> import tempcons
+        >>> tempcons.find_filter("lipstick").commercial_use
+        True
     """
     raw_name, colon, colour = text.partition(":")
     name = re.sub(r"[ -]", "_", raw_name.lower())
