@@ -8,13 +8,12 @@ downloaded, which metrics.identity=true does. Videos may be folders of images, a
 Settings: clip.start, clip.end, clip.num_frames (of the source), align.*, output.root, output.cache, trainer.
 """
 
-import argparse
-import logging
 import re
 from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons import api
+from tempcons.commands import log_to_terminal, new_parser
 from tempcons.errors import ConfigError
 from tempcons.video.clip import DEMO, ClipConfig, find_source
 from tempcons.video.source_checks import check_limits
@@ -28,8 +27,7 @@ def main(arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: invalid input or settings.
     """
-    formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons compare", description=__doc__, formatter_class=formatter)
+    parser = new_parser("compare", __doc__)
     parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the source, its edits, and settings")
     parser.add_argument("--names", nargs="+", metavar="NAME", help="names of the edits (default: the file names)")
     options = parser.parse_intermixed_args(arguments)
@@ -58,7 +56,7 @@ def main(arguments: Sequence[str]) -> None:
         find_source(ClipConfig(path))
     from tempcons.tools.comparison.run import run
 
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    log_to_terminal()
     folder = api.new_folder(config.output.root, "compare")
     run(config, dict(zip(names, edits, strict=True)), folder)
     print(f"report: {folder / 'report.html'}")

@@ -8,7 +8,6 @@ It takes the settings of a run, and edits four frames of the demo clip in a temp
 stage fails.
 """
 
-import argparse
 import json
 import os
 import platform
@@ -24,6 +23,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from tempcons import __version__, api
+from tempcons.commands import new_parser
 from tempcons.errors import TempconsError
 
 FRAMES = 4
@@ -38,8 +38,7 @@ def main(arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: invalid settings, or a stage failed.
     """
-    formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons doctor", description=__doc__, formatter_class=formatter)
+    parser = new_parser("doctor", __doc__)
     parser.add_argument("settings", nargs="*", metavar="SETTING", help="the same settings as for a run")
     overrides, start = parser.parse_args(arguments).settings, time.perf_counter()
     settings = [f"clip.num_frames={FRAMES}", "logger.wandb=disabled", *overrides]

@@ -1,11 +1,10 @@
 """``tempcons frame``: write a frame to paint on."""
 
-import argparse
-import logging
 import shlex
 from collections.abc import Sequence
 
-from tempcons.commands.apply import clip_path, split_settings
+from tempcons.commands import log_to_terminal, new_parser
+from tempcons.commands.apply import clip_path, parse_arguments
 from tempcons.errors import ConfigError
 from tempcons.tools.keyframes.canvas import write_frames
 from tempcons.tools.keyframes.settings import EXPECTED, FRAME_SETTINGS, parse_paint_settings
@@ -25,18 +24,11 @@ def main(arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: an invalid clip or setting.
     """
-    parser = argparse.ArgumentParser(
-        "tempcons frame",
-        usage="tempcons frame CLIP [NAME=VALUE]...",
-        description=DESCRIPTION,
-        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in FRAME_SETTINGS)]),
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
-    clips, settings = split_settings(parser.parse_args(arguments).arguments)
+    tables = {"settings": {name: EXPECTED[name] for name in FRAME_SETTINGS}}
+    clips, settings = parse_arguments(new_parser("frame", DESCRIPTION), arguments, "CLIP", tables)
     if len(clips) != 1:
         raise ConfigError("frame", f"{len(clips)} clips are given", "give one: tempcons frame talk.mp4")
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    log_to_terminal()
     paths = write_frames(clip_path(clips[0]), parse_paint_settings(settings, FRAME_SETTINGS))
     for path in paths:
         print(f"frame: {path}")

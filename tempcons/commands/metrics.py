@@ -4,19 +4,18 @@ tempcons metrics result.mp4 --reference direct.mp4 --input aligned.mp4
 tempcons metrics results/clip1 results/clip2 --reference direct/clip1 direct/clip2 --out measured
 """
 
-import argparse
 from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.base.runtime.exit_codes import exit_on_error
+from tempcons.commands import new_parser
 from tempcons.video.clip import ClipConfig, find_source
 from tempcons.video.images import separate_videos
 
 
 def main(argv: Sequence[str] | None = None) -> None:
     """Run the command."""
-    formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons metrics", description=__doc__, formatter_class=formatter)
+    parser = new_parser("metrics", __doc__)
     add, flows = parser.add_argument, ["dis", "farneback", "raft", "raft-large"]
     add("videos", nargs="+", metavar="VIDEO", help="video files, folders of videos, or folders of one clip's frames")
     add("--reference", nargs="+", default=[], help="the direct edit of each video, or one for all")

@@ -1,14 +1,13 @@
 """``tempcons paint``: propagate paint from one frame to the whole video."""
 
-import argparse
-import logging
 import os
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.base.runtime.allocator import keep_freed_memory
-from tempcons.commands.apply import clip_path, split_settings
+from tempcons.commands import log_to_terminal, new_parser
+from tempcons.commands.apply import clip_path, parse_arguments
 from tempcons.errors import ConfigError
 from tempcons.tools.keyframes.canvas import frame_id_in
 from tempcons.tools.keyframes.run import paint
@@ -33,20 +32,13 @@ def main(arguments: Sequence[str]) -> None:
     Raises:
         TempconsError: an invalid clip, picture or setting.
     """
-    parser = argparse.ArgumentParser(
-        "tempcons paint",
-        usage="tempcons paint CLIP PICTURE... [NAME=VALUE]...",
-        description=DESCRIPTION,
-        epilog="\n".join(["settings:", *(f"  {name:22}{EXPECTED[name]}" for name in PAINT_COMMAND_SETTINGS)]),
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    parser.add_argument("arguments", nargs="+", help=argparse.SUPPRESS)
-    files, settings = split_settings(parser.parse_args(arguments).arguments)
+    tables = {"settings": {name: EXPECTED[name] for name in PAINT_COMMAND_SETTINGS}}
+    files, settings = parse_arguments(new_parser("paint", DESCRIPTION), arguments, "CLIP PICTURE...", tables)
     if len(files) < 2:
         raise ConfigError(
             "paint", "a clip and a painted picture are needed", "tempcons frame CLIP writes one to paint on"
         )
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    log_to_terminal()
     keep_freed_memory()
     clip, pictures = clip_path(files[0]), [Path(os.path.expanduser(text)) for text in files[1:]]
     painted = paint(clip, pictures, parse_paint_settings(settings, PAINT_COMMAND_SETTINGS))

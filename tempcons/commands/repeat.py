@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.base.settings.cli import report_errors
-from tempcons.commands import train
+from tempcons.commands import new_parser, train
 from tempcons.run.bundled_targets import ALLOW_FLAG
 from tempcons.run.sweep.repeat import repeat_arguments
 
@@ -17,8 +17,7 @@ tempcons repeat outputs/sweeps/first seed=1    a whole sweep with another seed""
 
 
 def main(arguments: Sequence[str]) -> None:
-    formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons repeat", description=DESCRIPTION, formatter_class=formatter)
+    parser = new_parser("repeat", DESCRIPTION)
     parser.add_argument("folder", type=Path, metavar="FOLDER", help="the folder of a run or a sweep")
     parser.add_argument("changes", nargs=argparse.REMAINDER, metavar="SETTING", help="settings or flags to change")
     parser.add_argument("--allow-code", action="store_true", help="run saved _target_ classes that aren't bundled")

@@ -1,14 +1,14 @@
 """``tempcons steady``: remove the flicker from any tool's edit."""
 
-import argparse
 import logging
 from collections.abc import Sequence
 
 from tempcons import api
 from tempcons.base.runtime.allocator import keep_freed_memory
+from tempcons.commands import log_to_terminal, new_parser
 from tempcons.video.source_checks import check_limits, refuse_arrays
 
-STEADY = """Remove the flicker from a video that any tool has edited frame by frame.
+DESCRIPTION = """Remove the flicker from a video that any tool has edited frame by frame.
 
 tempcons steady original.mp4 edited.mp4    follow the motion of the original
 tempcons steady edited.mp4                 without an original, follow the motion of the edit
@@ -25,14 +25,13 @@ Settings follow as NAME=VALUE:
 
 def main(arguments: Sequence[str]) -> None:
     """``tempcons steady``: see :func:`tempcons.api.steady`."""
-    formatter = argparse.RawDescriptionHelpFormatter
-    parser = argparse.ArgumentParser("tempcons steady", description=STEADY, formatter_class=formatter)
+    parser = new_parser("steady", DESCRIPTION)
     parser.add_argument("videos", nargs="+", metavar="VIDEO", help="the original and the edit, or only the edit")
     args = parser.parse_args(arguments)
     for path in args.videos:
         refuse_arrays(path)
         check_limits(path)
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    log_to_terminal()
     logging.getLogger("tempcons.base.cache").setLevel(logging.WARNING)  # it names the stages by their folders
     keep_freed_memory()
     result = api.steady(*args.videos)

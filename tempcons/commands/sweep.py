@@ -9,6 +9,7 @@ from pathlib import Path
 
 from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
+from tempcons.commands import new_parser
 from tempcons.run.sweep.results import command_line, count_states, read_jobs, read_metrics
 from tempcons.run.sweep.summary import summary_text
 from tempcons.run.sweep.tables import FORMATS, jobs_table, paper_table, to_text
@@ -25,9 +26,7 @@ dashboard ENTITY  create a workspace on W&B, and print its URL; needs an account
 
 def main(arguments: Sequence[str]) -> None:
     """Run one of the actions that ``DESCRIPTION`` lists."""
-    parser = argparse.ArgumentParser(
-        "tempcons sweep", description=DESCRIPTION, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = new_parser("sweep", DESCRIPTION)
     parser.add_argument("command", choices=("status", "table", "paper", "plot", "report", "dashboard"))
     parser.add_argument("target", metavar="DIR|ENTITY", help="the sweep's folder; for dashboard, a W&B user or team")
     parser.add_argument("--format", default="md", choices=FORMATS, help="output format of table and paper")

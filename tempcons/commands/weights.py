@@ -1,7 +1,6 @@
 """Manage the pretrained weights on this machine."""
 
 import argparse
-import logging
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -9,6 +8,7 @@ from pathlib import Path
 from tempcons.api import compose
 from tempcons.base.settings.cli import report_errors
 from tempcons.base.settings.migration import without_gone
+from tempcons.commands import log_to_terminal
 from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch
@@ -27,7 +27,7 @@ def verify_weights(names: Sequence[str]) -> int:
     failures = 0
     for name in names or [name for name, item in registry.entries().items() if item.path.is_file()]:
         try:
-            path = registry.require([name])[name]
+            path = registry.require_file(name)
             print(f"{name}: OK, SHA-256 {registry.verify(registry.entry(name), path)}")
         except WeightsError as error:
             failures += 1
@@ -59,7 +59,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     options = parser.parse_args(arguments)
     if options.command == "fetch" and not options.names + options.settings:
         fetch_parser.error("give names, or --for and settings")
-    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    log_to_terminal()
     with report_errors():
         if options.command == "list":
             list_weights()

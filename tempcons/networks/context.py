@@ -24,7 +24,7 @@ class Context:
     seed: int = 0  # seeds initial weights, the order of frames and pairs, and sampled codes
     loggers: Callable[[str], list[Logger]] = lambda phase: []  # creates the loggers of "phase1" or "phase2"
     metrics_every: int = 0  # epochs between validations during a phase; 0 disables them
-    log_id: str | None = None  # of the log that receives the phases' curves
+    log_id: str | None = None  # the id of the log that receives the phases' curves
     log_gradients: bool = False  # record each loss term's gradient norm
 
     def without_logging(self) -> Context:

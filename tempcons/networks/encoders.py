@@ -173,8 +173,6 @@ class PretrainedEncoder(nn.Module):
         iterations: steps of ReStyle.
     """
 
-    latent_avg: Tensor
-
     def __init__(
         self,
         encoder: E4EEncoder | ReStyleEncoder,
@@ -184,7 +182,7 @@ class PretrainedEncoder(nn.Module):
     ) -> None:
         super().__init__()
         self.encoder, self.generator, self.iterations = encoder, generator, iterations
-        self.register_buffer("latent_avg", latent_avg)
+        self.latent_avg = nn.Buffer(latent_avg)
         self.requires_grad_(False).eval()
 
     def forward(self, images: Tensor) -> Tensor:

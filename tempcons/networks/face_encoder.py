@@ -10,7 +10,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-SIZE = 160  # px of the trunk's input
+SIZE = 160  # the side of the trunk's input in px
 IMAGENET_STATS = (0.485, 0.456, 0.406), (0.229, 0.224, 0.225)  # mean and standard deviation per channel
 # For each stage: number of blocks, kernel size, stride, expansion, channels.
 STAGES = [(1, 3, 1, 1, 16), (2, 3, 2, 6, 24), (2, 5, 2, 6, 40), (3, 3, 2, 6, 80), (3, 5, 1, 6, 112), (4, 5, 2, 6, 192)]
@@ -59,6 +59,16 @@ def normalise(images: Tensor) -> Tensor:
     return (((images + 1) / 2 - shift) / scale).contiguous(memory_format=torch.channels_last)
 
 
+def trunk_features(trunk: nn.ModuleList, images: Tensor, layers: Sequence[int]) -> list[Tensor]:
+    """Run a trunk on images (B, 3, H, W) in [-1, 1], and return the outputs of the layers with these indices."""
+    x, outputs = normalise(images), []
+    for index, layer in enumerate(trunk):
+        x = layer(x)
+        if index in layers:
+            outputs.append(x)
+    return outputs
+
+
 class FaceEncoder(nn.Module):
     """Maps images (B, 3, S, S) in [-1, 1] to codes (B, L, D).
 
@@ -85,11 +95,8 @@ class FaceEncoder(nn.Module):
 
     def features_with_details(self, images: Tensor) -> Tensor:
         """Return the features, then finer ones of eyes, mouth and inner face, and colours: (B, FEATURES + DETAILS)."""
-        x, taps = normalise(F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)), []
-        for index, layer in enumerate(self.trunk):
-            x = layer(x)
-            if index in self.TAPS:
-                taps.append(x)
+        resized = F.interpolate(images, (SIZE, SIZE), mode="bilinear", antialias=True)
+        taps = trunk_features(self.trunk, resized, self.TAPS)
         eyes, mouth, inner = taps[0][..., 8:11, 6:14], taps[0][..., 13:18, 8:12], taps[1][..., 3:9, 3:7]
         grids = [(tap, (3, 3)) for tap in taps] + [(eyes, (3, 2)), (mouth, (5, 2)), (inner, (6, 2)), (images, (10, 10))]
         return torch.cat([F.adaptive_avg_pool2d(part, grid).flatten(1) for part, grid in grids], dim=1)

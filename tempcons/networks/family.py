@@ -1,5 +1,6 @@
 """A model family: a generator with its encoder, flow networks and perceptual network."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -19,10 +20,11 @@ from tempcons.networks.module_generator import ModuleGenerator, sample_count
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.phase_networks import PhaseNetworks
 from tempcons.networks.thumbnail import ThumbnailHead
-from tempcons.networks.weights import registry
+from tempcons.networks.weights import layouts, registry
 from tempcons.networks.weights.assets import list_assets, load_asset
 from tempcons.networks.weights.load import (
     LoadedGenerator,
+    Network,
     load_encoder,
     load_generator,
     load_mobile_generator,
@@ -37,8 +39,10 @@ ENCODER = "encoder"  # the bundled encoder
 ENCODER_ASSETS = ("directions", "glasses")  # assets that an inversion with the bundled encoder also reads
 ALPHA_INTERP = 30.0  # step length of the local regularisation (Eq. 7); the paper gives none, so this is PTI's
 TRUNCATION = 0.5  # truncation of the codes sampled for that regularisation; also PTI's
-RELATIVE_INTERP = 0.6  # that step for other generators, as a fraction of their codes' distance from the mean code
-MIN_FLOW_SIZE = 128  # px
+# The step length of Eq. 7 for other generators, as a fraction of their codes' distance from the mean code.
+RELATIVE_INTERP = 0.6
+# The default side in px at which training computes flow is at least this, if the images are as large.
+MIN_FLOW_SIZE = 128
 CPU_SIZE, GPU_SIZE = 256, 512  # MobileStyleGAN's default resolutions in px
 
 Records = list[dict[str, str]]
@@ -88,14 +92,14 @@ def load_family(
     generator_key: list[Any] = file_hashes([*files, *(r for r in downloads if r["name"] == config.generator)])
     generator_key += [component_key(config.generator)] if isinstance(config.generator, Component) else []
     has_proxy = config.generator == MOBILE and generator.channels == CHANNELS
-    head, head_files = load_thumbnail_head() if has_proxy else (None, [])
+    head, head_files = _load_bundled("thumbnail", ThumbnailHead) if has_proxy else (None, [])
     files = [*files, *head_files, load_asset("attributes").record]
     encoder_network: nn.Module | None = None
     if encoder == ENCODER:
         encoder_network, encoder_files = load_own_encoder()
         files += encoder_files + [load_asset(name).record for name in ENCODER_ASSETS]
     elif encoder is not None:
-        encoder_network = load_encoder(paths[ENCODERS[encoder]], 2 ** (generator.n_latent // 2 + 1))
+        encoder_network = load_encoder(paths[ENCODERS[encoder]], layouts.size_for_rows(generator.n_latent))
     flow, flow_files = load_flow(config.flow)
     measuring, measuring_files = load_flow(config.measuring_flow) if config.measuring_flow else (flow, [])
     second_flow, second_files = load_flow(config.second_flow) if config.second_flow else (None, [])
@@ -145,7 +149,7 @@ def load_family_generator(config: FamilyConfig, device: torch.device) -> tuple[I
 
 def load_published(name: str, size: int | None) -> LoadedGenerator:
     """Load a published generator by the name of its weights; WeightsError if they haven't been downloaded."""
-    path = registry.require([name])[name]
+    path = registry.require_file(name)
     return load_mobile_generator(path, size or CPU_SIZE) if name == MOBILE else load_generator(path, size)
 
 
@@ -176,15 +180,13 @@ def load_own_encoder() -> tuple["FaceEncoder", Records]:
     """Load the bundled encoder, and return it with its manifest record."""
     from tempcons.networks.face_encoder import FaceEncoder
 
-    file = load_asset(ENCODER, "encoder")
-    network = FaceEncoder(**file.config)
-    network.load_state_dict(file.tensors)
-    return network.requires_grad_(False).eval(), [file.record]
+    return _load_bundled(ENCODER, FaceEncoder)
 
 
-def load_thumbnail_head() -> tuple[ThumbnailHead, Records]:
-    """Load the bundled head of the low-resolution proxy, and return it with its manifest record."""
-    file, network = load_asset("thumbnail", "thumbnail"), ThumbnailHead()
+def _load_bundled(name: str, build: Callable[..., Network]) -> tuple[Network, Records]:
+    """Build a bundled network with the settings and weights in its file, and return it with its manifest record."""
+    file = load_asset(name, kind=name)
+    network = build(**file.config)
     network.load_state_dict(file.tensors)
     return network.requires_grad_(False).eval(), [file.record]
 
@@ -195,9 +197,7 @@ def load_lpips() -> FeatureDistance:
     Raises:
         WeightsError: the weights are missing or damaged.
     """
-    path = registry.require([LPIPS])[LPIPS]
-    registry.verify(registry.entry(LPIPS), path)
-    return FeatureDistance(load_state_dict(path))
+    return FeatureDistance(load_state_dict(registry.verified_file(LPIPS)))
 
 
 def load_flow(config: FlowConfig) -> tuple[FlowNetwork, Records]:

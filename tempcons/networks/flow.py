@@ -13,7 +13,7 @@ import numpy as np
 import torch
 from torch import Tensor
 
-from tempcons.base.arrays import dis_flow
+from tempcons.base.arrays import dis_flow, luma
 from tempcons.base.frames import to_frames
 from tempcons.base.runtime.streams import opencv_in_one_thread
 from tempcons.errors import check_images
@@ -33,7 +33,7 @@ class FlowNetwork(ABC):
         tensor(0.)
     """
 
-    name: str  # for reports; by default that of the class
+    name: str  # the network's name in reports, by default that of its class
 
     def __init_subclass__(cls, **options: object) -> None:
         super().__init_subclass__(**options)
@@ -54,7 +54,7 @@ class OpenCVFlow(FlowNetwork):
     def pair(self, a: Tensor, b: Tensor) -> tuple[Tensor, Tensor]:
         """Return (F_{a->b}, F_{b->a}) for images (B, 3, H, W) in [-1, 1]."""
         check_images(a, "images")
-        gray_a, gray_b = ([cv2.cvtColor(frame, cv2.COLOR_RGB2GRAY) for frame in to_frames(images)] for images in (a, b))
+        gray_a, gray_b = ([luma(frame) for frame in to_frames(images)] for images in (a, b))
         with ThreadPoolExecutor(2) as pool:
             flows = np.stack(list(pool.map(self.estimate, gray_a + gray_b, gray_b + gray_a)))
         forward, backward = torch.from_numpy(flows).permute(0, 3, 1, 2).contiguous().to(a).chunk(2)

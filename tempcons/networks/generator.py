@@ -22,7 +22,8 @@ from tempcons.networks.residual_motion import warp_images
 MOTION_ROWS = 8  # leading rows of W+ that control shape and motion; the later rows control colour
 LEAKY_SLOPE, ACTIVATION_GAIN = 0.2, math.sqrt(2.0)
 
-MAX_MOTION_NOISE_SIZE = 32  # px; motion components in finer noise maps gain too little for their cost
+# The side in px of the largest noise map with motion components. Finer ones gain too little for their cost.
+MAX_MOTION_NOISE_SIZE = 32
 
 # The activations (B, C, H, W) of a layer; in some networks followed by the RGB skip image.
 Features = tuple[Tensor, ...]

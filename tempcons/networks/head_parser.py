@@ -6,7 +6,7 @@ Source of the decoder: Lin et al., "Feature Pyramid Networks for Object Detectio
 import torch.nn.functional as F
 from torch import Tensor, nn
 
-from tempcons.networks.face_encoder import STAGES, make_trunk, normalise
+from tempcons.networks.face_encoder import STAGES, make_trunk, trunk_features
 from tempcons.networks.head_parser_lite import TAPS
 
 # Independent masks: the visible face; scalp hair; a foreign object over or next to the face; the frame of glasses;
@@ -31,11 +31,7 @@ class HeadParser(nn.Module):
         self.output = nn.Conv2d(self.WIDTHS[0], len(CLASSES), 1)
 
     def forward(self, images: Tensor) -> Tensor:
-        x, taps = normalise(images), []
-        for number, layer in enumerate(self.trunk):
-            x = layer(x)
-            if number in TAPS:
-                taps.append(x)
+        taps = trunk_features(self.trunk, images, TAPS)
         x = self.merge[-1](self.lateral[-1](taps[-1]))
         for level in reversed(range(len(taps) - 1)):
             x = self.merge[level](self.lateral[level](taps[level]) + F.interpolate(x, scale_factor=2))

@@ -10,7 +10,7 @@ import flatbuffers
 import numpy as np
 from ai_edge_litert import schema_py_generated as schema
 
-SIZE = 128  # px of the input and the masks
+SIZE = 128  # the side in px of the input and of the masks
 TAPS = (1, 3, 5, 11)  # layers of the trunk that the decoder reads: 64, 32, 16 and 8 px
 STRIDED = (2, 4, 6)  # blocks of the trunk that halve the size
 BATCH_NORM_EPS = 1e-5

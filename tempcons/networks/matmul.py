@@ -4,7 +4,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-MIN_ROWS = 256  # with fewer, oneDNN spends the gain on rearranging the weights
+MIN_ROWS = 256  # for a matrix with fewer rows, oneDNN spends its gain on rearranging the weights
 HAS_ONEDNN_AND_MKL = torch.backends.mkldnn.is_available() and torch.backends.mkl.is_available()
 
 

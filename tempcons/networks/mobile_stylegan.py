@@ -23,16 +23,17 @@ from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear,
 from tempcons.networks.residual_motion import Window, render_warped
 from tempcons.networks.styled_mix import styled_mix
 
-HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # px, channels
-BEFORE_HEAD = HEAD_SIZE // 2  # px of the features that the head takes
+HEAD_SIZE, HEAD_WIDTHS = 256, (128, 96)  # the side in px of the head's images, and its layers' channels
+BEFORE_HEAD = HEAD_SIZE // 2  # the side in px of the features that the head takes
 # Tuning the layers above this size changes only texture, and accounts for half of the cost of a step.
 MAX_TUNED_SIZE = 128  # px
 # Learning rate of depthwise kernels and biases, relative to the pointwise kernels. At the same rate, a generator that
 # is tuned on a clip without glasses can no longer render any.
 SLOW_LR_MUL = 0.1
-RECEPTIVE_MARGIN = 2  # px of a block's input: one for its two convolutions, and one for all later layers
+# The margin of a window in px of a block's input: one for its two convolutions, and one for all later layers.
+RECEPTIVE_MARGIN = 2
 CHANNELS = {4: 512, 8: 512, 16: 512, 32: 512, 64: 512, 128: 256, 256: 128, 512: 64}
-HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # from the four bands to 2x2 pixels
+HAAR = (1, 1, 1, 1), (1, 1, -1, -1), (1, -1, 1, -1), (1, -1, -1, 1)  # this matrix maps four bands to 2x2 pixels
 
 
 def inverse_haar(bands: Tensor) -> Tensor:

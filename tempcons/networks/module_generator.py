@@ -16,8 +16,9 @@ from tempcons.networks.image_generator import MEAN_SAMPLES, ImageGenerator, Nois
 from tempcons.networks.module_checks import checked_gradients, checked_size, describe, images_of, one_line
 from tempcons.networks.module_copy import copy_of
 
-MIN_SIZE, SIZE_STEP = 64, 16  # px; LPIPS and the flow need the first, and the grid of patches the second
-MIN_WEIGHT_SCALE = 1e-2  # for tensors that are zero, such as fresh biases
+# LPIPS and the flow need a side of MIN_SIZE px, and the grid of patches needs a multiple of SIZE_STEP px.
+MIN_SIZE, SIZE_STEP = 64, 16
+MIN_WEIGHT_SCALE = 1e-2  # the smallest factor of a learning rate, so that tensors of zeros can still learn
 MAX_ROW = 1024  # phase 1 has matrices of D x D for rows of length D, so a longer row is split into single values
 MAX_SAMPLED_VALUES, MIN_SAMPLES = 1 << 24, 16  # fewer than MEAN_SAMPLES are drawn of large codes
 CPU = torch.device("cpu")

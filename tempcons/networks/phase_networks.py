@@ -19,10 +19,10 @@ class PhaseNetworks:
     sample_codes: Sampler  # samples the codes W_z of Eq. 7
     alpha_interp: float  # step length of the local regularisation, in the units of the codes
     perceptual: FeatureDistance
-    flow: FlowNetwork  # for the losses
+    flow: FlowNetwork  # the flow of the losses
     flow_size: int  # side in px at which training computes flow
-    measuring_flow: FlowNetwork  # for the metrics
-    second_flow: FlowNetwork | None = None  # for a second column of warping errors
+    measuring_flow: FlowNetwork  # the flow of the metrics
+    second_flow: FlowNetwork | None = None  # the flow of a second column of warping errors
     thumbnail_head: ThumbnailHead | None = None  # head of the low-resolution proxy, if the generator has one
     device: torch.device  # the device to compute on
 

@@ -36,7 +36,7 @@ class RaftFlow(nn.Module, FlowNetwork):
     Args:
         model: ``raft_small`` or ``raft_large`` of torchvision.
         updates: recurrent updates; the paper has 12 to 32.
-        name: of the network, for reports.
+        name: the network's name in reports.
     """
 
     def __init__(self, model: RAFT, updates: int = 12, name: str = "raft") -> None:

@@ -13,9 +13,9 @@ from torch import Tensor
 
 Window = tuple[slice, slice]  # rows and columns
 
-LANCZOS_TAPS = 4  # on each side
+LANCZOS_TAPS = 4  # the number of pixels that the Lanczos kernel reads on each side
 CELLS = 32  # windows are rendered on this grid, as PyTorch keeps megabytes of kernels for each size that it has met
-MARGIN = LANCZOS_TAPS + 1  # px that the interpolation reads around a position
+MARGIN = LANCZOS_TAPS + 1  # the distance in px up to which the interpolation reads around a position
 
 
 def warp_images(images: Tensor, fields: Tensor | None, weights: Tensor) -> Tensor:

@@ -12,9 +12,10 @@ import torch.nn.functional as F
 from safetensors import safe_open
 from torch import Tensor
 
-LENGTH, HEAD, EPS = 64, 64, 1e-6  # tokens of a text; width of an attention head; of layer norms
-END, UNKNOWN = 1, 2  # tokens
-UNKNOWN_SCORE = -30.0  # below that of any piece
+# The number of tokens in a text, the width of an attention head, and the epsilon of the layer norms.
+LENGTH, HEAD, EPS = 64, 64, 1e-6
+END, UNKNOWN = 1, 2  # the tokens for the end of a text and for an unknown character
+UNKNOWN_SCORE = -30.0  # the log-probability of an unknown character, which is below that of any piece
 
 
 def tokenize(text: str, pieces: Mapping[str, tuple[int, float]]) -> Tensor:
@@ -35,7 +36,7 @@ def segment(text: str, pieces: Mapping[str, tuple[int, float]]) -> list[int]:
     words = re.sub(r"[^\w\s]|_", "", unicodedata.normalize("NFKC", text).lower()).split()
     line = "".join(f"▁{word}" for word in words)
     longest = max(map(len, pieces))
-    best: list[tuple[float, list[int]]] = [(0.0, [])]  # for the text up to each character
+    best: list[tuple[float, list[int]]] = [(0.0, [])]  # the best score and tokens for each prefix of the text
     for end in range(1, len(line) + 1):
         ways = [(best[end - 1][0] + UNKNOWN_SCORE, [*best[end - 1][1], UNKNOWN])]
         for start in range(max(0, end - longest), end):
@@ -43,6 +44,12 @@ def segment(text: str, pieces: Mapping[str, tuple[int, float]]) -> list[int]:
                 ways.append((best[start][0] + piece_entry[1], [*best[start][1], piece_entry[0]]))
         best.append(max(ways))
     return best[-1][1]
+
+
+def attend(*queries_keys_values: Tensor) -> Tensor:
+    """Apply multi-head attention to queries (B, N, C), keys (B, M, C) and values (B, M, C), giving (B, N, C)."""
+    queries, keys, values = (x.unflatten(2, (-1, HEAD)).transpose(1, 2) for x in queries_keys_values)
+    return F.scaled_dot_product_attention(queries, keys, values).transpose(1, 2).flatten(2)
 
 
 @torch.no_grad()
@@ -70,8 +77,6 @@ def text_features(tokens: Tensor, path: str) -> Tensor:
         blocks = sum(name.endswith("in_proj_weight") for name in file.keys())  # noqa: SIM118
         for block in (f"transformer.resblocks.{number}" for number in range(blocks)):
             joined = linear(norm(x, f"{block}.ln_1"), f"{block}.attn.in_proj", "_")
-            queries, keys, values = joined.unflatten(2, (3, -1, HEAD)).permute(2, 0, 3, 1, 4)
-            seen = F.scaled_dot_product_attention(queries, keys, values).transpose(1, 2).flatten(2)
-            x = x + linear(seen, f"{block}.attn.out_proj")
+            x = x + linear(attend(*joined.chunk(3, 2)), f"{block}.attn.out_proj")
             x = x + linear(F.gelu(linear(norm(x, f"{block}.ln_2"), f"{block}.mlp.c_fc")), f"{block}.mlp.c_proj")
         return F.normalize(linear(norm(x, "ln_final")[:, -1], "text_projection"), dim=1)

@@ -12,7 +12,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
-from tempcons.networks.siglip import EPS, HEAD
+from tempcons.networks.siglip import EPS, attend
 
 SIZE, PATCH, WIDTH, BLOCKS = 224, 16, 768, 12
 
@@ -49,10 +49,6 @@ def image_features(images: Tensor, path: Path) -> Tensor:
 
     def mlp(x: Tensor, name: str) -> Tensor:
         return linear(F.gelu(linear(x, f"{name}.mlp.fc1")), f"{name}.mlp.fc2")
-
-    def attend(*queries_keys_values: Tensor) -> Tensor:
-        heads = [x.unflatten(2, (-1, HEAD)).transpose(1, 2) for x in queries_keys_values]
-        return F.scaled_dot_product_attention(heads[0], heads[1], heads[2]).transpose(1, 2).flatten(2)
 
     x = linear(F.unfold(images, PATCH, stride=PATCH).transpose(1, 2), "patch_embed.proj") + weights["pos_embed"]
     for block in (f"blocks.{index}" for index in range(BLOCKS)):

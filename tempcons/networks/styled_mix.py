@@ -10,9 +10,8 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.networks.generator import LEAKY_SLOPE
 from tempcons.networks.matmul import linear
-
-SLOPE = 0.2
 
 
 def styled_mix(x: Tensor, weight: Tensor, style: Tensor, bias: Tensor, noise: Tensor | None = None) -> Tensor:
@@ -30,7 +29,7 @@ def styled_mix(x: Tensor, weight: Tensor, style: Tensor, bias: Tensor, noise: Te
     """
     if x[0, 0].numel() <= len(weight):  # there are fewer features than weights, so it is cheaper to scale the features
         y = F.linear(x.permute(0, 2, 3, 1) * style[:, None, None], weight, bias).permute(0, 3, 1, 2)
-        return F.leaky_relu(y if noise is None else y + noise, SLOPE)
+        return F.leaky_relu(y if noise is None else y + noise, LEAKY_SLOPE)
     values = _flatten_pixels(x), weight, style, bias, None if noise is None else _flatten_pixels(noise)
     mixed: Tensor = _StyledMix.apply(*values)  # type: ignore[no-untyped-call]
     return mixed.unflatten(1, x.shape[2:]).permute(0, 3, 1, 2)
@@ -51,7 +50,7 @@ class _StyledMix(torch.autograd.Function):
         with torch.autocast(x.device.type, enabled=False):  # the backward pass expects the type of x
             images = [linear(image, kernel, bias) for image, kernel in zip(x, kernels, strict=True)]
         y = images[0][None] if len(x) == 1 else torch.stack(images)
-        F.leaky_relu_(y if noise is None else y.add_(noise), SLOPE)
+        F.leaky_relu_(y if noise is None else y.add_(noise), LEAKY_SLOPE)
         ctx.save_for_backward(x, weight, style, y)
         return y
 
@@ -59,7 +58,7 @@ class _StyledMix(torch.autograd.Function):
     def backward(ctx: Any, gradient: Tensor) -> tuple[Tensor | None, ...]:  # type: ignore[override]
         x, weight, style, y = ctx.saved_tensors
         needs_x, needs_weight, needs_style, needs_bias, needs_noise = ctx.needs_input_grad
-        grad_y = torch.ops.aten.leaky_relu_backward(gradient.contiguous(), y, SLOPE, True)
+        grad_y = torch.ops.aten.leaky_relu_backward(gradient.contiguous(), y, LEAKY_SLOPE, True)
         grad_x = grad_weight = grad_style = None
         if needs_x or needs_style:
             grad_x = linear(grad_y.flatten(0, 1), weight.T.to(x.dtype)).view_as(x)  # times the style, below

@@ -36,12 +36,10 @@ def num_layers(size: int) -> int:
 class Blur(nn.Module):
     """Low-pass filter [1, 3, 3, 1] on both axes after a transposed convolution, which it brings to an even size."""
 
-    kernel: Tensor
-
     def __init__(self) -> None:
         super().__init__()
         taps = torch.tensor([1.0, 3.0, 3.0, 1.0])
-        self.register_buffer("kernel", torch.outer(taps, taps) / 16)  # sums to 4: three of four pixels are zero before
+        self.kernel = nn.Buffer(torch.outer(taps, taps) / 16)  # sums to 4: three of four pixels are zero before
 
     def per_channel(self, x: Tensor) -> Tensor:
         """Return the kernel as depthwise weights for the channels of x."""

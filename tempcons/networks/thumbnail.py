@@ -12,9 +12,9 @@ from tempcons.networks.generator import EqualLinear, Features
 from tempcons.networks.mobile_stylegan import MobileStyleGAN, SeparableConv, ToBands, inverse_haar
 from tempcons.networks.residual_motion import render_warped
 
-SIZE, FEATURE_SIZE = 128, 32  # px of the images, and of the features that they are rendered from
+SIZE, FEATURE_SIZE = 128, 32  # the sides in px of the images, and of the features that they are rendered from
 ROW, COLOUR_ROWS = 7, slice(8, 14)  # the first row after those features; the rows whose mean sets the colours
-WIDTHS = (96, 64, 48)  # channels
+WIDTHS = (96, 64, 48)  # the channels of the three convolutions
 
 
 class ThumbnailHead(nn.Module):

@@ -21,7 +21,7 @@ class VideoPriorNet(nn.Module):
 
     Args:
         width: channels of the first of five levels; each next one has twice as many.
-        seed: of the initial weights.
+        seed: the seed of the initial weights.
     """
 
     def __init__(self, width: int = 32, seed: int = 0) -> None:

@@ -3,11 +3,11 @@
 import ast
 import logging
 import re
-from collections.abc import Iterator
 from typing import Any
 
 from tempcons.base.settings.quoting import quoted
 from tempcons.networks.training.logger_settings import MODE_ALIASES
+from tempcons.run.nested_settings import flattened, format_value
 
 log = logging.getLogger(__name__)
 
@@ -25,7 +25,8 @@ def agent_overrides(argument: str) -> list[str]:
         return [argument]
     name, value = match["name"], match["value"]
     if nested := _parse_nested(value):
-        return list(_flatten(name, nested))
+        settings = flattened(nested, f"{name}.", keep_empty=True)
+        return [f"{setting}={format_value(item, _format_scalar)}" for setting, item in settings.items()]
     return [f"{name}={'null' if value == 'None' else value}" if match["hyphens"] else argument]
 
 
@@ -51,21 +52,7 @@ def _parse_nested(text: str) -> dict[str, Any] | None:
     return value if isinstance(value, dict) else None
 
 
-def _flatten(name: str, value: Any) -> Iterator[str]:
-    """Yield one override for each leaf of a nested parameter."""
-    if isinstance(value, dict) and value:
-        for key, item in value.items():
-            yield from _flatten(f"{name}.{key}", item)
-    else:
-        yield f"{name}={_format_value(value)}"
-
-
-def _format_value(value: Any) -> str:
-    """Write a Python value in Hydra's grammar."""
-    if isinstance(value, dict):
-        return "{" + ",".join(f"{key}:{_format_value(item)}" for key, item in value.items()) + "}"
-    if isinstance(value, list | tuple):
-        return f"[{','.join(map(_format_value, value))}]"
+def _format_scalar(value: Any) -> str:
     # A single word stays unquoted, as in a flat parameter, because YAML reads a number such as 1e-3 as a string.
     if isinstance(value, str) and not re.fullmatch(r"[\w.+-]+", value, re.ASCII):
         return quoted(value)

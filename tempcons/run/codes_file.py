@@ -16,7 +16,8 @@ from tempcons.networks.weights.pickles import as_tensor
 from tempcons.video.images import natural_key
 
 SUFFIXES = ".safetensors", ".latent", ".npy", ".npz", ".pt", ".pth"  # the files that are read in a folder
-NAMES = "codes", "latent", "latents", "latent_tensor", "w", "ws", "w_plus"  # of the codes, among other arrays
+# The names by which the codes are recognised among a file's other arrays.
+NAMES = "codes", "latent", "latents", "latent_tensor", "w", "ws", "w_plus"
 # A tensor from expand(), or a list that repeats one, can be far larger than its file. This many values take 1 GB.
 MAX_EXPANDED_VALUES = 1 << 28
 REMEDY = "save one array (T, ...) of finite numbers as .safetensors, .npy or .pt"

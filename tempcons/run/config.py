@@ -81,9 +81,8 @@ class Config:
     phase: str  # "direct", "latent" (phase 1), "generator" (phase 2 alone), "both" or "full" (both, and compositing)
     seed: int
     every_frame: bool  # False: a composited video is made from reference frames only
-    excerpt_frames: (
-        int | None
-    )  # reference frames of a scene for a layer on the mesh, 10 at most; None: invert all frames
+    # The number of reference frames in a scene for a layer on the mesh, at most 10. None inverts all frames.
+    excerpt_frames: int | None
     draft: bool  # a quick preview: the direct edit, without fitting the generator's noise
     anchor: int | None  # frame id of the anchor; None: the recipe's choice in each scene
     anchor_window: int | None  # frames that share an anchor; None: all of a scene
@@ -93,9 +92,9 @@ class Config:
     family: FamilyConfig
     inversion: Inversion
     edit: EditConfig
-    domain: Domain  # that the phases treat the edit as; by default its editor's
+    domain: Domain  # the domain in which the phases treat the edit, by default its editor's
     recipe: Recipe  # loss weights, resolved for this edit
-    mesh_recipe: Recipe  # the same for reference frames of a layer on the mesh; the planner chooses
+    mesh_recipe: Recipe  # the recipe for the reference frames of a layer on the mesh
     compare: Recipe | None = None  # a second recipe to evaluate
     baselines: dict[str, Baseline]  # other methods to evaluate
     stitch: StitchConfig
@@ -138,10 +137,14 @@ class Config:
         return f"{self.edit.name}, {self.recipe.recipe}"
 
     @property
+    def composites(self) -> bool:
+        """Whether the edit of a video is composited into it. Otherwise the run ends with the aligned crops."""
+        return self.phase == "full" or self.draft
+
+    @property
     def renders_every_frame(self) -> bool:
         """Whether all frames are rendered, not just reference frames: on request, for comparisons, and for styles."""
-        has_layers = self.phase == "full" or self.draft
-        compared = not has_layers or self.compare or self.baselines
+        compared = not self.composites or self.compare or self.baselines
         is_layer = self.stitch.detail and self.stitch.tuning is None and self.edit.domain == "in"
         return bool(self.every_frame or compared or not is_layer)
 
@@ -153,7 +156,7 @@ class Config:
     @property
     def generated_parts(self) -> list[EditConfig]:
         """The parts of the edit that the generator renders. Retouches replace it where the video is made of layers."""
-        has_layers = (self.phase == "full" or self.draft) and self.stitch.detail and self.edit.domain == "in"
+        has_layers = self.composites and self.stitch.detail and self.edit.domain == "in"
         return [part for part in self.edit.parts if not has_layers or self.is_compared or not part.prompt_retouches]
 
     def official_weights(self) -> list[str]:
@@ -166,15 +169,9 @@ class Config:
         return list(dict.fromkeys(names))
 
 
-SETTINGS = (
-    *RECIPE,
-    "budget",
-    "callbacks",
-    "codes",
-    "flow",
-    "people",
-    *(name for name in settings_of(Config) if name not in DERIVED),
-)
+# Settings that are converted into fields with other names, or used before a Config is built.
+CONVERTED = (*RECIPE, "budget", "callbacks", "codes", "people")
+SETTINGS = (*CONVERTED, "flow", *(name for name in settings_of(Config) if name not in DERIVED))
 
 
 def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False) -> Config:
@@ -213,8 +210,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
     }
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
     composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
-    converted = *RECIPE, "budget", "callbacks", "codes", "people"
-    values = {name: value for name, value in composed.items() if name not in converted}
+    values = {name: value for name, value in composed.items() if name not in CONVERTED}
     values |= {
         "family": family,
         "edit": edit,

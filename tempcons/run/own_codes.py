@@ -35,6 +35,7 @@ from tempcons.networks.weights.settings import FamilyConfig
 from tempcons.run.cached_phases import CachedPhases
 from tempcons.run.codes_file import in_shape, read_codes
 from tempcons.run.config import SETTINGS, MetricsConfig, OutputConfig
+from tempcons.run.nested_settings import flattened
 from tempcons.run.report.outcome import report_of, write_outcome
 from tempcons.run.report.summary import print_metrics
 from tempcons.video.clip import DEMO, FOLDER_FPS, ClipConfig, count_frames, open_clip
@@ -47,7 +48,7 @@ UNUSED = (
     *("align", "inversion", "edit", "people", "stitch", "render", "draft", "compare", "baselines", "every_frame"),
     *("excerpt_frames", "residual_motion", "metrics.controls", "metrics.identity"),
 )
-MAX_STRETCH = 0.02  # by which a source's aspect ratio may differ from that of the generator's images
+MAX_STRETCH = 0.02  # the fraction by which a source's aspect ratio may differ from that of the generator's images
 
 
 def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folders: Sequence[Path]) -> dict[str, float]:
@@ -117,17 +118,12 @@ def _for_codes(config: DictConfig, name: str, typed: Collection[str], is_spatial
     with open_dict(config):
         config.edit = {"name": name}
     if is_spatial and config.recipe == "tempcons":
-        raw, defaults = OmegaConf.to_container(config), Catalogue().load("recipe", "tempcons")
+        raw: Any = OmegaConf.to_container(config)
+        actual, defaults = flattened(raw), flattened(Catalogue().load("recipe", "tempcons"))
         for setting, value in SPATIAL.items():
-            if setting not in typed and _at(raw, setting) == _at(defaults, setting):
+            if setting not in typed and actual.get(setting) == defaults.get(setting):
                 OmegaConf.update(config, setting, value)
     return config
-
-
-def _at(values: object, name: str) -> object:
-    for key in name.split("."):
-        values = values.get(key) if isinstance(values, dict) else None
-    return values
 
 
 def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: Path) -> tuple[Tensor, np.ndarray]:

@@ -44,9 +44,9 @@ class Person:
     """One face of a clip, tracked and inverted."""
 
     clip: Clip
-    geometry: Geometry  # of all frames that show the face
-    inverted: Aligned  # all of these frames, or their reference frames
-    latents: Latents  # of the inverted frames
+    geometry: Geometry  # the geometry of all frames that show the face
+    inverted: Aligned  # the crops that were inverted: all frames with the face, or only the reference frames
+    latents: Latents  # the codes of the inverted frames, and their generator
     family: Family
 
     @property
@@ -75,8 +75,8 @@ class PhaseResults(NamedTuple):
     """The reference frames of one layer."""
 
     edited: EditedCrops  # the direct edit
-    phases: dict[str, Rendering]  # by name, in order; empty if no phase ran
-    measurements: Measurements | None = None  # those of the phases, which have estimated the source's flow
+    phases: dict[str, Rendering]  # each phase's result by its name, in order; empty if no phase ran
+    measurements: Measurements | None = None  # the phases' measurements, which hold the source's flow
 
     @property
     def last(self) -> Rendering:

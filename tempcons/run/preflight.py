@@ -23,8 +23,6 @@ from tempcons.run.config import Config
 from tempcons.video.clip import DEMO
 from tempcons.video.clip_frames import Clip
 
-log = logging.getLogger(__name__)
-
 
 def prepare_run(config: Config, folder: Path) -> torch.device:
     """Check the run's requirements early, set up the process, and return the device to compute on.

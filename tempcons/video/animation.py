@@ -8,7 +8,7 @@ from pathlib import Path
 import numpy as np
 from PIL import Image
 
-from tempcons.video.colour import HD, HD_HEIGHT, SD
+from tempcons.video.colour import default_colour
 from tempcons.video.display import UPRIGHT, VideoInfo
 from tempcons.video.image_file import DECODER_ERRORS, open_header, open_image
 from tempcons.video.limits import check_frame_size
@@ -60,7 +60,7 @@ def probe_animation(path: Path) -> VideoInfo:
         timestamps_s=times,
         constant_rate=is_constant_rate(times, fps),
         has_audio=False,
-        colour=HD if min(size) >= HD_HEIGHT else SD,
+        colour=default_colour(size),
         is_animation=True,
     )
 

@@ -5,7 +5,8 @@ import numpy as np
 
 COLOUR_TOLERANCE = 16  # intensity (0 to 255) by which a bar's pixels may differ from its colour
 MIN_COVERAGE = 0.6  # fraction of a bar's line that has its colour; the rest may be captions or a logo
-MAX_BAR_FRACTION = 0.36  # of the frame's side, per bar; 9:16 content in a 16:9 frame leaves 0.34
+# The widest bar, as a fraction of the frame's side. Content of 9:16 in a frame of 16:9 leaves bars of 0.34.
+MAX_BAR_FRACTION = 0.36
 
 Area = tuple[slice, slice]
 

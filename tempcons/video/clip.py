@@ -24,7 +24,7 @@ from tempcons.errors import (
     check_number,
     id_ranges,
 )
-from tempcons.networks.weights.registry import require
+from tempcons.networks.weights.registry import require_file
 from tempcons.video.animation import is_animation
 from tempcons.video.clip_frames import Clip
 from tempcons.video.companions import check_subtitles
@@ -49,6 +49,8 @@ ROUNDED_S = 1e-3  # video files round their timestamps by this much
 MAX_COPIED_BYTES = 128e6  # videos with more pixel data aren't copied to the cache, but decoded on demand
 CACHE_BASE_MB, CACHE_FRAME_MB = 120, 0.3  # cache size of any run; and of crops, codes and layers per frame
 LOG_ABOVE_MB = 500
+
+Media = VideoInfo | list[Path]  # a probed video, or the files of images
 
 
 @dataclass(frozen=True)
@@ -117,21 +119,15 @@ def open_clip(config: ClipConfig) -> Clip:
     """
     source, images = _checked_source(config)
     media, ids = _select_frames(source, images, config)
-    if isinstance(media, VideoInfo):
-        size, fps, may_be_transparent = media.size, float(media.fps), media.has_alpha
-        reader = "images" if media.is_animation else "pyav"
-        warn_about_conversions(media)
-    else:
-        size, fps, may_be_transparent, reader = image_size(media[0]), config.fps or FOLDER_FPS, True, "images"
+    size, fps, reader = _inspect(media, config)
 
     def decode(first: int) -> Iterator[np.ndarray]:
-        if isinstance(media, VideoInfo):
-            return read_pyav(media, ids[first:])
-        return read_images([media[frame_id] for frame_id in ids[first:]])
+        return _read_frames(media, ids[first:], reader)
 
+    may_be_transparent = not isinstance(media, VideoInfo) or media.has_alpha
     has_alpha = may_be_transparent and any(map(is_transparent, decode(0)))
     frames = Frames(StreamedFrames((len(ids), *size), decode, composite_on_grey, max_skip=MAX_SKIP))
-    return Clip(frames, np.array(ids), _times_s(media, config)[ids], fps / config.stride, source, reader, "", has_alpha)
+    return Clip(frames, np.array(ids), _times_s(media, config)[ids], fps, source, reader, "", has_alpha)
 
 
 def count_frames(config: ClipConfig) -> int:
@@ -164,7 +160,7 @@ def find_source(config: ClipConfig) -> Path:
     """
     if config.path == DEMO:
         try:
-            return require(["demo-clip"])["demo-clip"]
+            return require_file("demo-clip")
         except WeightsError as error:
             remedy = "run: make setup; or set clip.path to a video of your own"
             raise InputError("clip", "the demo clip is not on this machine", remedy) from error
@@ -186,9 +182,9 @@ def _source_images(source: Path, config: ClipConfig) -> list[Path]:
     return images
 
 
-def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tuple[VideoInfo | list[Path], list[int]]:
+def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tuple[Media, list[int]]:
     """Return the probed video or the list of images, and the ids of the selected frames."""
-    media: VideoInfo | list[Path]
+    media: Media
     if source.is_dir():
         media = images
     elif images:
@@ -222,8 +218,22 @@ def _last_needed_id(source: Path, config: ClipConfig) -> int | None:
     return last if last + config.stride < len(times) else None
 
 
-def _times_s(source: VideoInfo | list[Path], config: ClipConfig) -> np.ndarray:
+def _times_s(source: Media, config: ClipConfig) -> np.ndarray:
     return source.timestamps_s if isinstance(source, VideoInfo) else np.arange(len(source)) / (config.fps or FOLDER_FPS)
+
+
+def _inspect(media: Media, config: ClipConfig) -> tuple[tuple[int, int], float, str]:
+    """Warn about conversions. Return the size (H, W), the rate of the selected frames, and the default reader."""
+    if not isinstance(media, VideoInfo):
+        return image_size(media[0]), (config.fps or FOLDER_FPS) / config.stride, "images"
+    warn_about_conversions(media)
+    return media.size, float(media.fps) / config.stride, "images" if media.is_animation else "pyav"
+
+
+def _read_frames(media: Media, ids: list[int], reader: str) -> Iterator[np.ndarray]:
+    if not isinstance(media, VideoInfo):
+        return read_images([media[frame_id] for frame_id in ids])
+    return read_decord(media, ids) if reader == "decord" else read_pyav(media, ids)
 
 
 def _stream_from_source(source: Path, ids: list[int]) -> Frames:
@@ -241,17 +251,14 @@ def _stream_from_source(source: Path, ids: list[int]) -> Frames:
 def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConfig) -> dict[str, Any]:
     """Write the frames into the cache folder, and return the other fields of :class:`Clip`."""
     media, ids = _select_frames(source, images, config)
+    size, fps, reader = _inspect(media, config)
+    is_copied = True
     if isinstance(media, VideoInfo):
-        size, fps = media.size, float(media.fps)
         can_seek = media.pts is not None and not media.has_alpha
         is_copied = not can_seek or config.reader == "decord" or 3 * len(ids) * math.prod(size) <= MAX_COPIED_BYTES
-        reader = _choose_reader(media, config.reader) if is_copied else "pyav"
-        warn_about_conversions(media)
-        reader = "images" if media.is_animation else reader
-        frames = read_decord(media, ids) if reader == "decord" else read_pyav(media, ids)
-    else:
-        size, fps, reader, is_copied = image_size(media[0]), config.fps or FOLDER_FPS, "images", True
-        frames = read_images([media[frame_id] for frame_id in ids])
+        if is_copied and _uses_decord(media, config.reader):
+            reader = "decord"
+    frames = _read_frames(media, ids, reader)
     log.info("clip: %d of %d frames of %s, read by %s", len(ids), len(media), source.name, reader)
     transparent: list[bool] = []
 
@@ -266,7 +273,7 @@ def _write_clip(folder: Path, source: Path, images: list[Path], config: ClipConf
         "is_copied": is_copied,
         "frame_ids": ids,
         "timestamps_s": _times_s(media, config)[ids].tolist(),
-        "fps": fps / config.stride,
+        "fps": fps,
         "reader": reader,
         "has_alpha": any(transparent),
     }
@@ -291,10 +298,10 @@ def check_space(folder: Path, total: int, size: tuple[int, int], is_copied: bool
         log.info("clip: the frames need about %.1f GB on disk; %.0f GB are free", needed / 1e3, free / 1e3)
 
 
-def _choose_reader(video: VideoInfo, reader: str) -> str:
+def _uses_decord(video: VideoInfo, reader: str) -> bool:
     if reader == "pyav":
-        return reader
+        return False
     reason = why_not_decord(video)
     if reader == "decord" and reason:
         raise InputError("clip", f"decord can't be used for {video.path}: {reason}", "set clip.reader=pyav")
-    return "pyav" if reason else "decord"
+    return not reason

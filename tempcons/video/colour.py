@@ -29,7 +29,7 @@ class Colour:
     """How to interpret the pixel values of a video."""
 
     space: int = BT601  # the YUV matrix; untagged video gets BT.709 from 720 lines on, and BT.601 below
-    primaries: int = UNSPECIFIED  # as tagged in the file, like ``transfer``
+    primaries: int = UNSPECIFIED  # the primaries and the transfer function are those that the file is tagged with
     transfer: int = UNSPECIFIED
     full_range: bool = False  # 0..255 instead of 16..235
 
@@ -47,10 +47,14 @@ class Colour:
 SD, HD = Colour(BT601, BT601, BT601), Colour(BT709, BT709, BT709)
 
 
+def default_colour(size: tuple[int, ...]) -> Colour:
+    """Return the colour metadata that players assume for an untagged video of size (H, W)."""
+    return HD if min(size) >= HD_HEIGHT else SD
+
+
 def detect_colour(frame: av.VideoFrame) -> Colour:
     """Return the colour metadata of a decoded frame, guessing the matrix if it is untagged."""
-    by_size = BT709 if min(frame.height, frame.width) >= HD_HEIGHT else BT601
-    untagged = BT2020 if frame.color_trc in HDR else by_size
+    untagged = BT2020 if frame.color_trc in HDR else default_colour((frame.height, frame.width)).space
     return Colour(
         space=int(frame.colorspace) if frame.colorspace in LUMA_WEIGHTS else untagged,
         primaries=int(frame.color_primaries),

@@ -14,11 +14,11 @@ from tempcons.video.buffer import Frame, FrameBuffer, RgbBuffer, full_window
 
 THUMBNAIL = (64, 36)  # width, height
 MOTION_KERNEL = np.ones((7, 7), np.uint8)  # how far a thumbnail's pixel may move between frames
-INTENSITY_TOLERANCE = 16  # 0 to 255
+INTENSITY_TOLERANCE = 16  # pixels match if their intensities (0 to 255) differ by at most this
 CERTAIN_CUT = 0.5  # a change in this fraction of the picture is always a cut
 LIKELY = 0.15  # a change in this fraction is a cut if it also stands out from the neighbouring changes
 PEAK_RATIO = 4.0  # to stand out, a change must be this many times the median of its neighbours
-NEIGHBOURS = 6  # frames on either side
+NEIGHBOURS = 6  # a change is compared with those of this many frames on either side
 MAX_FLASH_FRAMES = 3
 
 

@@ -90,15 +90,16 @@ class VideoInfo:
     crop: Crop | None  # the displayed region of a decoded frame; None for all of it
     has_alpha: bool  # whether the frames have an alpha channel
     orientation: Orientation  # how decoded frames are rotated and flipped for display
-    fps: Fraction  # on average
+    fps: Fraction  # the mean frame rate
     pts: np.ndarray | None  # ascending times in the stream's ticks; None if they don't identify the frames
-    timestamps_s: np.ndarray  # per frame, from the start of the file; audio may start before the first frame
+    timestamps_s: np.ndarray  # each frame's time from the start of the file, where audio may come first
     constant_rate: bool  # whether frame n is shown n / fps after the first
     has_audio: bool
-    colour: Colour  # of the file; frames are converted to BT.709 unless :attr:`~Colour.is_standard`
+    # The file's colour tags. Frames are converted to BT.709 unless :attr:`~Colour.is_standard`.
+    colour: Colour
     depth: int = 8  # bits per channel
     codec: str = ""  # FFmpeg's name
-    timecode: str | None = None  # of the first frame, such as "10:00:00;00"
+    timecode: str | None = None  # the timecode of the first frame, such as "10:00:00;00"
     is_animation: bool = False  # a WebP, PNG or AVIF, which Pillow reads
     stereo_mode: str | None = None  # see :func:`stereo_mode`
     is_spherical: bool = False

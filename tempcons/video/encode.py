@@ -12,7 +12,7 @@ from av.video.stream import VideoStream
 
 from tempcons.base.runtime.cpu_quota import available_cpus
 from tempcons.video.buffer import YuvBuffer
-from tempcons.video.colour import ACCURATE, HD, HD_HEIGHT, SD, Colour
+from tempcons.video.colour import ACCURATE, Colour, default_colour
 from tempcons.video.companions import Part
 
 TICKS_PER_SECOND = 90_000  # time base for variable frame rates
@@ -34,7 +34,7 @@ class VideoSettings:
     """How a video is written."""
 
     fps: float  # frames per second
-    timestamps_s: np.ndarray | None = None  # per frame, for a variable frame rate; any offset is removed
+    timestamps_s: np.ndarray | None = None  # each frame's time, for a variable frame rate; any offset is removed
     delay_s: float = 0.0  # time of the first frame, if the audio starts earlier
     lossless: bool = False  # exact RGB (H.264 in RGB, which not every player supports)
     crf: int = 16  # quality of lossy encoding; 16 is hard to tell from the original
@@ -42,7 +42,7 @@ class VideoSettings:
     colour: Colour | None = None  # matrix, range and tags; None takes BT.709 from 720 lines on, else BT.601
     source: Part | None = None  # the video to copy audio, subtitles, chapters and title from
     comment: str = COMMENT  # metadata tag that marks the video as edited
-    timecode: str | None = None  # of the first frame
+    timecode: str | None = None  # the timecode of the first frame
     deep_as_hevc: bool = False  # write 10 bits as HEVC instead of H.264, since phones play only the former
 
 
@@ -70,7 +70,7 @@ def add_video(container: OutputContainer, first: Pixels, settings: VideoSettings
         context.thread_count = min(context.thread_count, MAX_HEVC_THREADS)
         context.codec_tag = "hvc1"  # Apple's players refuse the default, hev1
     if pixel_format.startswith("yuv"):
-        colour = settings.colour or (HD if min(shape[:2]) >= HD_HEIGHT else SD)
+        colour = settings.colour or default_colour(shape[:2])
         context.colorspace, context.color_primaries = colour.space, colour.primaries
         context.color_trc = colour.transfer
         # ProRes has no flag for the range, and is always read as video range.

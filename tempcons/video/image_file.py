@@ -72,8 +72,7 @@ def open_image(path: Path) -> Iterator[Image.Image]:
 def image_size(path: Path) -> tuple[int, int]:
     """Return the displayed (H, W), after the EXIF orientation."""
     with open_image(path) as image:
-        # Pillow already applies the orientation to a TIFF's size.
-        return (UPRIGHT if image.format == "TIFF" else _orientation(image)).size(image.height, image.width)
+        return _orientation(image).size(image.height, image.width)
 
 
 def image_profile(path: Path) -> bytes | None:
@@ -110,7 +109,7 @@ def read_image(path: Path, deep: bool = False) -> np.ndarray:
         nclx = image.info.get("nclx_profile", {})
         if nclx.get("transfer_characteristics") in HDR:
             return tone_map(_read_heif(path), nclx["transfer_characteristics"], nclx["color_primaries"], deep)
-        orientation = UPRIGHT if image.format == "TIFF" else _orientation(image)  # libtiff has already applied it
+        orientation = _orientation(image)
         ImageOps.exif_transpose(image, in_place=True)
         if image.mode.startswith("I"):  # 16-bit grey, which Pillow would clip at 255
             grey = deep_grey_to_srgb(np.asarray(image).astype(np.uint16), image.info.get("icc_profile"))
@@ -132,7 +131,8 @@ def _header(path: Path) -> bytes:
 
 
 def _orientation(image: Image.Image) -> Orientation:
-    number = image.getexif().get(ExifTags.Base.Orientation, 1)
+    """Return the EXIF orientation that remains to be applied. The readers of a TIFF apply it themselves."""
+    number = 1 if image.format == "TIFF" else image.getexif().get(ExifTags.Base.Orientation, 1)
     return ORIENTATIONS[number - 1] if number in range(1, 9) else UPRIGHT
 
 

@@ -53,7 +53,7 @@ class Targets(NamedTuple):
     folder: Path
     full: str = "full"
     layer: str = "layer"
-    title: str = "writing the video"  # of the progress bar
+    title: str = "writing the video"  # the label of the progress bar
 
 
 Edit = Callable[[Iterator[Any]], Iterator[Any]]

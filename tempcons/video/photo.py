@@ -19,7 +19,8 @@ from tempcons.video.write import atomic_file
 log = logging.getLogger(__name__)
 
 JPEG_QUALITY = 95
-CAMERA_FORMATS = {"JPEG", "MPO", "HEIF", "AVIF"}  # already lossy; as PNG they would be ten times as large
+# These formats are already lossy, and would be ten times as large as PNG.
+CAMERA_FORMATS = {"JPEG", "MPO", "HEIF", "AVIF"}
 MAX_JPEG_EXIF = 65_533  # bytes
 PNG_HEADER = 33  # bytes of the signature and the IHDR chunk
 # The tags of the main EXIF directory that describe the photo. The others describe how the source is stored (a TIFF

@@ -108,7 +108,7 @@ def probe(path: Path, last: int | None = None) -> VideoInfo:
     try:
         stat = path.stat()
     except OSError:
-        return _probe_video(path, last)  # which says what is wrong
+        return _probe_video(path, last)  # this raises an error that says what is wrong
     version = path, stat.st_ino, stat.st_size, stat.st_mtime_ns
     if (known := _last_probed.get(version)) is not None:
         return known

@@ -17,10 +17,11 @@ from tempcons.video.tracks import video_track
 
 log = logging.getLogger(__name__)
 
-TRANSPORT_PACKET_BYTES = (188, 192, 204)  # in the variants of MPEG transport streams
+TRANSPORT_PACKET_BYTES = (188, 192, 204)  # the packet sizes of the variants of MPEG transport streams
 DURATION_TOLERANCE_S = 0.1  # exceeds the duration of a last packet, which some files omit
 MAX_BACKWARD_JUMP_S = 0.5  # a larger jump back in time marks concatenated recordings
-RATE_TOLERANCE = 0.1  # in frames; recorders round their timestamps by less
+# A constant rate allows timestamps to be off by this fraction of a frame. Recorders round by less.
+RATE_TOLERANCE = 0.1
 Ticks = list[int | None]
 Sizes = Counter[tuple[int, int]]
 

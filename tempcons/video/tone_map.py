@@ -11,7 +11,7 @@ from tempcons.video.colour import BT709
 REFERENCE_WHITE, PEAK = 203.0, 1000.0  # cd/m2; the peak is HLG's, and that of most PQ masters
 KNEE = 0.6  # fraction of reference white; skin is darker, so it keeps its contrast
 DISPLAY_GAMMA = 2.4  # ITU-R BT.1886
-HLG_SYSTEM_GAMMA = 1.2  # at 1000 cd/m2
+HLG_SYSTEM_GAMMA = 1.2  # HLG's gamma for a display of 1000 cd/m2
 BT2020_LUMINANCE = np.array([[0.2627, 0.6780, 0.0593]], np.float32)
 # Linear RGB to BT.709's, by the H.273 number of the primaries.
 BT2020_TO_BT709 = np.array([[1.6605, -0.5876, -0.0728], [-0.1246, 1.1329, -0.0083], [-0.0182, -0.1006, 1.1187]])

@@ -8,7 +8,7 @@ import numpy as np
 GREY = 128.0
 OPAQUE_CHANGE = 8  # intensity (0 to 255); a smaller change is semi-transparent in the layer
 FEATHER_PX = 9  # distance over which a layer fades out
-CHUNK_ROWS = 256  # converted to float at once; a whole large photo would take gigabytes
+CHUNK_ROWS = 256  # this many rows are converted to float at once, since a large photo would take gigabytes
 
 
 def composite_on_grey(picture: np.ndarray) -> np.ndarray:

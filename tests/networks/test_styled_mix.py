@@ -5,8 +5,9 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor
 
+from tempcons.networks.generator import LEAKY_SLOPE
 from tempcons.networks.matmul import MIN_ROWS
-from tempcons.networks.styled_mix import SLOPE, styled_mix
+from tempcons.networks.styled_mix import styled_mix
 
 NOISES = pytest.mark.parametrize(
     "noise_shape",
@@ -25,7 +26,7 @@ def inputs(noise_shape: tuple[int, ...] | None) -> list[Tensor | None]:
 def test_it_is_the_plain_formula(noise_shape):
     x, weight, style, bias, noise = inputs(noise_shape)
     mixed = torch.einsum("oc,bc,bchw->bohw", weight, style, x) + bias[:, None, None]
-    plain = F.leaky_relu(mixed if noise is None else mixed + noise, SLOPE)
+    plain = F.leaky_relu(mixed if noise is None else mixed + noise, LEAKY_SLOPE)
     torch.testing.assert_close(styled_mix(x, weight, style, bias, noise), plain)
 
 

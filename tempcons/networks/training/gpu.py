@@ -11,7 +11,7 @@ from pathlib import Path
 
 import torch
 
-PCI_DEVICES = Path("/sys/bus/pci/devices")  # on Linux
+PCI_DEVICES = Path("/sys/bus/pci/devices")  # Linux lists the graphics cards here
 NVIDIA_VENDOR, DISPLAY_CLASS = "0x10de", "0x03"
 # PyTorch's builds, the preferred first: the oldest driver that runs each, and the compute capabilities it has code for.
 BUILDS = {"cu130": (580, range(75, 130)), "cu126": (525, range(50, 100))}

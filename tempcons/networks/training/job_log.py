@@ -6,8 +6,10 @@ from pathlib import Path
 
 from tempcons.base.runtime.json_file import write_json
 
-JOB_FILE = "wandb_run.json"  # in the job's folder: the run's id, and the version of the code that logs to it
-SUPERSEDED = "superseded"  # in its wandb/: offline logs of earlier attempts, where ``wandb sync`` doesn't look
+# This file in a job's folder holds the W&B run's id, and the version of the code that logs to it.
+JOB_FILE = "wandb_run.json"
+# This folder in a job's wandb/ hides the offline logs of earlier attempts from ``wandb sync``.
+SUPERSEDED = "superseded"
 
 
 def begin_attempt(folder: Path, code: str) -> None:

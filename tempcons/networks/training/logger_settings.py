@@ -8,7 +8,7 @@ from tempcons.base.settings.typed import build_dataclass
 from tempcons.errors import ConfigError
 
 WANDB_LOGGER = "tempcons.networks.training.wandb_logger.WandbRunLogger"
-CURVES_FILE = "curves.csv"  # in a run's folder, whatever its loggers
+CURVES_FILE = "curves.csv"  # a run writes this file into its folder, whatever its loggers
 MODES = ("offline", "online", "disabled")
 MODE_ALIASES = {"": "offline", "dryrun": "offline", "run": "online", "shared": "online"}  # other values of WANDB_MODE
 

@@ -16,7 +16,7 @@ from torch import Tensor, nn
 
 from tempcons.networks.training.typical_codes import WhitenedLatentSpace
 
-DAMPING = 1e-3  # per stored gradient; stored gradients have unit length
+DAMPING = 1e-3  # the damping for each stored gradient, which has unit length
 
 
 class Preconditioner(nn.Module):
@@ -30,17 +30,12 @@ class Preconditioner(nn.Module):
         memory: number of gradients to store.
     """
 
-    scale: Tensor
-    gradients: Tensor
-    products: Tensor
-    seen: Tensor
-
     def __init__(self, typical: WhitenedLatentSpace, rows: int, memory: int) -> None:
         super().__init__()
-        self.register_buffer("scale", typical.axes.norm(dim=0).rsqrt())
-        self.register_buffer("gradients", torch.zeros(memory, rows * len(self.scale)))
-        self.register_buffer("products", torch.zeros(memory, memory))
-        self.register_buffer("seen", torch.tensor(0))
+        self.scale = nn.Buffer(typical.axes.norm(dim=0).rsqrt())
+        self.gradients = nn.Buffer(torch.zeros(memory, rows * len(self.scale)))
+        self.products = nn.Buffer(torch.zeros(memory, memory))
+        self.seen = nn.Buffer(torch.tensor(0))
         self.is_bypassed = False  # see :func:`without_preconditioning`
 
     def forward(self, coordinates: Tensor) -> Tensor:

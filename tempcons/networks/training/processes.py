@@ -43,7 +43,7 @@ class SpawnedDDP(DDPStrategy):
         ignored: patterns of warnings to ignore; a spawned process inherits no warning filters or log handlers.
     """
 
-    pipe: Connection  # to the parent process; set by :func:`relay_messages`
+    pipe: Connection  # the connection to the parent process, which :func:`relay_messages` sets
 
     def __init__(self, ignored: Sequence[str]) -> None:
         super().__init__(start_method=START_METHOD)

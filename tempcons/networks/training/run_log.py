@@ -26,14 +26,14 @@ class RunLog:
 
     Args:
         loggers: Lightning loggers. Those that take ``save_dir`` or ``settings`` get the following two by default.
-        folder: of the run's outputs.
-        settings: of the run, as plain values.
+        folder: the folder of the run's outputs.
+        settings: the run's settings as plain values.
     """
 
     def __init__(self, loggers: Sequence[Component], folder: Path, settings: dict[str, Any]) -> None:
         self.folder, self.id = folder, str(folder)
-        self.points: dict[tuple[str, float], dict[str, float]] = {}  # by phase and step within it
-        self._first_steps: dict[str, float] = {}  # of each phase, on the axis through both
+        self.points: dict[tuple[str, float], dict[str, float]] = {}  # the curve's points, by phase and step in it
+        self._first_steps: dict[str, float] = {}  # the step at which each phase starts on their common axis
         self._loggers: list[Logger] = []
         with ExitStack() as stack:
             for component in loggers:

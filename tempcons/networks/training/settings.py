@@ -13,7 +13,7 @@ from tempcons.errors import ConfigError, check_number
 if TYPE_CHECKING:
     import torch
 
-ALL_DEVICES = -1  # as in Lightning
+ALL_DEVICES = -1  # Lightning's value of ``devices`` for all GPUs
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
 
@@ -64,8 +64,7 @@ class TrainerConfig:
     def __post_init__(self) -> None:
         check_number("trainer.devices", None if self.devices == ALL_DEVICES else self.devices, 1)
         check_number("trainer.workers", self.workers, 0)
-        if self.num_threads is not None:
-            check_number("trainer.num_threads", self.num_threads, 1)
+        check_number("trainer.num_threads", self.num_threads, 1)
 
     @property
     def uses_gpu(self) -> bool:

@@ -24,19 +24,16 @@ class WhitenedLatentSpace(nn.Module):
 
     Args:
         samples: (N, D) codes sampled from the mapping network.
-        slope: of its last leaky ReLU; 1 if it has none.
+        slope: the slope of the mapping network's last leaky ReLU; 1 if it has none.
     """
-
-    mean: Tensor
-    axes: Tensor
 
     def __init__(self, samples: Tensor, slope: float = LEAKY_SLOPE) -> None:
         super().__init__()
         self.slope = slope
         pre_activation = F.leaky_relu(samples, 1 / slope)
         variances, axes = torch.linalg.eigh(torch.atleast_2d(torch.cov(pre_activation.T)))
-        self.register_buffer("mean", pre_activation.mean(0))
-        self.register_buffer("axes", axes * variances.clamp_min(MIN_VARIANCE * variances.max()).sqrt())
+        self.mean = nn.Buffer(pre_activation.mean(0))
+        self.axes = nn.Buffer(axes * variances.clamp_min(MIN_VARIANCE * variances.max()).sqrt())
 
     def whiten(self, codes: Tensor) -> Tensor:
         """Convert codes to whitened coordinates."""

@@ -14,6 +14,7 @@ from pytorch_lightning.loggers import WandbLogger
 
 from tempcons.base.settings.typed import build_dataclass
 from tempcons.errors import ConfigError
+from tempcons.networks.training.callbacks import VALIDATED
 from tempcons.networks.training.job_log import is_uploaded, job_run_id, renew_run_id, supersede_offline_logs
 from tempcons.networks.training.logger_settings import WandbConfig
 from tempcons.networks.training.run_log import PHASES
@@ -155,6 +156,6 @@ def start_wandb(config: WandbConfig, folder: Path, settings: dict[str, Any], is_
         run.define_metric(f"{section}/*", step_metric="step")
     for phase in PHASES:
         run.define_metric(f"{phase}-*", step_metric=f"{phase}-step")  # a callback may log several times in an epoch
-        for name in ("epoch", "e_warp", "e_warp_lai2018", "lpips", "sharpness"):  # val/* has the panels of these
+        for name in ("epoch", *VALIDATED):  # val/* has the panels of these
             run.define_metric(f"{phase}-{name}", step_metric=f"{phase}-step", hidden=True)
     return run

@@ -18,12 +18,10 @@ def keep_convolutions(path: Path) -> None:
         state = read_pickle(path)
         if "AlexNet_0" in state:
             layers = [state["AlexNet_0"][f"Conv_{index}"] for index in range(5)]
-            prefixes = ("features.0", "features.3", "features.6", "features.8", "features.10")
-            kernels = [as_tensor(layer["kernel"]).permute(3, 2, 0, 1) for layer in layers]
-            state = {f"{prefix}.weight": kernel for prefix, kernel in zip(prefixes, kernels, strict=True)}
-            state |= {
-                f"{prefix}.bias": as_tensor(layer["bias"]) for prefix, layer in zip(prefixes, layers, strict=True)
-            }
+            state = {}
+            for index, layer in zip((0, 3, 6, 8, 10), layers, strict=True):
+                state[f"features.{index}.weight"] = as_tensor(layer["kernel"]).permute(3, 2, 0, 1)
+                state[f"features.{index}.bias"] = as_tensor(layer["bias"])
         kept = {key: state[key].contiguous() for key in sorted(state) if key.startswith("features.")}
         path.write_bytes(save(kept))
 

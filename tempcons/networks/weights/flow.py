@@ -24,7 +24,7 @@ def pretrained_raft(weights: str, updates: int = 12) -> RaftFlow:
     """
     check_number("family.flow.updates", updates, 1)
     if weights not in list_assets():
-        network = load_raft(registry.require([weights])[weights])
+        network = load_raft(registry.require_file(weights))
         return RaftFlow(network, updates, "raft-small" if network.mask_predictor is None else "raft-large")
     network = raft_small(weights=None)
     network.load_state_dict(load_asset(weights, "flow").tensors)

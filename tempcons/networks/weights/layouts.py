@@ -54,7 +54,12 @@ class Checkpoint:
         if self.generator:
             return generator_settings(self.generator)["size"]
         rows = count_layers(self.state, r"(?:styles|dense)\.")
-        return 2 ** (rows // 2 + 1) if rows else self.options.get("stylegan_size")
+        return size_for_rows(rows) if rows else self.options.get("stylegan_size")
+
+
+def size_for_rows(rows: int) -> int:
+    """Return the side in px of the StyleGAN2 whose codes have this many rows: 1024 for 18."""
+    return 2 ** (rows // 2 + 1)
 
 
 def recognise(root: Any) -> Checkpoint:
@@ -151,7 +156,7 @@ def from_nvidia(state: State) -> State:
         layer = with_prefix(state, f"mapping.fc{index}.")
         ported |= {f"style.{index + 1}.{name}": value for name, value in layer.items()}
     noises = 0
-    for block in range(count_layers(state, r"synthesis\.b")):  # of 4 px, 8 px, ...
+    for block in range(count_layers(state, r"synthesis\.b")):  # the blocks render 4 px, 8 px, and so on
         part = with_prefix(state, f"synthesis.b{2 ** (block + 2)}.")
         convs = {f"conv{i}": f"convs.{2 * block - 2 + i}" for i in (0, 1)} if block else {"conv1": "conv1"}
         rgb = f"to_rgbs.{block - 1}" if block else "to_rgb1"

@@ -13,7 +13,7 @@ def load_lite(name: str) -> LiteNetwork:
     Raises:
         WeightsError: its file is missing or damaged.
     """
-    return _load(name, registry.require([name])[name])
+    return _load(name, registry.require_file(name))
 
 
 @cache

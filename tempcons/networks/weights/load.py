@@ -158,7 +158,7 @@ def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
         rows, dim = count_layers(contents.state, r"styles\."), len(contents.state["styles.0.linear.weight"])
         mean = contents.latent_avg.float().reshape(-1, dim).expand(rows, dim).clone()
         if contents.kind == layouts.E4E:
-            return PretrainedEncoder(load_into(E4EEncoder(2 ** (rows // 2 + 1), dim), contents.state), mean)
+            return PretrainedEncoder(load_into(E4EEncoder(layouts.size_for_rows(rows), dim), contents.state), mean)
         restyle = ReStyleEncoder(rows, contents.kind == layouts.RESTYLE_E4E, dim)
         # Its files have tensors that the encoder doesn't use.
         state = {key: contents.state[key] for key in restyle.state_dict() if key in contents.state}
@@ -168,7 +168,7 @@ def load_encoder(path: Path, size: int | None = None) -> PretrainedEncoder:
 
 def load_mapper(path: Path, n_latent: int) -> LevelsMapper:
     """Load StyleCLIP's levels mapper for codes of ``n_latent`` rows; levels that the file lacks are off."""
-    with open_checkpoint(path, layouts.MAPPER, size=2 ** (n_latent // 2 + 1)) as contents:
+    with open_checkpoint(path, layouts.MAPPER, size=layouts.size_for_rows(n_latent)) as contents:
         levels, dim = {key.partition(".")[0] for key in contents.state}, len(next(iter(contents.state.values())))
         return load_into(LevelsMapper(dim, n_latent, levels), contents.state)
 

@@ -39,7 +39,7 @@ class Entry:
     first_bytes: int | None = None  # only this many leading bytes are needed; None for the whole file
     skip_bytes: int = 0  # this many leading bytes are left out; ``sha256`` is that of the rest
     when_needed: bool = False  # whether a run that needs the file downloads it automatically
-    first_bytes_sha256: str | None = None  # of ``first_bytes`` as they are published, before any conversion
+    first_bytes_sha256: str | None = None  # the hash of the leading bytes as published, before any conversion
     in_torch_cache: bool = False  # its own package keeps it in PyTorch's cache, from where it is copied
 
     @property
@@ -100,6 +100,18 @@ def require(names: Iterable[str]) -> dict[str, Path]:
     return paths
 
 
+def require_file(name: str) -> Path:
+    """Return the path of one file; see :func:`require`."""
+    return require([name])[name]
+
+
+def verified_file(name: str) -> Path:
+    """Return the path of one file. Raise WeightsError if it is missing, or differs from the published one."""
+    path = require_file(name)
+    verify(entry(name), path)
+    return path
+
+
 def run_settings() -> list[str]:
     """Return the command-line overrides that decide which weights a run needs; [] outside a Hydra run."""
     from hydra.core.hydra_config import HydraConfig
@@ -145,9 +157,8 @@ def verify(item: Entry, path: Path) -> str:
     try:
         if not published and item.kind is not None:
             _check_contents(item, path, sha256)
-        elif not sha256.startswith(published):
-            finding = f"{path} is not {item.name}: SHA-256 {sha256[:8]}, {published[:8]} expected"
-            raise WeightsError("weights", finding)
+        else:
+            _check_hash(item, path, sha256, published)
     except WeightsError as error:
         raise WeightsError("weights", error.what, fetch_command(item.name)) from error
     return sha256
@@ -161,9 +172,13 @@ def verify_first_bytes(item: Entry, path: Path) -> None:
     with path.open("rb") as file:
         while block := file.read(min(1 << 20, item.first_bytes - file.tell())):
             digest.update(block)
-    if digest.hexdigest() != item.first_bytes_sha256:
-        finding = f"{path} is not {item.name}: SHA-256 {digest.hexdigest()[:8]}, {item.first_bytes_sha256[:8]} expected"
-        raise WeightsError("weights", finding)
+    _check_hash(item, path, digest.hexdigest(), item.first_bytes_sha256)
+
+
+def _check_hash(item: Entry, path: Path, sha256: str, published: str) -> None:
+    """Raise WeightsError unless a hash begins with the published digits."""
+    if not sha256.startswith(published):
+        raise WeightsError("weights", f"{path} is not {item.name}: SHA-256 {sha256[:8]}, {published[:8]} expected")
 
 
 def _check_contents(item: Entry, path: Path, sha256: str) -> None:

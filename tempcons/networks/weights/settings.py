@@ -14,7 +14,8 @@ FACE_RECOGNITION = "facenet-vggface2"
 # The weights of the official encoders, by inversion method (Sections 4.1 and 4.2).
 ENCODERS = {"e4e": "e4e-ffhq", "restyle_psp": "restyle-psp-ffhq", "restyle_e4e": "restyle-e4e-ffhq"}
 MOBILE = "mobilestylegan-ffhq"
-SIZES = {MOBILE: (256, 512, 1024), "stylegan2-ada-ffhq": (1024,)}  # px that the published generators render
+# The image sides in px that each published generator can render.
+SIZES = {MOBILE: (256, 512, 1024), "stylegan2-ada-ffhq": (1024,)}
 
 
 @dataclass(frozen=True)
@@ -61,9 +62,10 @@ class FamilyConfig:
     # the name of published weights, the path of a StyleGAN2 checkpoint, or a module; None if Python passes one
     generator: str | Component | None
     size: int | None  # side of the images in px; None: the generator's own, or for MobileStyleGAN by the device
-    flow: FlowConfig  # for the losses; L_eps needs a differentiable one
-    measuring_flow: FlowConfig | None  # for the target and the metrics; None: the same as ``flow``
-    second_flow: FlowConfig | None  # for a second column of warping errors; optional
+    # The flow of the losses. L_eps needs a differentiable one.
+    flow: FlowConfig
+    measuring_flow: FlowConfig | None  # the flow of the target and the metrics; None: the same as ``flow``
+    second_flow: FlowConfig | None  # the flow of an optional second column of warping errors
     needs_gpu: bool = False  # a run without a GPU must say ``trainer=cpu``
     calibration: Calibration | None = None  # None: recipe=paper uses the paper's values
     recipes: dict[str, dict[str, Any]] = field(default_factory=dict)  # values that each recipe takes for this family

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from safetensors import SafetensorError, safe_open
 
-KIND = "generator_difference"  # in the header of a style file
+KIND = "generator_difference"  # the value of "kind" in the header of a style file
 
 
 def holds_style(path: Path) -> bool:

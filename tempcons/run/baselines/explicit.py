@@ -12,11 +12,9 @@ from tempcons.consistency.driver import Phases
 class FreeResiduals(nn.Module):
     """Replaces the MLP with a separate learnable residual for each of the codes (T, L, D)."""
 
-    codes: Tensor
-
     def __init__(self, codes: Tensor) -> None:
         super().__init__()
-        self.register_buffer("codes", codes)
+        self.codes = nn.Buffer(codes)
         self.residuals = nn.Parameter(torch.zeros_like(codes))
 
     def forward(self, codes: Tensor) -> Tensor:

@@ -7,10 +7,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from typing import NamedTuple
 
-import cv2
 import numpy as np
 
-from tempcons.base.arrays import warp
+from tempcons.base.arrays import blur, luma, warp
 from tempcons.base.runtime.threads import in_threads
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, source_to_crop
@@ -66,8 +65,7 @@ class FaceScorer:
     def compute(self) -> dict[str, Scores]:
         """Return the scores of all videos that were passed to :meth:`watch`."""
         blurred = {
-            name: [cv2.GaussianBlur(crop.astype(np.float32), (0, 0), CODEC_BLUR) for crop in crops]
-            for name, crops in self.crops.items()
+            name: [blur(crop.astype(np.float32), CODEC_BLUR) for crop in crops] for name, crops in self.crops.items()
         }
         by_gap = in_threads(partial(self._warp_errors, blurred), FRAME_GAPS.values())
         errors = dict(zip(FRAME_GAPS, by_gap, strict=True))
@@ -100,7 +98,7 @@ class FaceScorer:
 
     @cached_property
     def _greys(self) -> list[np.ndarray]:
-        return [cv2.cvtColor(crop, cv2.COLOR_RGB2GRAY) for crop in self.crops["source"]]
+        return [luma(crop) for crop in self.crops["source"]]
 
     def _warp_errors(self, videos: Mapping[str, Sequence[np.ndarray]], gap: int) -> dict[str, np.ndarray]:
         """Return (T,) squared errors per video, between frames ``gap`` apart, along the source's flow."""

@@ -12,7 +12,7 @@ from tempcons.networks.context import Context
 from tempcons.networks.training.losses import nearby_codes
 
 SAMPLES = 4
-SEED = 2**31 - 1  # the same directions for all runs, and other ones than training samples
+SEED = 2**31 - 1  # this seed gives all runs the same directions, which differ from those of training
 
 
 def generator_drift(edited: EditedCrops, tuned: Rendering, context: Context) -> float:

@@ -43,8 +43,7 @@ def run(arguments: argparse.Namespace) -> None:
         elif given not in (0, count):
             hint = "give one for all, or one for each in the same order"
             raise ConfigError("metrics", f"{count} videos but {given} given with --{option}", hint)
-    if arguments.size is not None:
-        check_number("--size", arguments.size, MIN_SIDE)
+    check_number("--size", arguments.size, MIN_SIDE)
     if arguments.out is not None:
         arguments.out.mkdir(parents=True, exist_ok=True)
     flows = [FLOWS[name]() for name in arguments.flow]

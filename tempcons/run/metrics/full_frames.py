@@ -1,6 +1,7 @@
 """Streaming metrics of the face in full frames, at the source's resolution."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
 import cv2
 import numpy as np
@@ -20,6 +21,7 @@ Box = tuple[slice, slice]
 Metrics = dict[str, float | None]
 
 
+@dataclass(eq=False)
 class FaceMetrics:
     """The detail and the warping errors of the face in one video of full frames.
 
@@ -33,18 +35,15 @@ class FaceMetrics:
         source: has already watched the source, and gives its flow; None if this video is the source.
     """
 
-    def __init__(
-        self,
-        faces: Sequence[Box | None],
-        flow: FlowNetwork,
-        cuts: Collection[int] = (),
-        device: torch.device | str = "cpu",
-        stride: int = 1,
-        source: "FaceMetrics | None" = None,
-    ) -> None:
-        self.stride = stride
-        self.faces, self.flow, self.cuts, self.device = faces, flow, cuts, device
-        self.source_flows: dict[int, SourceFlow] = {} if source is None else source.source_flows
+    faces: Sequence[Box | None]
+    flow: FlowNetwork
+    cuts: Collection[int] = ()
+    device: torch.device | str = "cpu"
+    stride: int = 1
+    source: "FaceMetrics | None" = None
+
+    def __post_init__(self) -> None:
+        self.source_flows: dict[int, SourceFlow] = {} if self.source is None else self.source.source_flows
         self.values: dict[str, list[float]] = {name: [] for name in (*ERRORS, "e_long", *DETAIL)}
 
     def watch(self, frames: Iterable[np.ndarray]) -> Iterator[np.ndarray]:

@@ -13,6 +13,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 
+from tempcons.base.arrays import luma
 from tempcons.base.cache import Cache
 from tempcons.base.frames import Frames
 from tempcons.base.runtime.threads import in_threads
@@ -25,9 +26,9 @@ from tempcons.faces.region import rectangle
 from tempcons.networks.flow import FarnebackFlow
 
 KEPT_MOTION = ("followed", "blinks")
-SIZE = 256  # px at which both are measured
+SIZE = 256  # the side in px at which motion and blinks are measured
 FACE = (0.31, 0.86), (0.27, 0.73)  # rows and columns of an aligned crop, as fractions of its side
-OPEN_FRAMES = 24  # that the usual gap of a video's lids is read from
+OPEN_FRAMES = 24  # the usual gap of a video's lids is read from about this many frames
 
 
 def with_kept_motion(
@@ -58,7 +59,7 @@ def kept_motion(
     """Return ``followed`` and ``blinks`` of aligned videos by name; None if the source doesn't move, or blink.
 
     Args:
-        geometry: of the source's frames.
+        geometry: the geometry of the source's frames.
         pairs: indices of neighbouring frames.
     """
     everything = [source, *videos.values()]
@@ -77,7 +78,7 @@ def kept_motion(
 
 
 def _face_flow(frames: Frames, pair: tuple[int, int]) -> np.ndarray:
-    greys = (cv2.cvtColor(_read(frames, index), cv2.COLOR_RGB2GRAY) for index in pair)
+    greys = (luma(_read(frames, index)) for index in pair)
     flow = FarnebackFlow().estimate(*greys)[rectangle(FACE, SIZE)]
     return (flow - flow.mean((0, 1))).ravel()
 

@@ -27,7 +27,8 @@ ONLY_PART: dict[str | None, dict[str, Any]] = {
     "mouth": {"part": "face", "protected_region": "upper_face"},
 }
 BUILD_ORDER = "replacement", "retouch", "surface", "accessory"  # the first that is generated is the one measured
-MAX_RETOUCH_STRENGTH = 3.0  # as for filters; an expression would fold the mesh
+# Filters have the same limit. A stronger expression would fold the mesh.
+MAX_RETOUCH_STRENGTH = 3.0
 
 
 class PlannedLayer(NamedTuple):
@@ -55,7 +56,6 @@ class EditProbe:
 
 def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> list[PlannedLayer]:
     """Plan the layers of an edit on one person. Compatible edits of a stack share a layer."""
-    geometry = probe.geometry
     if edit.domain == "out" or not stitch.detail:  # the generator's image is pasted whole, with all edits in it
         return [_merge_layers([PlannedLayer(part, _layer_spec(part, "replacement")) for part in edit.parts], edit)]
     layers = []
@@ -80,7 +80,7 @@ def plan_layers(edit: EditConfig, stitch: StitchConfig, probe: EditProbe) -> lis
     if superseded := [layer for layer in layers if layer.spec.kind == "accessory"][:-1]:
         log.warning("edit: the stack adds several pairs of glasses; only the last one is used")
         layers = [layer for layer in layers if all(layer is not other for other in superseded)]
-    wears_glasses = any(geometry.wears(scene[0], "glasses") for scene in geometry.aligned.scenes)
+    wears_glasses = _wears_in_any_scene(probe.geometry, "glasses")
     adds = any(layer.spec.kind == "accessory" for layer in layers)
     removes = any(layer.spec.removes_glasses for layer in layers)
     if wears_glasses and adds and not removes:
@@ -107,10 +107,12 @@ def choose_recipe(spec: LayerSpec, on_references: bool, recipe: Recipe, mesh_rec
 def warn_if_nothing_to_remove(edit: EditConfig, geometry: Geometry) -> None:
     """Warn if an edit removes something that the person doesn't wear in any scene."""
     for part in edit.parts:
-        if part.name in TAKE_OFF and not any(
-            geometry.wears(scene[0], TAKE_OFF[part.name]) for scene in geometry.aligned.scenes
-        ):
+        if part.name in TAKE_OFF and not _wears_in_any_scene(geometry, TAKE_OFF[part.name]):
             log.warning("edit: %s finds nothing to take off, but still changes the face", part.name)
+
+
+def _wears_in_any_scene(geometry: Geometry, attribute: str) -> bool:
+    return any(geometry.wears(scene[0], attribute) for scene in geometry.aligned.scenes)
 
 
 def _plan_retouch(part: EditConfig, retouch: Retouch) -> PlannedLayer:
@@ -141,12 +143,11 @@ def _layer_spec(part: EditConfig, kind: LayerKind) -> LayerSpec:
 
 def _merge_layers(layers: list[PlannedLayer], parent: EditConfig) -> PlannedLayer:
     edits, specs = zip(*layers, strict=True)
+    protected_regions = {spec.protected_region for spec in specs}
     spec = replace(
         specs[0],
         part=max((spec.part for spec in specs), key=get_args(Part).index),
-        protected_region=specs[0].protected_region
-        if all(spec.protected_region == specs[0].protected_region for spec in specs)
-        else None,
+        protected_region=protected_regions.pop() if len(protected_regions) == 1 else None,
         leaves_eyes_unchanged=all(spec.leaves_eyes_unchanged for spec in specs),
         removes_glasses=all(spec.removes_glasses for spec in specs),
     )

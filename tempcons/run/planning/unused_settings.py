@@ -2,7 +2,6 @@
 
 import inspect
 import logging
-from collections.abc import Iterator
 from dataclasses import asdict, is_dataclass, replace
 from typing import Any
 
@@ -16,6 +15,7 @@ from tempcons.compositing.settings import MAX_PER_SCENE
 from tempcons.editing.config import TIMES, EditConfig
 from tempcons.editing.editor_settings import FileEditor
 from tempcons.editing.editors import TextStyle
+from tempcons.run.nested_settings import flattened
 
 log = logging.getLogger(__name__)
 
@@ -59,9 +59,9 @@ def given_settings(values: dict[str, Any]) -> list[str]:
     """
     option = "words" if values.get("name") == values.get("target", "") else values.get("name", "")
     own = Catalogue().listing("edit").get(option) or {family: values.get(family) for family in FAMILIES}
-    defaults = dict(_leaves(asdict(EditConfig("")) | _primary_config()["edit"] | own))
+    defaults = flattened(asdict(EditConfig("")) | _primary_config()["edit"] | own)
     labels = ("name", "description", "stack")
-    return [name for name, value in _leaves(values) if name not in labels and value != defaults.get(name)]
+    return [name for name, value in flattened(values).items() if name not in labels and value != defaults.get(name)]
 
 
 def _why_unused(name: str, part: EditConfig, composed: dict[str, Any], composites: bool) -> str:
@@ -80,7 +80,7 @@ def _why_unused(name: str, part: EditConfig, composed: dict[str, Any], composite
         return f"the editor of {part.name}, {editor.__name__}, doesn't read it"
     if field == "file" and isinstance(part.editor, FileEditor) and not part.editor.uses_file:
         return f"{part.name} has its own weights; edit=direction follows a file"
-    if "stack" in values and field not in SHARED and not _has_value(part, name, dict(_leaves(values))[name]):
+    if "stack" in values and field not in SHARED and not _has_value(part, name, flattened(values)[name]):
         return "a stack passes a setting only to the edits whose files have it"
     return _why_unused_by_layers(field, part, composed["stitch"]["detail"]) if field in LAYER_SETTINGS else ""
 
@@ -103,15 +103,10 @@ def _why_unused_by_layers(field: str, part: EditConfig, has_layers: bool) -> str
 def _has_value(part: EditConfig, name: str, value: Any) -> bool:
     of_editor = asdict(part.editor) if is_dataclass(part.editor) else vars(part.editor)
     definition = of_editor | vars(part.single)
-    actual = dict(_leaves(of_editor | asdict(replace(part, definition=None)) | dict.fromkeys(FAMILIES, definition)))
+    actual = flattened(of_editor | asdict(replace(part, definition=None)) | dict.fromkeys(FAMILIES, definition))
     # Retouches are filled with defaults.
     return bool(actual.get(name)) == bool(value) if name == "retouch" else actual.get(name) == value
 
 
 def _primary_config() -> dict[str, Any]:
     return yaml.safe_load((CONF / "config.yaml").read_bytes())
-
-
-def _leaves(values: dict[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
-    for name, value in values.items():
-        yield from _leaves(value, f"{prefix}{name}.") if isinstance(value, dict) else [(f"{prefix}{name}", value)]

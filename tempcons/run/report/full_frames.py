@@ -19,9 +19,10 @@ from tempcons.run.report.page import write_preview
 from tempcons.run.report.report import StepResults
 from tempcons.video.clip_frames import Clip
 
-COMPARED_FRAMES, MAX_COMPARED_FRAMES = 48, 300  # usually, and on request; each face of each video takes 1 MB of memory
-MAX_WARP_PAIRS = 16  # of these frames, for E_warp; unlike flicker, it needs the flow of each video
-PER_FRAME = "per_frame.csv"  # next to the previews; one row per video and frame with a face
+# The number of compared frames, by default and with ``every_frame``. Each face of each video takes 1 MB of memory.
+COMPARED_FRAMES, MAX_COMPARED_FRAMES = 48, 300
+MAX_WARP_PAIRS = 16  # E_warp is measured on at most this many pairs, because it needs the flow of each video
+PER_FRAME = "per_frame.csv"  # this file next to the previews has a row for each video and frame with a face
 
 
 def compared_range(steps: StepResults, every_frame: bool) -> range:

@@ -15,9 +15,9 @@ from tempcons.networks.module_generator import ModuleGenerator
 from tempcons.networks.training.run_log import write_curves
 from tempcons.run.metrics.columns import columns_of
 from tempcons.run.metrics.crops import metric_conditions
-from tempcons.run.metrics.table import COLUMNS, cells
-from tempcons.run.report.page import data_url, title_of
-from tempcons.run.report.report import Run, write_report
+from tempcons.run.metrics.table import COLUMNS
+from tempcons.run.report.page import data_url
+from tempcons.run.report.report import Run, table, write_report
 from tempcons.run.report.summary import STAGES
 from tempcons.video.clip import FOLDER_FPS
 from tempcons.video.labels import side_by_side
@@ -75,6 +75,6 @@ def notebook_view(videos: Mapping[str, Frames] | Path, metrics: Mapping[str, flo
     if "direct" not in rows:
         return player
     columns = columns_of(rows)
-    lines = [["", *columns], *([title_of(name), *row.values()] for name, row in cells(rows, columns, "direct").items())]
-    table = "".join(f"<tr>{''.join(f'<td>{html.escape(cell)}</td>' for cell in line)}</tr>" for line in lines)
-    return f"{player}<table>{table}</table>"
+    lines = [["", *columns], *([title, *row.values()] for title, row in table(rows, columns, "direct").items())]
+    body = "".join(f"<tr>{''.join(f'<td>{html.escape(cell)}</td>' for cell in line)}</tr>" for line in lines)
+    return f"{player}<table>{body}</table>"

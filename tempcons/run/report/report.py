@@ -38,7 +38,7 @@ from tempcons.video.write import VideoSettings, write_video
 
 FULL_COLUMNS = ("e_warp", "e_warp_lai2018", "e_long", "sharpness", "coarse_detail", *delivered.COLUMNS)
 FULL_TITLES = {"source": "Source", "direct": "Without the phases", "result": "Result"}
-FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # in W&B
+FULL_KEYS = {"direct": "delivered_without_phases", "result": "delivered"}  # the composited videos' names in W&B
 # Chart title -> (per-frame metric, scale factor for display).
 CHARTS = {
     "E_warp to the next frame, 1e-4": ("e_warp", 1e4),
@@ -55,10 +55,10 @@ class StepResults:
 
     person: Person
     edited: EditedCrops  # the frames of the videos
-    phases: Mapping[str, Rendering]  # by name, in order
+    phases: Mapping[str, Rendering]  # each phase's result by its name, in order
     videos: Mapping[str, Frames]  # aligned frames of baselines, direct edit and phases, the result last
-    metrics: Mapping[str, VideoMetrics]  # of these videos and of the controls
-    measured: int  # frames; of a long clip, only a sample
+    metrics: Mapping[str, VideoMetrics]  # the metrics of the videos and of the controls
+    measured: int  # the number of measured frames, which in a long clip are only a sample
 
 
 @dataclass(frozen=True)
@@ -68,7 +68,7 @@ class Run:
     title: str
     videos: Mapping[str, Frames]  # aligned frames by variant, the result last
     fps: float
-    metrics: Mapping[str, VideoMetrics]  # by variant, "direct" and the controls among them
+    metrics: Mapping[str, VideoMetrics]  # the metrics of each variant, including "direct" and the controls
     conditions: Mapping[str, Any]  # how the metrics were computed
     manifest: Mapping[str, Any]  # the inputs, weights and stages that produced the result
     settings: Mapping[str, Any]

@@ -28,7 +28,7 @@ class PersonResult(NamedTuple):
 
     config: Config
     person: Person
-    references: PhaseResults  # the ones that are evaluated
+    references: PhaseResults  # the reference frames that are evaluated
     composited: CompositedPerson | None  # None if the run ends with the aligned crops
 
 

@@ -30,11 +30,11 @@ class Job:
     """The inputs and resources of one run."""
 
     config: Config
-    folder: Path  # for the outputs
+    folder: Path  # the folder of the outputs
     clip: Clip
     context: Context
     run_log: RunLog
-    face_network: FaceNetwork | None  # for the identity metrics, if they are enabled
+    face_network: FaceNetwork | None  # the network of the identity metrics, if they are enabled
 
     @property
     def is_photo(self) -> bool:
@@ -49,7 +49,7 @@ class Job:
     @property
     def composites(self) -> bool:
         """Whether the edit is composited into the source. Otherwise the run ends with the aligned crops."""
-        return self.is_direct or self.config.phase == "full"
+        return self.is_photo or self.config.composites
 
 
 @contextmanager
@@ -68,7 +68,7 @@ def open_job(config: Config, folder: Path) -> Iterator[Job]:
     log.info("device: %s, generator: %d px, budget: %s", describe_device(device), family.size, budget)
     face_network = load_face_network(device) if config.metrics.identity and not config.dry_run else None
     is_photo = len(source.frames) == 1
-    warn_of_unused_settings(config.edit, config.composed, is_photo or config.draft or config.phase == "full")
+    warn_of_unused_settings(config.edit, config.composed, is_photo or config.composites)
     # Without phases there is nothing to log, and W&B takes seconds to start.
     loggers = [] if is_photo or config.draft or config.dry_run else config.logger
     trainer = replace(config.trainer, root_dir=str(folder))

@@ -9,9 +9,10 @@ from tempcons.faces.openings import closed_eyes, lid_gaps
 from tempcons.run.config import Config
 from tempcons.run.person import PhaseResults
 
-MAX_REFERENCES = 32  # that are measured, unless every frame is rendered
+MAX_REFERENCES = 32  # at most this many reference frames are measured, unless every frame is rendered
 MAX_WHOLE = 128  # frames up to which a composited clip is measured whole
-RUNS, RUN_LENGTH, BLINK_FRAMES = 24, 3, 8  # the sample of a longer one
+# A longer clip is measured on RUNS runs of RUN_LENGTH frames, and on up to BLINK_FRAMES frames with closed eyes.
+RUNS, RUN_LENGTH, BLINK_FRAMES = 24, 3, 8
 
 
 def measured_indices(edited: EditedCrops, geometry: Geometry, config: Config) -> np.ndarray:

@@ -38,7 +38,7 @@ MIN_ALIGNMENT, WEAK_ALIGNMENT = 0.15, 0.07
 WANTED_GAIN = 0.5  # standard deviations among faces by which the picture should move towards the prompt
 BOOST = 1.5  # factor on the strength of a weak surface; more would distort the face
 MAX_HAIR_BELOW_EYES = 0.08  # square eye distances; longer hair hides what removing it would uncover
-CROP_SCALE = 1.15  # of the head crop, so that the hair is in the picture
+CROP_SCALE = 1.15  # the head crop is enlarged by this factor, so that the hair is in the picture
 
 
 def check_prompts(config: Config, person: Person, context: Context) -> Config:
@@ -59,8 +59,7 @@ def check_prompts(config: Config, person: Person, context: Context) -> Config:
 def downloads(config: Config) -> list[str]:
     """Return the names of the files that the check fetches for a run's prompts."""
     edits = [person.edit for person in (config, *config.others) if person.edit.domain == "in"]
-    composites = config.phase == "full" or config.draft
-    return [WEIGHTS] if composites and any(_is_checked(part) for edit in edits for part in edit.parts) else []
+    return [WEIGHTS] if config.composites and any(_is_checked(part) for edit in edits for part in edit.parts) else []
 
 
 def _is_checked(part: EditConfig) -> bool:
@@ -124,7 +123,7 @@ def measure_change(part: EditConfig, config: Config, person: Person, context: Co
     quad = person.geometry.head(0).quad
     size = (siglip_image.SIZE,) * 2
     crops = [cv2.resize(crop_with_hair(clip.frames.take(0), quad), size) for clip in (background, edited.clip)]
-    before, after = siglip_image.image_features(to_images(np.stack(crops)), registry.require([WEIGHTS])[WEIGHTS])
+    before, after = siglip_image.image_features(to_images(np.stack(crops)), registry.require_file(WEIGHTS))
     text, faces = text_change(part.source, part.target) * (1 if part.strength > 0 else -1), LinearTextModel()
     gain = (after - before) @ text / ((text @ faces.axes) * faces.std).norm()
     return float(F.cosine_similarity(after - before, text, dim=0)), float(gain)

@@ -22,7 +22,8 @@ from tempcons.run.config import Config
 from tempcons.run.person import Person
 
 DRAFT_SPACING = 3.0  # factor on the reference frame spacing of a draft's replacement layer
-HAND_MARGIN, HAND_FEATHER = 0.05, 0.03  # of the region that doesn't follow the source, as fractions of the side
+# The margin around an occluder, and the blur of that margin's edge, as fractions of the crop's side.
+HAND_MARGIN, HAND_FEATHER = 0.05, 0.03
 
 
 def reference_indices(person: Person, spec: LayerSpec, config: Config) -> np.ndarray:

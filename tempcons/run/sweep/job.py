@@ -61,7 +61,7 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
     from tempcons.video.clip import DEMO, find_source
 
     settings = parse(config, user_folders())
-    if settings.clip.path != DEMO:  # which may have to be downloaded first
+    if settings.clip.path != DEMO:  # the demo clip may have to be downloaded first
         find_source(settings.clip)
     with uncollected_imports():
         from tempcons.run import pipeline

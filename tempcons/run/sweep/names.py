@@ -4,7 +4,7 @@ import os
 import re
 import secrets
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +17,7 @@ from tempcons.base.settings.help import edits, program
 from tempcons.base.settings.quoting import FILES
 from tempcons.base.settings.saved_run import find_saved_config, load_saved_run
 from tempcons.errors import TempconsError
+from tempcons.run.nested_settings import flattened
 
 # Groups of settings that don't affect results.
 NOT_IN_KEY = ("hydra", "logger", "output", "sweep")
@@ -31,33 +32,23 @@ def job_key(config: DictConfig) -> str:
     relevant = OmegaConf.masked_copy(config, [str(name) for name in config if name not in NOT_IN_KEY])
     settings: Any = OmegaConf.to_container(relevant, resolve=True)
     readers = {name: value for name, value in settings.items() if name not in WRITERS}
+    texts = {name: value for name, value in flattened(settings).items() if isinstance(value, str)}
     # Other settings aren't searched, because a word such as "out" or "error" may also be the name of a log file.
     inputs: dict[str, Any] = {component.where: component.values for component in components_in(readers)}
     inputs |= {
-        name: value for name, value in _texts(settings) if name in FILES or name.startswith(("edit.", "baselines."))
+        name: value for name, value in texts.items() if name in FILES or name.startswith(("edit.", "baselines."))
     }
     folders = {
-        name: hash_files(Path(value))
-        for name, value in _texts(settings)
+        name: _hash_folder(Path(value))
+        for name, value in texts.items()
         if FOLDERS.fullmatch(name) and os.path.isdir(os.path.expanduser(value))
     }
     return make_key("job", {"settings": settings, "files": hash_named_files(inputs), "folders": folders})
 
 
-def _texts(settings: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, str]]:
-    """Yield the dotted name and the value of each setting that is a text."""
-    for name, value in settings.items():
-        if isinstance(value, Mapping):
-            yield from _texts(value, f"{prefix}{name}.")
-        elif isinstance(value, str):
-            yield f"{prefix}{name}", value
-
-
-def hash_files(path: Path) -> dict[str, str]:
-    """Return the SHA-256 of a file, or of each file in a folder, by file name."""
-    path = path.expanduser()
-    files = path.iterdir() if path.is_dir() else [path]
-    return {file.name: hash_file(file) for file in files if file.is_file()}
+def _hash_folder(folder: Path) -> dict[str, str]:
+    """Return the SHA-256 of each file in a folder, by file name."""
+    return {file.name: hash_file(file) for file in folder.expanduser().iterdir() if file.is_file()}
 
 
 def setting_name(override: str) -> str:

@@ -38,7 +38,7 @@ CURVES = {
 ESTIMATES = {"estimate/e_warp": "E_warp, estimated on two pairs", "estimate/lpips": "LPIPS, a low estimate"}
 STAGES = {"direct": "direct edit", "phase1": "phase 1", "phase2": "phase 2"}
 ERROR_BARS = "The bars show the mean ± the standard deviation over the seeds."
-MAX_LEGEND = 12  # entries
+MAX_LEGEND = 12  # a plot with more lines than this has no legend
 COLUMNS = 4  # small panels in a row
 DODGE = 0.15  # The points of one value are spread over this width, so that their bars don't hide each other.
 

@@ -26,6 +26,7 @@ from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_s
 from tempcons.errors import ConfigError
 from tempcons.run.arguments import expand_arguments
 from tempcons.run.bundled_targets import ALLOW_FLAG
+from tempcons.run.nested_settings import flattened, format_value
 from tempcons.run.sweep.names import NOT_IN_KEY, setting_name, swept_settings
 from tempcons.run.sweep.saved_code import check_search_path, check_targets
 
@@ -105,7 +106,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
 
 
 def _search_path(saved: SavedRun) -> list[str]:
-    return [f"hydra.searchpath={_format(saved.search_path)}"] if saved.search_path else []
+    return [f"hydra.searchpath={format_value(saved.search_path, _format_scalar)}"] if saved.search_path else []
 
 
 def _first_job(overrides: Sequence[str], saved: SavedRun) -> Any:
@@ -140,16 +141,15 @@ def _differences(wanted: dict[str, Any], actual: dict[str, Any], prefix: str = "
         if isinstance(value, dict) and isinstance(actual.get(key), dict):
             yield from _differences(value, actual[key], f"{name}.")
         elif key not in actual or value != actual[key]:
-            yield name, f"{'' if key in actual else '++'}{name}={_format(value)}"
+            yield name, f"{'' if key in actual else '++'}{name}={format_value(value, _format_scalar)}"
 
 
 def _moved_files(saved: SavedRun) -> Iterator[str]:
     """Yield absolute paths for the files that were given relative to another working directory."""
     directory = Path(saved.runtime.get("cwd", Path.cwd()))
+    values = flattened(saved.values)
     for name in FILES:
-        group, _, key = name.rpartition(".")
-        value = (saved.values.get(group, {}) if group else saved.values).get(key)
-        path = "" if isinstance(value, dict) else str(value or "")  # a generator may be a component
+        path = str(values.get(name) or "")
         if path and directory != Path.cwd() and not Path(path).is_absolute() and (directory / path).exists():
             yield f"++{name}={quoted(str(directory / path))}"
 
@@ -164,10 +164,6 @@ def _without(overrides: Iterable[str], names: Sequence[str]) -> list[str]:
     return [override for override in overrides if not is_named(setting_name(override))]
 
 
-def _format(value: Any) -> str:
-    """Write a value in the grammar of overrides."""
-    if isinstance(value, dict):
-        return "{" + ",".join(f"{key}:{_format(item)}" for key, item in value.items()) + "}"
-    if isinstance(value, list):
-        return f"[{','.join(map(_format, value))}]"
+def _format_scalar(value: Any) -> str:
+    """Write a single value so that it keeps its type: a text is always quoted."""
     return QuotedString(value, Quote.double).with_quotes() if isinstance(value, str) else json.dumps(value)

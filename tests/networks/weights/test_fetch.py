@@ -198,7 +198,7 @@ def test_what_is_left_of_another_file_is_not_kept(site, entries):
     assert item.path.read_bytes() == site.files["/good.pt"]
 
 
-def test_half_an_archive(site, entries, tmp_path):
+def test_a_truncated_archive_leaves_no_file(site, entries, tmp_path):
     with zipfile.ZipFile(tmp_path / "models.zip", "w") as archive:
         archive.writestr("g.pt", site.files["/good.pt"])
     whole = (tmp_path / "models.zip").read_bytes()
@@ -246,7 +246,7 @@ def test_a_published_hash_must_fit(site, entries, tmp_path):
         fetch(["other"])
 
 
-def test_one_file_of_an_archive(site, entries, tmp_path):
+def test_one_file_is_extracted_from_an_archive(site, entries, tmp_path):
     with zipfile.ZipFile(tmp_path / "models.zip", "w") as archive:
         archive.writestr("../../models/g.pt", site.files["/good.pt"])
     site.files["/models.zip"] = (tmp_path / "models.zip").read_bytes()
@@ -258,7 +258,7 @@ def test_one_file_of_an_archive(site, entries, tmp_path):
         fetch(["h"])
 
 
-def test_a_file_of_this_machine(site, entries, tmp_path):
+def test_a_local_file_is_checked_and_copied(site, entries, tmp_path):
     item = add(entries, "g")
     with pytest.raises(WeightsError, match=r"no public file was found; .* https://page\.invalid"):
         fetch(["g"])
@@ -285,7 +285,7 @@ def write_wheel(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return path
 
 
-def test_one_file_of_a_package(entries, tmp_path, monkeypatch):
+def test_one_file_is_extracted_from_a_package(entries, tmp_path, monkeypatch):
     write_wheel(tmp_path, monkeypatch)
     item = add(entries, "clip", "pip:parcel==1.0#data/clip.mp4", kind=None, sha256="594cfd26")
     fetch(["clip"])
@@ -308,7 +308,7 @@ def test_files_of_one_package_share_its_download(entries, tmp_path, monkeypatch)
     assert asked == ["parcel==1.0"] and [item.path.read_bytes() for item in items] == [b"frames"] * 2
 
 
-def test_a_package_as_it_is(entries, tmp_path, monkeypatch):
+def test_a_whole_wheel_is_stored_unchanged(entries, tmp_path, monkeypatch):
     wheel = write_wheel(tmp_path, monkeypatch)
     item = add(entries, "all", "pip:parcel==1.0", kind=None, sha256=hash_file(wheel))
     fetch(["all"])
@@ -343,7 +343,7 @@ def test_a_first_run_fetches_what_the_package_index_has(site, entries, monkeypat
     assert entries["small"].path.exists() and not entries["large"].path.exists()
 
 
-def test_offline(site, entries, monkeypatch):
+def test_offline_mode_sends_no_request(site, entries, monkeypatch):
     add(entries, "g", f"{site.address}/good.pt")
     monkeypatch.setenv("TEMPCONS_OFFLINE", "1")
     with pytest.raises(WeightsError, match="TEMPCONS_OFFLINE is set"):
@@ -364,7 +364,7 @@ def test_missing_files_are_named_with_the_command_that_brings_them(entries, monk
         require(["aa"])
 
 
-def test_commands(site, entries, tmp_path, capsys):
+def test_each_subcommand_exits_with_its_outcome(site, entries, tmp_path, capsys):
     item = add(entries, "g", f"{site.address}/good.pt")
     assert exit_code(command.main, ["fetch", "g"]) == 0 and item.path.exists()
     assert exit_code(command.main, ["list"]) == 0 and "* g " in capsys.readouterr().out
@@ -376,7 +376,7 @@ def test_commands(site, entries, tmp_path, capsys):
     assert exit_code(command.main, ["fetch", "no-such-weights"]) == 1
 
 
-def test_published_files():
+def test_each_published_file_has_a_licence_and_a_check():
     """Every entry has what a user needs to know, and a layout or a hash by which it is checked."""
     kinds = {value for name, value in vars(layouts).items() if name.isupper() and isinstance(value, str)}
     listed = registry.entries()
