@@ -33,7 +33,7 @@ from tempcons.run.planning.plan import PlannedLayer, plan_layers
 from tempcons.run.preflight import fetch_files
 from tempcons.video.clip import read_clip
 
-NOISE_STEP = 0.25  # strengths are rounded up to this for the generator's noise, so that a slider can reuse it
+NOISE_STEP = 0.25  # the noise is computed for multiples of this strength, so nearby slider values share it
 CACHED = 8  # this many intermediate results of each kind are kept, which is more than a stack has layers
 
 
@@ -62,7 +62,7 @@ class FrameEditor:
 
     @torch.no_grad()
     def draw(self, frame_id: int, edit: EditConfig, background: np.ndarray | None = None) -> np.ndarray:
-        """Return an inverted frame (H, W, 3) uint8 with the direct edit; unchanged if it shows no face.
+        """Return a frame (H, W, 3) uint8 with the edit, but without the phases; unchanged if it shows no face.
 
         Args:
             background: the frame with other people's edits; None takes the source's.

@@ -15,7 +15,7 @@ import yaml
 
 from tempcons.app.playback import needs_copy
 from tempcons.app.sliders import title_and_range
-from tempcons.base.runtime.json_file import write_json
+from tempcons.base.runtime.new_files import write_json
 from tempcons.errors import InputError
 
 RESULTS_ROUTE, REPORTS_ROUTE = "/outputs/app", "/reports"

@@ -14,7 +14,7 @@ Address = tuple[str, int]
 
 
 def lists_all_owners() -> bool:
-    """Return whether the system names the owner of every local connection. Under WSL, the browser is outside it."""
+    """Return whether the system reports the owner of every local connection. WSL can't see a browser on Windows."""
     return _has_socket_table() and "microsoft" not in platform.release().lower()
 
 

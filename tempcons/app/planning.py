@@ -19,9 +19,10 @@ NAMES_CODE = re.compile(r"_target_|\$\{|^\s*(-|[+~]*hydra\b)")
 
 
 async def plan_export(session: Session, edits: Edits, span: Span, is_best: bool) -> Plan:
-    """Plan "Best quality", where a run makes every edit that it can, or "Save now", which saves the preview's filters.
+    """Plan an export in "Best quality" (``is_best``), or with "Save now".
 
-    Replacements can't be filters, so "Save now" makes them by a draft.
+    "Best quality" uses a full run for every edit that supports one. "Save now" applies the preview's filters. A
+    replacement has no filter, so "Save now" runs it with ``draft=true``.
 
     Raises:
         TempconsError: no edits, a span outside the part, or edits that can't be made or combined.

@@ -4,7 +4,6 @@ The tracker of ``tempcons apply`` follows the requested frames, and restarts whe
 frame ids, because the preview covers the whole file.
 """
 
-import os
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import lru_cache
@@ -15,6 +14,7 @@ import cv2
 import numpy as np
 
 from tempcons.app.preview import decode_jpeg, encode_jpeg
+from tempcons.base.runtime.new_files import write_atomically
 from tempcons.faces.head import Head
 from tempcons.faces.head_sequence import HeadSequence, pack_heads, unpack_heads
 from tempcons.faces.masks.choice import choose_parser
@@ -63,9 +63,7 @@ class PreviewFrames:
     def _store(self, index: int, frame: np.ndarray) -> np.ndarray:
         frame = self.downscale(frame)
         if not (path := self.folder / f"{index}.jpg").exists():
-            partial = path.with_suffix(f".{os.getpid()}")  # the server and the tracker's process share the folder
-            partial.write_bytes(encode_jpeg(frame))
-            partial.replace(path)
+            write_atomically(path, encode_jpeg(frame))  # the server and the tracker's process share the folder
         return frame
 
 

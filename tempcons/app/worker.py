@@ -17,7 +17,7 @@ from tempcons.api import compose
 from tempcons.app.notes import forward_warnings
 from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.events import subscribe
-from tempcons.base.runtime.json_file import write_json
+from tempcons.base.runtime.new_files import write_json
 from tempcons.base.settings.cli import report_errors
 from tempcons.errors import TempconsError
 

@@ -156,9 +156,8 @@ def dis_flow(
         preset: "medium" is OpenCV's. "light" takes half its time, and "fast" is OpenCV's with less refinement.
         finest_level: the search ends at this level of the pyramid, where 0 is the full resolution.
     """
-    search = cv2.DISOpticalFlow.create(
-        cv2.DISOPTICAL_FLOW_PRESET_FAST if preset == "fast" else cv2.DISOPTICAL_FLOW_PRESET_MEDIUM
-    )
+    base = cv2.DISOPTICAL_FLOW_PRESET_FAST if preset == "fast" else cv2.DISOPTICAL_FLOW_PRESET_MEDIUM
+    search = cv2.DISOpticalFlow.create(base)
     search.setFinestScale(finest_level)
     search.setVariationalRefinementIterations({"medium": 5, "light": 2, "fast": 1}[preset])
     if preset == "light":

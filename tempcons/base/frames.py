@@ -254,9 +254,8 @@ def npy_writer(path: Path, shape: tuple[int, ...], dtype: DTypeLike) -> Iterator
     ``numpy.save`` doesn't say what went wrong.
     """
     with path.open("wb") as file:
-        np.lib.format.write_array_header_1_0(
-            file, {"descr": np.dtype(dtype).str, "fortran_order": False, "shape": shape}
-        )
+        header = {"descr": np.dtype(dtype).str, "fortran_order": False, "shape": shape}
+        np.lib.format.write_array_header_1_0(file, header)
         yield lambda rows: file.write(np.ascontiguousarray(rows, dtype).data)
 
 

@@ -10,8 +10,6 @@ Convention:
 kornia makes the grids and samples the images.
 """
 
-from __future__ import annotations
-
 from typing import Literal
 
 import torch

@@ -1,7 +1,5 @@
 """The API that notebooks of an earlier release use. Importing one of their modules executes this file."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,8 +9,7 @@ import pandas as pd
 from omegaconf import DictConfig
 
 from tempcons.base.settings.migration import renew
-from tempcons.run.config import Config
-from tempcons.run.config import parse as parse_config
+from tempcons.run.config import Config, parse as parse_config
 from tempcons.run.sweep import results
 from tempcons.run.sweep.page import draw_pareto, pareto_front
 from tempcons.run.sweep.tables import format_cells, jobs_table, to_text

@@ -61,9 +61,8 @@ def checked_codes(codes: Tensor) -> Tensor:
     """Return a float32 copy of the codes (T, ...) on the CPU; InputError if they are no such tensor."""
     if not isinstance(codes, Tensor) or codes.ndim < 2 or len(codes) < 2 or not codes.numel():
         given = f"have the shape {tuple(codes.shape)}" if isinstance(codes, Tensor) else "are no tensor"
-        raise InputError(
-            "codes", f"the codes {given}", "give a tensor (T, ...) with a code for each of two frames or more"
-        )
+        remedy = "give a tensor (T, ...) with a code for each of two frames or more"
+        raise InputError("codes", f"the codes {given}", remedy)
     if not codes.isfinite().all():
         raise InputError("codes", "the codes aren't all finite", "check how they were made")
     return codes.detach().float().cpu().clone()

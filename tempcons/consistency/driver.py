@@ -66,7 +66,7 @@ class Phases:
     log_gradients: bool = False  # record each loss term's gradient norm
     records: Path | None = None  # a folder that keeps the curves and masks of each fit; None discards them
     measured: list[int] | None = None  # the positions of the frames that the final table measures; None for all
-    _last_points: dict[str, dict[str, float]] = field(default_factory=dict, init=False)  # of each phase's curve
+    _last_points: dict[str, dict[str, float]] = field(default_factory=dict, init=False)  # where each curve ends
     _final_phase: str = field(default="phase2", init=False)
     _refined: Tensor | None = field(default=None, init=False)  # the codes at which phase 1's curve ends
 
@@ -230,9 +230,18 @@ class Phases:
             validates: choose the validation pairs, for which the direct edit is measured once.
         """
         codes, recipe = self.video.codes if codes is None else codes, self.recipe
-        options = recipe.pairs_per_step, self.seed, self.trainer.workers, recipe.rare_frames
         validation = self.measurements.validation if validates else None
-        return AnchorPairDataModule(self.video, codes, recipe.pairs, self.target, *options, validation)
+        return AnchorPairDataModule(
+            self.video,
+            codes,
+            recipe.pairs,
+            self.target,
+            pairs_per_step=recipe.pairs_per_step,
+            seed=self.seed,
+            workers=self.trainer.workers,
+            rare_frames=recipe.rare_frames,
+            validation=validation,
+        )
 
     def _known_start(self, codes: Tensor) -> dict[str, float] | None:
         """Return the validation metrics of a phase's input codes, or None if they must be measured."""

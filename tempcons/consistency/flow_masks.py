@@ -5,12 +5,12 @@ from functools import cached_property
 
 import pytorch_lightning as pl
 import torch
-from torch import Tensor, nn
+from torch import Tensor
 
 from tempcons.base.warp import downscale, round_trip_error, warp
 from tempcons.consistency.losses import difference_mask, fuse_masks, visibility_mask
 from tempcons.consistency.settings import Recipe
-from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.flow import FlowNetwork, move_networks
 from tempcons.networks.perceptual import FeatureDistance, Features
 
 
@@ -94,8 +94,7 @@ class FlowMaskCallback(pl.Callback):
         pl_module.flow_masks = self  # type: ignore[assignment]
 
     def on_fit_start(self, trainer: pl.Trainer, pl_module: pl.LightningModule) -> None:
-        if isinstance(self.flow, nn.Module):
-            self.flow.to(pl_module.device)
+        move_networks(pl_module.device, self.flow)
 
     def __call__(self, pair: RenderedPair, inputs: Tensor | None, unoccluded: Tensor | None = None) -> PairFlow:
         """Compute the flow and masks of rendered pairs.

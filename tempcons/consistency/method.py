@@ -68,7 +68,7 @@ class Outcome:
 
     direct: EditedVideo
     phases: dict[str, Rendering]  # by name, in order
-    measured: dict[str, VideoMetrics]  # of the direct edit and of each phase
+    measured: dict[str, VideoMetrics]  # the metrics of the direct edit and of each phase
     metrics: dict[str, float]  # the metrics of the last stage, and those of each stage as ``STAGE/METRIC``
     masks: dict[str, dict[int, PairMasks]]  # by phase and frame id
     curve: list[dict[str, float]]  # the losses of each step
@@ -181,15 +181,11 @@ def build_method(
     check_number("anchor_window", window, 2)
     if composed["phase"] not in PHASES:
         raise ConfigError("config", f"phase = {composed['phase']!r}", near_names(composed["phase"], PHASES))
-    if domain["name"] == "in" and source is None:
-        raise ConfigError(
-            "config",
-            "domain=in keeps the result close to the source frames",
-            "pass source=FRAMES, or in a run set clip.path",
-        )
+    remedy = "pass source=FRAMES, or in a run set clip.path"
+    if source is None and domain["name"] == "in":
+        raise ConfigError("config", "domain=in keeps the result close to the source frames", remedy)
     if source is None and any(key.endswith("e_warp_lai2018") for key in trainer.monitored.values()):
-        finding = "a callback monitors e_warp_lai2018, which needs the source frames"
-        raise ConfigError("config", finding, "pass source=FRAMES, or in a run set clip.path")
+        raise ConfigError("config", "a callback monitors e_warp_lai2018, which needs the source frames", remedy)
     logging.getLogger("pytorch_lightning").setLevel(logging.WARNING)
     check_components(family, [recipe], trainer, loggers)
     codes = checked_codes(codes)

@@ -61,9 +61,8 @@ class MotionMapper(nn.Module):
         self.mean, self.typical, self.unit = nn.Buffer(codes.mean(0)), typical, unit
         self.axes = nn.Buffer(axes / (centred @ axes).norm(dim=1).mean().clamp_min(1e-2))
         self.hidden = nn.Parameter(torch.randn(axes.shape[1] + 1, HIDDEN_UNITS))
-        self.output = nn.Parameter(
-            torch.randn(HIDDEN_UNITS, *codes[0, :rows].shape) * (STEP_SIZE if init == "random" else 0)
-        )
+        spread = STEP_SIZE if init == "random" else 0
+        self.output = nn.Parameter(torch.randn(HIDDEN_UNITS, *codes[0, :rows].shape) * spread)
         self.preconditioner = Preconditioner(typical, self.output.shape[1], GRADIENT_HISTORY)
         self.start = None if start is None or not alpha else FittedLayers(centred, start.flatten(1) / alpha)
 

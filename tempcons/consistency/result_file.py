@@ -17,6 +17,7 @@ from safetensors import SafetensorError, safe_open
 from safetensors.torch import save
 from torch import Tensor, nn
 
+from tempcons.base.runtime.new_files import write_atomically
 from tempcons.errors import InputError
 from tempcons.networks.family import load_published
 from tempcons.networks.generator import FaceGenerator
@@ -82,9 +83,7 @@ def write_results(
         }
         tensors = {name: value.contiguous() for name, value in tensors.items()}
         header = {"format": FORMAT, **header, "sha256": _digest(tensors, header)}
-        partial = path.with_suffix(".partial")
-        partial.write_bytes(save(tensors, {HEADER_KEY: json.dumps(header)}))
-        partial.replace(path)
+        write_atomically(path, save(tensors, {HEADER_KEY: json.dumps(header)}))
     for path in _paths(folder)[len(paths) :]:
         path.unlink()
 

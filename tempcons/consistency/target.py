@@ -39,10 +39,8 @@ def target_frames(edited: EditedVideo, recipe: Recipe, path: Path | None = None)
     """Solve for the frames of the target loss, and write them to a ``.npy`` file, or for None keep them in memory."""
     is_steady = recipe.target_solver == "steady"
     solved = track((steadied if is_steady else averaged)(edited, recipe), "solving the target", len(edited.frames))
-    pairs, share = (
-        zip(solved, edited.frames.stream(), strict=True),
-        RESTORED["steady" if is_steady else "registered_mean"],
-    )
+    pairs = zip(solved, edited.frames.stream(), strict=True)
+    share = RESTORED["steady" if is_steady else "registered_mean"]
     sharp = (with_contrast(frame, direct, share)[None] for frame, direct in pairs)
     return store_frames(path, (len(edited.frames), *edited.frames.size), sharp)
 

@@ -1,7 +1,5 @@
 """The settings that several editors have: where their weights are, two text prompts, and training towards those."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -42,7 +40,7 @@ class FileEditor(Editor):
             TempconsError: there is neither.
         """
         if not self.uses_file:
-            return registry.require([self.weights])[self.weights], [registry.record(self.weights)]
+            return registry.require_file(self.weights), [registry.record(self.weights)]
         if self.file is None:
             raise ConfigError("edit", f"the editor {type(self).__name__} has no weights", "set edit.file to a path")
         return Path(self.file), [registry.own_record(Path(self.file), type(self).__name__)]

@@ -22,7 +22,8 @@ from tempcons.networks.generator import FaceGenerator
 from tempcons.networks.image_generator import ImageGenerator
 
 SAMPLED_FRAMES, GRID = 4, 64  # 4 frames are compared, at 64 x 64 px
-# The area that an edit removes is dilated by this many px at GRID: it is larger in the clip than in the render.
+# If an edit removes something, such as glasses, its area is dilated by this many px at the size GRID. The real object
+# is larger than the generator's rendering of it.
 REMOVAL_DILATION = 4
 CHANGE_RAMP = 0.02, 0.08  # the noise fades out over this range of the image's change, on the [-1, 1] scale
 STYLE_NOISE_WEIGHT = 0.8  # weight of the noise under a style (out-of-domain edit), whose lines follow the noise
@@ -39,7 +40,7 @@ def generator_for_edit(
 
 
 def with_style_noise(latents: Latents, family: Family) -> Latents:
-    """Return an inversion whose learned noise is as weak as under a style at its usual strength."""
+    """Return the inversion with its learned noise weakened, as a style of strength 1 weakens it."""
     kept = torch.full((1, 1, 1, 1), STYLE_NOISE_WEIGHT)
     return replace(latents, generator=attenuate_noise(latents.generator, family.generator, kept))
 

@@ -1,4 +1,4 @@
-"""The masks of eyes and mouth that keep the phases from taking a blink or a syllable for flicker."""
+"""Masks of the eyes and the mouth, so that the phases don't treat blinks and speech as flicker."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

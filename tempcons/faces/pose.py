@@ -4,8 +4,6 @@ Head coordinates are those of the template: the origin is between the eyes, x ru
 the back of the head; the unit is the distance between the eyes.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import cv2

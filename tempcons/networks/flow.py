@@ -101,3 +101,10 @@ class FarnebackFlow(OpenCVFlow):
         return cv2.calcOpticalFlowFarneback(
             a, b, flow, pyr_scale=0.5, levels=4, winsize=15, iterations=3, poly_n=5, poly_sigma=1.1, flags=0
         )
+
+
+def move_networks(device: torch.device | str, *networks: object) -> None:
+    """Move those of the networks that have weights to a device. OpenCV's flows and plain functions have none."""
+    for network in networks:
+        if isinstance(network, torch.nn.Module):
+            network.to(device)

@@ -3,9 +3,8 @@
 from dataclasses import dataclass
 
 import torch
-from torch import nn
 
-from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.flow import FlowNetwork, move_networks
 from tempcons.networks.image_generator import ImageGenerator, Sampler
 from tempcons.networks.mobile_stylegan import MobileStyleGAN
 from tempcons.networks.perceptual import FeatureDistance
@@ -34,6 +33,4 @@ class PhaseNetworks:
 
     def to_device(self) -> None:
         """Move the networks to the device. Lightning leaves them on the CPU after a fit."""
-        for network in (self.flow, self.measuring_flow, self.second_flow, self.perceptual):
-            if isinstance(network, nn.Module):
-                network.to(self.device)
+        move_networks(self.device, self.flow, self.measuring_flow, self.second_flow, self.perceptual)

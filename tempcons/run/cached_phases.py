@@ -55,9 +55,8 @@ class CachedPhases(Phases):
     @property
     def _video_key(self) -> dict[str, Any]:
         """The fields that the method can read. The others differ between runs that can share their phases."""
-        return {
-            "video": {field.name: getattr(self.video, field.name) for field in fields(EditedVideo) if field.compare}
-        }
+        names = (field.name for field in fields(EditedVideo) if field.compare)
+        return {"video": {name: getattr(self.video, name) for name in names}}
 
     def key(self, phase: str) -> dict[str, Any]:
         """Return everything that the result of "phase1" or "phase2" depends on, apart from the codes of phase 1."""

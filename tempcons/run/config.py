@@ -204,10 +204,8 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
     """Build the configuration for one person."""
     family = build_dataclass(FamilyConfig, composed["family"], "family")
     edit = parse_edit(composed["edit"], family.name, catalogue)
-    raw = raw | {
-        "domain": choose_domain(raw.get("domain"), edit.domain),
-        "edit": raw["edit"] | {"recipes": edit.recipes},
-    }
+    domain = choose_domain(raw.get("domain"), edit.domain)
+    raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
     composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
     values = {name: value for name, value in composed.items() if name not in CONVERTED}

@@ -200,12 +200,9 @@ def _select_frames(source: Path, images: list[Path], config: ClipConfig) -> tupl
     is_still = isinstance(media, VideoInfo) and len(media) == len(ids) == 1  # it is edited as a photo
     if len(ids) < FEWEST and not is_still:
         end = "" if config.end is None else f", clip.end={config.end}"
-        raise TooFewFramesError(
-            "clip",
-            f"{source} has {len(media)} frame{'s' if len(media) > 1 else ''}, "
-            f"of which clip.start={config.start}{end} and clip.stride={config.stride} leave {len(ids)}",
-            f"temporal consistency needs {FEWEST} frames or more",
-        )
+        selection = f"clip.start={config.start}{end} and clip.stride={config.stride}"
+        finding = f"{source} has {len(media)} frame{'s' * (len(media) > 1)}, of which {selection} leave {len(ids)}"
+        raise TooFewFramesError("clip", finding, f"temporal consistency needs {FEWEST} frames or more")
     return media, ids
 
 

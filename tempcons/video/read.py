@@ -57,11 +57,9 @@ def open_video(path: Path) -> InputContainer:
     try:
         container = _open_container(path)
     except av.FFmpegError as error:
-        raise UnreadableFileError(
-            "clip",
-            f"{path} ({path.stat().st_size} bytes) is not a video FFmpeg can open, or is cut short",
-            "play it in a player; re-encode it with: ffmpeg -i SOURCE -c:v libx264 new.mp4",
-        ) from error
+        finding = f"{path} ({path.stat().st_size} bytes) is not a video FFmpeg can open, or is cut short"
+        remedy = "play it in a player; re-encode it with: ffmpeg -i SOURCE -c:v libx264 new.mp4"
+        raise UnreadableFileError("clip", finding, remedy) from error
     try:
         if not container.streams.video:
             raise NoVideoTrackError("clip", f"{path} has no video track, or is cut short", "check that it plays")
@@ -246,11 +244,8 @@ def decode_frames(video: VideoInfo, frame_ids: Sequence[int]) -> Iterator[av.Vid
     if damaged:
         log.warning("clip: frames %s of %s are damaged", damaged, video.path)
     if needed:
-        raise UnreadableFileError(
-            "clip",
-            f"{video.path} is damaged: frame {needed[-1]} can't be decoded",
-            "copy it again, or choose the frames before or after it with clip.start and clip.num_frames",
-        )
+        remedy = "copy it again, or choose the frames before or after it with clip.start and clip.num_frames"
+        raise UnreadableFileError("clip", f"{video.path} is damaged: frame {needed[-1]} can't be decoded", remedy)
 
 
 def _decode_from(video: VideoInfo, frame_id: int) -> Generator[av.VideoFrame, None, None]:

@@ -24,7 +24,7 @@ from tempcons.base.cache.installation import installation_key
 from tempcons.base.cache.keys import describe, hash_file, make_key
 from tempcons.base.runtime.allocator import release_freed_memory
 from tempcons.base.runtime.events import StageReused, emit, running
-from tempcons.base.runtime.json_file import write_json
+from tempcons.base.runtime.new_files import write_json
 from tempcons.errors import NotCachedError
 
 log = logging.getLogger(__name__)

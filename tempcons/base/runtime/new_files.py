@@ -1,5 +1,7 @@
-"""New output: a folder for each run, and files that are written together or not at all."""
+"""New output: a folder for each run, and files that are written whole or not at all."""
 
+import json
+import os
 import re
 import secrets
 import shutil
@@ -27,6 +29,21 @@ def all_or_nothing(folder: Path) -> Iterator[None]:
             else:
                 path.unlink()
         raise
+
+
+def write_atomically(path: Path, content: bytes) -> None:
+    """Write a file under a temporary name, then rename it. Several processes may write the same file."""
+    temporary = path.with_name(f"{path.name}.{os.getpid()}.tmp")
+    try:
+        temporary.write_bytes(content)
+        temporary.replace(path)
+    finally:
+        temporary.unlink(missing_ok=True)
+
+
+def write_json(path: Path, value: object) -> None:
+    """Write a JSON file atomically."""
+    write_atomically(path, f"{json.dumps(value, indent=2, default=str)}\n".encode())
 
 
 def new_folder(root: str, name: str) -> Path:

@@ -3,46 +3,24 @@
 import logging
 import os
 import random
-from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
-from threading import Lock
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 
 from tempcons.base.runtime.allocator import stop_keeping_freed_memory
+from tempcons.base.runtime.shared_context import shared_context
 
 
-class SharedContext:
-    """A context for calls that overlap in several threads: the first one enters it, and the last one leaves it."""
-
-    def __init__(self, create: Callable[[], AbstractContextManager]) -> None:
-        self.create, self.lock, self.stack, self.users = create, Lock(), ExitStack(), 0
-
-    def __enter__(self) -> None:
-        with self.lock:
-            if not self.users:
-                self.stack.enter_context(self.create())
-            self.users += 1
-
-    def __exit__(self, *_: object) -> None:
-        with self.lock:
-            self.users -= 1
-            if not self.users:
-                self.stack.close()
-
-
-@SharedContext
-@contextmanager
-def _environment() -> Iterator[None]:
+@shared_context
+def preserve_environment() -> Iterator[None]:
+    """Restore the environment variables, which OpenCV, PyTorch and W&B set, some of them when they are imported."""
     variables = dict(os.environ)
-    try:
-        yield
-    finally:
-        for name in os.environ.keys() - variables.keys():
-            del os.environ[name]
-        os.environ.update(variables.items() - os.environ.items())
+    yield
+    for name in os.environ.keys() - variables.keys():
+        del os.environ[name]
+    os.environ.update(variables.items() - os.environ.items())
 
 
-@SharedContext
-@contextmanager
+@shared_context
 def _training_state() -> Iterator[None]:
     import numpy as np
 
@@ -68,16 +46,9 @@ def _training_state() -> Iterator[None]:
 
 
 @contextmanager
-def preserve_environment() -> Iterator[None]:
-    """Restore the environment variables, which OpenCV, PyTorch and W&B set, some of them when they are imported."""
-    with _environment:
-        yield
-
-
-@contextmanager
 def preserve_training_state() -> Iterator[None]:
     """Compute with gradients in float32, and restore the environment, random generators, threads and log levels."""
-    with _environment, _training_state, ExitStack() as modes:
+    with preserve_environment(), _training_state(), ExitStack() as modes:
         import torch
 
         modes.enter_context(torch.inference_mode(False))

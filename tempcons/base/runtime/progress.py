@@ -4,11 +4,11 @@ import logging
 import sys
 import time
 from collections.abc import Iterable, Iterator, Sized
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from typing import TypeVar
 
 from tempcons.base.runtime.events import LoopProgress, emit
-from tempcons.base.runtime.process_state import SharedContext
+from tempcons.base.runtime.shared_context import shared_context
 
 Item = TypeVar("Item")
 
@@ -31,9 +31,9 @@ def track(iterable: Iterable[Item], description: str, total: int | None = None) 
     return _with_log(iterable, description, total)
 
 
-@SharedContext
-@contextmanager
-def _visible_log() -> Iterator[None]:
+@shared_context
+def show_progress() -> Iterator[None]:
+    """Show the package's log during a call from Python, unless the caller has given the logger "tempcons" a level."""
     package, handler = logging.getLogger("tempcons"), logging.StreamHandler()
     with ExitStack() as restore:
         if not package.level:
@@ -42,13 +42,6 @@ def _visible_log() -> Iterator[None]:
         if not package.hasHandlers():
             package.addHandler(handler)
             restore.callback(package.removeHandler, handler)
-        yield
-
-
-@contextmanager
-def show_progress() -> Iterator[None]:
-    """Show the package's log during a call from Python, unless the caller has given the logger "tempcons" a level."""
-    with _visible_log:
         yield
 
 

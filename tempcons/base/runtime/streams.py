@@ -2,18 +2,17 @@
 
 from collections import deque
 from collections.abc import Callable, Generator, Hashable, Iterable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager
+from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
 from functools import cache, lru_cache, partial
 from threading import Lock
 from typing import Any, TypeVar
 
 import cv2
 
+from tempcons.base.runtime.shared_context import shared_context
+
 Item = TypeVar("Item")
 Result = TypeVar("Result")
-
-_lock, _opencv_threads = Lock(), list[int]()  # OpenCV's thread count at the start of each open context
 
 
 def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, None]:
@@ -30,16 +29,24 @@ def prefetch(items: Iterable[Item], depth: int = 3) -> Generator[Item, None, Non
 
 def in_parallel(function: Callable[[Item], Result], items: Iterable[Item], threads: int) -> Iterator[Result]:
     """Yield a function's results in order, while some threads compute the next ones."""
-    pool, pending = ThreadPoolExecutor(threads), deque[Future[Result]]()
+    with ThreadPoolExecutor(threads) as pool:
+        yield from map_ahead(pool, function, items, threads)
+
+
+def map_ahead(
+    pool: Executor, function: Callable[[Item], Result], items: Iterable[Item], ahead: int
+) -> Iterator[Result]:
+    """Like ``pool.map``, but only ``ahead`` items are read in advance. No call is still running when it has ended."""
+    pending = deque[Future[Result]]()
     try:
         for item in items:
             pending.append(pool.submit(function, item))
-            if len(pending) > threads:
+            if len(pending) > ahead:
                 yield pending.popleft().result()
         while pending:
             yield pending.popleft().result()
     finally:
-        pool.shutdown(cancel_futures=True)
+        wait(pending)
 
 
 def shared_cache(function: Callable[..., Result], size: int) -> Callable[..., Result]:
@@ -62,20 +69,13 @@ def shared_cache(function: Callable[..., Result], size: int) -> Callable[..., Re
     return cached
 
 
-@contextmanager
+@shared_context
 def opencv_in_one_thread() -> Iterator[None]:
     """Disable OpenCV's thread pool until the last of these contexts, in any thread, has ended."""
-    with _lock:
-        _opencv_threads.append(cv2.getNumThreads())
-        if len(_opencv_threads) == 1:
-            cv2.setNumThreads(1)
-    try:
-        yield
-    finally:
-        with _lock:
-            previous = _opencv_threads.pop()
-            if not _opencv_threads:
-                cv2.setNumThreads(previous)
+    previous = cv2.getNumThreads()
+    cv2.setNumThreads(1)
+    yield
+    cv2.setNumThreads(previous)
 
 
 def with_lookahead(items: Iterable[Item]) -> Iterator[tuple[Item, Callable[[], Iterator[Item]]]]:

@@ -4,22 +4,19 @@ One frame is too little work for a library's own thread pool, which synchronises
 processes frames of its own.
 """
 
-from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from threading import Barrier
-from typing import TypeVar
 
 import torch
 from torch import Tensor
 
 from tempcons.base.runtime.cpu_quota import available_cpus
+from tempcons.base.runtime.streams import Item, Result, map_ahead
 
 AT_ONCE = 4  # maximum number of concurrent frames; more would fill a small GPU
 
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
 _pools: list[ThreadPoolExecutor] = []
 
@@ -45,20 +42,12 @@ def in_threads(
     ``torch.no_grad`` and autocast are thread-local, so the function must set them itself. If ``device`` is not the
     CPU, the function runs in the calling thread.
     """
-    threads, pending = torch.get_num_threads(), deque[Future[Result]]()
+    threads = torch.get_num_threads()
     num_workers = min(AT_ONCE, threads)
     if num_workers == 1 or torch.device(device).type != "cpu":
         yield from map(function, items)
-        return
-    try:
-        for item in items:
-            pending.append(_workers(num_workers, threads).submit(function, item))
-            if len(pending) > num_workers:
-                yield pending.popleft().result()
-        while pending:
-            yield pending.popleft().result()
-    finally:
-        wait(pending)
+    else:
+        yield from map_ahead(_workers(num_workers, threads), function, items, num_workers)
 
 
 def sum_in_threads(*terms: tuple[Callable[[Tensor], Tensor], Tensor]) -> Tensor:
@@ -93,16 +82,11 @@ def _workers(count: int, threads: int) -> ThreadPoolExecutor:
     workers, barrier = ThreadPoolExecutor(count), Barrier(count)
 
     def initialise(_: int) -> None:
-        _use_threads(threads // count)
+        torch.get_num_threads()  # else the first operation in this new thread sets the number again
+        torch.set_num_threads(threads // count)
         barrier.wait()
 
     list(workers.map(initialise, range(count)))
     torch.set_num_threads(threads)  # new threads begin with the number that was set last
     _pools.append(workers)
     return workers
-
-
-def _use_threads(count: int) -> None:
-    """Set the number of threads that PyTorch uses for operations called from this new thread."""
-    torch.get_num_threads()  # else the first operation sets the number again
-    torch.set_num_threads(count)

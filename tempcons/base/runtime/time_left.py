@@ -18,17 +18,17 @@ from tempcons.base.runtime.events import (
     StageStarted,
     subscribe,
 )
-from tempcons.base.runtime.json_file import write_json
+from tempcons.base.runtime.new_files import write_json
 
 log = logging.getLogger(__name__)
 
 DEMO_FRAMES, DEMO_PIXELS = 72, 640 * 360
 PIXEL_EXPONENT = 0.25  # the time per frame grows with this power of its pixel count
-REFERENCE_COST = 0.35  # of a stage on the reference frames of layers on the mesh, relative to its usual cost
+REFERENCE_COST = 0.35  # a stage has this fraction of its usual cost if it works only on reference frames
 LOG_EVERY_S = 30.0
 PRIOR_S = 20.0  # seconds of work after which the measured speed weighs as much as the expected one
 OVERRUN = 0.3  # a late stage is expected to need this fraction of the time since its last event
-LOOP_FRACTION = 0.9  # of a stage's time; the rest goes into saving its result
+LOOP_FRACTION = 0.9  # a stage spends this fraction of its time in its loops, and the rest on saving its result
 MAX_UNDERESTIMATE, MAX_UNDERESTIMATE_S = 1.3, 10.0  # beyond this factor plus these seconds, the countdown is corrected
 
 
@@ -121,7 +121,7 @@ class Estimate:
         self.left_s = sum(self._costs_s)
         self.measured_s: dict[str, float] = {}
         self._running: list[str] = []  # the innermost stage last
-        self._index, self._loops_done, self._fraction = 0, 0, 0.0  # of the current stage
+        self._index, self._loops_done, self._fraction = 0, 0, 0.0  # the current stage and its progress
         self._stage_s = self._spent_s = self._expected_s = 0.0  # spent on it; spent on all; expected of finished ones
         self._last_event_s = self._last_update_s = math.inf
 

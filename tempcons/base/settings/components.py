@@ -16,8 +16,6 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any, TypeVar
 
-from hydra.utils import instantiate
-
 from tempcons.base.settings.typed import convert_value, settings_of, typed_arguments
 from tempcons.errors import ConfigError, TempconsError, near_names
 
@@ -109,6 +107,8 @@ class Component:
 
         Hydra gets one component at a time, innermost first, so that each has its own errors and its own cache key.
         """
+        from hydra.utils import instantiate  # the tools import this module, and start without Hydra
+
         target, arguments = self.locate(), self.check(interface, **defaults)
         arguments = self._map_nested(Component.build, arguments | {ARGS: self.positional}, self.where)
         positional, is_partial = arguments.pop(ARGS), self.values.get(PARTIAL)

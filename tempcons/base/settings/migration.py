@@ -93,9 +93,7 @@ def migrate(values: dict[str, Any]) -> dict[str, Any]:
         ConfigError: an unknown ``kind``.
     """
     values = with_current_targets(values)
-    values = {name: value for name, value in without_gone(values).items() if name != "edit"} | {
-        "edit": migrate_edit(values["edit"])
-    }
+    values = without_gone(values) | {"edit": migrate_edit(values["edit"])}
     family = values["family"]
     if "recipes" not in family and family.get("name") == "ffhq":  # what the name alone used to select
         bundled = Catalogue().listing("family")["ffhq"]

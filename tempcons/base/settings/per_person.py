@@ -30,9 +30,8 @@ def _person_settings(composed: dict[str, Any], number: int, text: str) -> dict[s
     """Parse one entry: ``smile``, ``smile+beard:0.5``, or ``smile@320x180`` for the face at that pixel."""
     match = PERSON.fullmatch(text)
     if match is None:
-        raise ConfigError(
-            "config", f"people: {text!r}", "write smile, smile+beard:0.5, or smile@320x180 for the face at that pixel"
-        )
+        remedy = "write smile, smile+beard:0.5, or smile@320x180 for the face at that pixel"
+        raise ConfigError("config", f"people: {text!r}", remedy)
     align = {**composed["align"], "face": number}
     if match["x"]:
         align["face_box"] = face_box_at(int(match["x"]), int(match["y"]))

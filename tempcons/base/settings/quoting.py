@@ -27,11 +27,8 @@ def quote_argument(argument: str, is_sweep: bool = False) -> str:
         return f"{name}=[{','.join(quoted(text.strip()) for text in listed[1].split(','))}]"
     if not value or name.lstrip("+") not in FILES + TEXTS:
         return argument
-    values = (
-        _files_to_quote(argument, value, is_sweep)
-        if name.lstrip("+") in FILES
-        else _prompts_to_quote(argument, value, is_sweep)
-    )
+    to_quote = _files_to_quote if name.lstrip("+") in FILES else _prompts_to_quote
+    values = to_quote(argument, value, is_sweep)
     return f"{name}={','.join(map(quoted, values))}" if values else argument
 
 

@@ -13,7 +13,7 @@ from tempcons.errors import ConfigError, near_names
 
 AUTO = "auto"  # the budget by device; also the domain of an edit that selects none, with the values of "in"
 PHASE_SECTIONS = ("phase1", "phase2")
-GROWTH = "${budget.growth}"  # of a phase that takes it from the budget
+GROWTH = "${budget.growth}"  # the unresolved ``growth`` of a phase that follows the budget
 
 
 def plain_values(config: DictConfig, throw_on_missing: bool = True) -> dict[str, Any]:

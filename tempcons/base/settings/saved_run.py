@@ -21,7 +21,7 @@ class SavedRun:
     """The settings of a run or a sweep. Interpolations are not resolved."""
 
     values: dict[str, Any]
-    overrides: list[str]  # of the command line; a sweep's grid comes first
+    overrides: list[str]  # the command line's settings; a sweep's grid comes first
     hydra: dict[str, Any]  # Hydra's own section; empty for a run from Python
     is_sweep: bool
 

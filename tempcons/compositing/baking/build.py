@@ -14,8 +14,12 @@ from safetensors.numpy import load, save
 from tempcons.base.runtime.progress import track
 from tempcons.base.runtime.streams import opencv_in_one_thread, prefetch
 from tempcons.compositing.baking.bake import bake_surface
-from tempcons.compositing.baking.close_up import SIZE as CLOSE_UP_SIZE
-from tempcons.compositing.baking.close_up import STYLE_DETAIL_SIGMA, needs_close_up, render_close_up
+from tempcons.compositing.baking.close_up import (
+    SIZE as CLOSE_UP_SIZE,
+    STYLE_DETAIL_SIGMA,
+    needs_close_up,
+    render_close_up,
+)
 from tempcons.compositing.baking.glasses_fit import fit_glasses
 from tempcons.compositing.clip_layers import Blend, ClipLayer, Replacement, SceneLayers
 from tempcons.compositing.image_ops import GRID, load_crop
@@ -42,7 +46,7 @@ MAX_BAKED_REFERENCES = 6  # maximum number of a scene's reference frames that go
 LAYER_FILE = "layer.zip"
 
 EntryReader = Callable[[int], Iterator[bytes]]
-"""Yields a layer's stored entries from an index on: one per scene or, for a replacement, one per reference frame."""
+"""Yields a layer's stored entries, from an index on. Replacements have one per reference frame, others per scene."""
 
 
 @dataclass(frozen=True)
@@ -51,7 +55,7 @@ class LayerSource:
 
     clip: Clip
     geometry: Geometry  # the head geometry of all aligned frames
-    edited: EditedCrops  # the direct edit of the reference frames
+    edited: EditedCrops  # the edited reference frames, before the phases
     last: Rendering  # the reference frames after the last phase, or ``edited`` if no phase runs
     spec: LayerSpec
     shown: range | None = None  # the ids of the only frames that will be rendered; None for all

@@ -1,7 +1,5 @@
 """Signs of age other than facial wrinkles: grey hair, grey brows and a creased neck. Lengths are in eye distances."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Closed eyes: the person's own upper lids are drawn down, with their lashes. Lengths are in eye distances."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import cv2

@@ -1,7 +1,5 @@
 """A pair of glasses as a 3D model in head coordinates, in which the distance between the eyes is 1."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple

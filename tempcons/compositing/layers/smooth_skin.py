@@ -3,8 +3,6 @@
 As in a guided filter (He, Sun and Tang, 2010), areas of high local contrast are kept. Lengths are in eye distances.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import cv2

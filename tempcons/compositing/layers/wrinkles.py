@@ -3,8 +3,6 @@
 A morphological closing finds what is darker than both of its sides. Lengths are in eye distances.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar
 

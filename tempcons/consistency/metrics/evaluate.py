@@ -13,14 +13,14 @@ from typing import Any
 
 import numpy as np
 import torch
-from torch import Tensor, nn
+from torch import Tensor
 
 from tempcons.base.frames import Frames, reduced_size
 from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
 from tempcons.consistency.metrics.quality import Distance, coarse_detail, sharpness
 from tempcons.errors import InputError
-from tempcons.networks.flow import FlowNetwork
+from tempcons.networks.flow import FlowNetwork, move_networks
 from tempcons.networks.perceptual import FeatureDistance, Features
 
 LONG_STEP = 4  # e_long compares the anchor with every fourth frame
@@ -87,9 +87,7 @@ class Evaluator:
 
     def to(self, device: torch.device | str) -> Evaluator:
         """Move the networks to a device, and measure there from now on."""
-        for network in (*self.flows, self.perceptual):
-            if isinstance(network, nn.Module):
-                network.to(device)
+        move_networks(device, *self.flows, self.perceptual)
         self.device = device
         return self
 
@@ -127,12 +125,10 @@ class Evaluator:
             rows = list(in_threads(measure_frame, range(len(frames)), self.device))
         summary: dict[str, Any] = {key: known_mean(row.get(key) for row in rows) for key in PER_FRAME}
         summary["lpips"] = summary["distance"]  # stored files and users' scripts know LPIPS as "distance"
-        summary["second_flow"] = {
-            flow.name: {
-                key: known_mean(row.pop(f"{key}/{rank}", None) for row in rows) for key in ("e_warp", "motion_px")
-            }
-            for rank, flow in enumerate(self.flows[1:], start=1)
-        }
+        summary["second_flow"] = {}
+        for rank, flow in enumerate(self.flows[1:], start=1):
+            means = {key: known_mean(row.pop(f"{key}/{rank}", None) for row in rows) for key in ("e_warp", "motion_px")}
+            summary["second_flow"][flow.name] = means
         return VideoMetrics(summary, rows, problem)
 
     @torch.no_grad()

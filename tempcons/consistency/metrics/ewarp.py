@@ -150,7 +150,7 @@ def known_mean(values: Iterable[float | None]) -> float | None:
 
 def safe_ratio(value: float | None, reference: float | None) -> float | None:
     """Return ``value / reference``, or None if either is missing or the reference is 0."""
-    return value / reference if value is not None and reference else None
+    return float(value / reference) if value is not None and reference else None
 
 
 def _resized(images: Tensor, size: tuple[int, ...]) -> Tensor:

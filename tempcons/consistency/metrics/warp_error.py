@@ -5,13 +5,13 @@ from functools import partial
 from typing import Any
 
 import torch
-from torch import Tensor, nn
+from torch import Tensor
 from torchmetrics import Metric
 
 from tempcons.base.frames import reduced_size
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, ValueRange, normalised, range_of
 from tempcons.errors import check_shape
-from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork
+from tempcons.networks.flow import DISFlow, FarnebackFlow, FlowNetwork, move_networks
 from tempcons.networks.weights.flow import pretrained_raft
 
 FLOWS: dict[str, Callable[[], FlowNetwork]] = {
@@ -100,8 +100,7 @@ class WarpError(Metric):
         if source is not None:
             check_shape(source, (len(video), 3, None, None), "source")
             source_range = self.value_range or range_of(source)
-        if isinstance(self.flow, nn.Module):
-            self.flow.to(video.device)
+        move_networks(video.device, self.flow)
 
         @torch.autocast(video.device.type, enabled=False)
         def measure(t: int) -> Tensor:

@@ -19,7 +19,7 @@ from tempcons.consistency.solver.pixels import below
 from tempcons.consistency.solver.scene import SceneFrames
 
 COLOURS, PALETTE_FRAMES = 24, 16  # the size of the palette, and the number of frames that it is chosen from
-CELLS = 48  # along the longer side
+CELLS = 48  # the number of the grid's cells along the longer side
 SIGMA_INTENSITY, SIGMA_CELLS = 18.0, 0.9  # the blur of the grid along its colours and its places
 # A colour moves fast if it is in a cell for less than this fraction of the time. Its places get this wider blur.
 MIN_STAY, WIDE_CELLS = 0.4, 7.0

@@ -138,10 +138,8 @@ def _cross_fade(first: np.ndarray, second: np.ndarray, small_share: np.ndarray) 
         coarser = [fast_blur(image, band) for image in images]
         detail, difference = (image - rest for image, rest in zip(images, coarser, strict=True))
         kept, lost = (resized(image * image, small_size) for image in (detail, difference))
-        kept, lost = (
-            fast_blur(kept, CONTRAST_SIGMA_PX),
-            fast_blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX),
-        )
+        kept = fast_blur(kept, CONTRAST_SIGMA_PX)
+        lost = fast_blur(small_share * (1 - small_share) * lost, CONTRAST_SIGMA_PX)
         added += detail * resized(np.sqrt(1 + np.minimum(lost / (kept + 0.01), 1)) - 1, size)
         images = coarser[0], coarser[1]
     return mix + cv2.merge([added] * 3 + [np.zeros_like(added)] * (mix.shape[2] - 3))

@@ -100,9 +100,8 @@ class SceneFrames:
     ) -> None:
         self.videos, self.survey, self.box, self.light = videos, survey, box, light
         self.good, self.has_source = survey.good, videos.small_source is not None
-        self._drawings, self._references = (
-            sorted(set(map(self.shown, all_))) for all_ in (self.good, survey.references)
-        )
+        self._drawings = sorted(set(map(self.shown, self.good)))
+        self._references = sorted(set(map(self.shown, survey.references)))
         self.window, cached = window, partial(shared_cache, size=FRAMES_KEPT * threads)
         self.edit, self.guide, self._tolerance = cached(self._edit), cached(self._guide), cached(self._find_tolerance)
         self.additions, self.reshaped = cached(self._additions), shared_cache(self._find_reshaped, 3 * threads)

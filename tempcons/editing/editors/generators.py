@@ -61,7 +61,7 @@ class GlobalDirection(FileEditor, TextEditor):
         from tempcons.networks.weights.load import load_clip, load_tensor
 
         path, files = self.find_weights()
-        relevance, clip = load_tensor(path), load_clip(registry.require([STYLE_CLIP])[STYLE_CLIP])
+        relevance, clip = load_tensor(path), load_clip(registry.require_file(STYLE_CLIP))
         text, std = clip.text(self.target) - clip.text(self.source), style_std(family.generator)
         if relevance.shape != (len(std), len(text)):
             finding = f"{path} has shape {tuple(relevance.shape)}"

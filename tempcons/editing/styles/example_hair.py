@@ -8,8 +8,6 @@ from tempcons.editing.styles.portrait import GRID, AlignedPortrait
 from tempcons.faces import mesh
 from tempcons.faces.raster import fill_polygon, silhouette
 
-# Contours that run along the upper edge first, from the temple to the nose.
-BROWS = [70, 63, 105, 66, 107, 55, 65, 52, 53, 46], [300, 293, 334, 296, 336, 285, 295, 282, 283, 276]
 # Lengths in px of an aligned portrait, whose eyes are about 125 px apart.
 HAIRLINE_PX = 12  # hair that reaches no further into the mesh only frames the face
 STRAND_PX = 45  # how far strands may reach beyond the parser's hair mask, which is too coarse for them
@@ -34,16 +32,16 @@ def hair_on_face(portrait: AlignedPortrait) -> np.ndarray:
         return np.zeros(GRID, bool)
     brows, others = (
         [grown(fill_polygon(portrait.points[contour], GRID) > 0.5, FEATURE_PX) for contour in contours]
-        for contours in (BROWS, (mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.OUTER_LIPS))
+        for contours in (mesh.BROWS, (mesh.LEFT_EYE, mesh.RIGHT_EYE, mesh.OUTER_LIPS))
     )
-    left, right = portrait.points[BROWS[0], 0].max(), portrait.points[BROWS[1], 0].min()
+    left, right = portrait.points[mesh.BROWS[0], 0].max(), portrait.points[mesh.BROWS[1], 0].min()
     for brow in brows:  # the tip of a fringe often hangs between the brows
         brow[:, round(left) : round(right)] = False
     features, near = np.any(brows + others, axis=0), grown(parsed, STRAND_PX) & grown(face, FEATURE_PX)
     strands = _has_colour_of(portrait.pixels, parsed & near, face & (masks.face > 0.5) & ~features) & ~features
     hair = connected_to((parsed | strands) & near, parsed)
     # Strands that cross a brow can't be told from it, so the hair just above it decides.
-    above = [_above(portrait.points[contour]) & ~features for contour in BROWS]
+    above = [_above(portrait.points[contour]) & ~features for contour in mesh.BROWS]
     covered = [np.count_nonzero(hair & strip) > BROW_COVERED * strip.sum() for strip in above]
     covered += [np.count_nonzero(hair & feature) > COVERED * feature.sum() for feature in others]
     free = np.zeros(GRID, bool)

@@ -4,8 +4,6 @@ Results are delayed by a few frames, so that smoothing can use both earlier and 
 the length of the scene.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 from itertools import islice

@@ -67,7 +67,7 @@ class Track:
         return is_replaced(self._previous, self.last)
 
     def deliver(self, heads: list[TrackedHead]) -> None:
-        """Append the latest head to the list of its frame, as soon as it is smoothed."""
+        """Queue the current frame's list ``heads``. This track's head joins it once it is smoothed, maybe later."""
         if self.output:
             self._pending.append(heads)
             self._missed_at_delivery = self.missed

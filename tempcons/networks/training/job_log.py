@@ -4,7 +4,7 @@ import json
 import secrets
 from pathlib import Path
 
-from tempcons.base.runtime.json_file import write_json
+from tempcons.base.runtime.new_files import write_json
 
 # This file in a job's folder holds the W&B run's id, and the version of the code that logs to it.
 JOB_FILE = "wandb_run.json"

@@ -10,6 +10,7 @@ from safetensors.torch import save
 from torch import Tensor
 
 from tempcons.base.cache import hash_file
+from tempcons.base.runtime.new_files import write_atomically
 from tempcons.errors import WeightsError, near_names
 from tempcons.networks.weights.arrays import ASSETS
 
@@ -77,9 +78,7 @@ def save_asset(
         for name, value in tensors.items()
     }
     header = {"kind": kind, "config": json.dumps(config), "licence": licence, "card": f"{path.stem}.md"}
-    temporary = path.with_suffix(".tmp")
-    temporary.write_bytes(save(stored, metadata=header))  # save_file would make the file readable only by its owner
-    temporary.replace(path)
+    write_atomically(path, save(stored, metadata=header))  # save_file would make the file readable only by its owner
 
 
 def save_state(path: Path, tensors: dict[str, Tensor], config: dict[str, Any]) -> None:

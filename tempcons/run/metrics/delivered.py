@@ -11,6 +11,7 @@ import numpy as np
 
 from tempcons.base.arrays import blur, luma, warp
 from tempcons.base.runtime.threads import in_threads
+from tempcons.consistency.metrics.ewarp import safe_ratio
 from tempcons.faces import mesh
 from tempcons.faces.crop import corners, source_to_crop
 from tempcons.faces.geometry import Geometry
@@ -82,13 +83,15 @@ class FaceScorer:
             squares = (np.square(a - b)[face] for a, b, face in zip(crops, blurred["source"], self.faces, strict=True))
             change, lips = np.sqrt([square.mean() for square in squares]), mesh.opening(meshes[name], mesh.INNER_LIPS)
             lips_move = source_lips.std() > MIN_LIP_STD and lips.std() > 0
-            summary = {column: _ratio(error[name].sum(), error["source"].sum()) for column, error in errors.items()}
+            summary = {column: safe_ratio(error[name].sum(), error["source"].sum()) for column, error in errors.items()}
             summary |= {
                 "change": float(np.median(change)),
-                "weakest": _ratio(change.min(), np.median(change)),
+                "weakest": safe_ratio(change.min(), np.median(change)),
                 "lip_sync": float(np.corrcoef(lips, source_lips)[0, 1]) if lips_move else None,
-                "lip_motion": _ratio(lips.std(), source_lips.std()) if lips_move else None,
-                "shape": _ratio(100 * np.linalg.norm((meshes[name] - meshes["source"])[..., :2], axis=2).mean(), width),
+                "lip_motion": safe_ratio(lips.std(), source_lips.std()) if lips_move else None,
+                "shape": safe_ratio(
+                    100 * np.linalg.norm((meshes[name] - meshes["source"])[..., :2], axis=2).mean(), width
+                ),
             }
             flicker = errors["flicker_1"][name] - errors["flicker_1"]["source"]
             scores[name] = Scores(
@@ -112,7 +115,3 @@ class FaceScorer:
                 difference = crops[index] - warp(crops[index + gap], forward, padding="zeros")
                 errors[name][index] = np.square(difference)[visible].sum()
         return errors
-
-
-def _ratio(value: float, reference: float) -> float | None:
-    return float(value / reference) if reference > 0 else None

@@ -9,7 +9,7 @@ from tempcons.video.buffer import FrameBuffer
 
 
 class PeopleRenderer:
-    """Renders ``filter_`` on all heads or, if ``by_person`` has any, those filters on the people with their numbers."""
+    """Renders each person's filter from ``by_person``. If that is empty, it renders ``filter_`` on all heads."""
 
     def __init__(self, filter_: Filter, by_person: Mapping[int, Filter], strength: float = 1.0) -> None:
         self._shared = None if by_person else Renderer(filter_.scaled(strength).layers)

@@ -1,7 +1,6 @@
 """Bake painted keyframes onto the UV chart. Unlike rendered keyframes, each may have marks that the others lack."""
 
 from collections.abc import Sequence
-from functools import cache
 
 import cv2
 import numpy as np
@@ -10,8 +9,14 @@ from tempcons.base.arrays import blur, sample
 from tempcons.compositing.image_ops import disc, ramp
 from tempcons.compositing.layers.displacement import Displacement
 from tempcons.compositing.layers.paint import Paint, estimate_white
-from tempcons.compositing.layers.surface import CHART, DARK, LIGHT_BLUR, chart_points, texels_per_eye_distance
-from tempcons.faces.raster import Raster, rasterise, signed_areas
+from tempcons.compositing.layers.surface import (
+    DARK,
+    LIGHT_BLUR,
+    chart_points,
+    chart_raster,
+    texels_per_eye_distance,
+)
+from tempcons.faces.raster import rasterise, signed_areas
 from tempcons.faces.template import append_rings, load_template
 from tempcons.tools.keyframes.keyframe import Keyframe
 
@@ -44,24 +49,19 @@ def _unwrap(keyframe: Keyframe) -> tuple[np.ndarray, np.ndarray]:
     """Unwrap a keyframe to ``darken`` and ``brighten`` (CHART, CHART, 6), and visibility (CHART, CHART) in [0, 1]."""
     template, patch = load_template(), keyframe.face
     points, scale = patch.view.local(append_rings(keyframe.head.points)), keyframe.head.pose.scale / patch.view.step
-    positions, texels_per_px = _chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
+    positions, texels_per_px = chart_raster().interpolate(points[:, :2], -10), texels_per_eye_distance() / scale
 
     def to_chart(image: np.ndarray) -> np.ndarray:
         return sample(image, positions, padding="zeros")
 
     frontal = signed_areas(append_rings(template.shape), template.triangles).clip(1e-6)
     relative_areas = signed_areas(points, template.triangles) / scale**2 / frontal
-    facing = blur(_chart_raster().per_triangle(relative_areas.clip(0, 1.5)), 3)
+    facing = blur(chart_raster().per_triangle(relative_areas.clip(0, 1.5)), 3)
     visible_uv = to_chart(rasterise(points, template.triangles, patch.view.grid).interpolate(chart_points()))
-    offset = np.linalg.norm(visible_uv - _chart_raster().interpolate(chart_points()), axis=2)
+    offset = np.linalg.norm(visible_uv - chart_raster().interpolate(chart_points()), axis=2)
     weight = ramp(facing, GRAZING_RAMP) * (1 - ramp(offset, OCCLUSION_RAMP)) * ramp(to_chart(keyframe.skin), SKIN_RAMP)
     light = blur(patch.frame, LIGHT_BLUR / texels_per_px) + DARK  # Surface estimates the light in this way too
     parts = [patch.film.transmission - 1, patch.film.colour / light]
     if texels_per_px < 1:  # anti-aliasing
         parts = [blur(part, 0.4 * np.sqrt(texels_per_px**-2 - 1) + 0.1) for part in parts]
     return np.dstack([to_chart(part) for part in parts]) * weight[..., None], blur(facing, 8) / 1.5
-
-
-@cache
-def _chart_raster() -> Raster:
-    return rasterise(chart_points(), load_template().triangles, (CHART, CHART))

@@ -37,7 +37,8 @@ SHIFT_TOLERANCE = 0.6
 GAP = 0.1
 # Width of the smallest mark. Lower: specks of noise count. Higher: freckles and thin lines are lost.
 MIN_WIDTH = 0.05
-# Within MIN_WIDTH, the fraction MIN_DENSITY of the pixels must have changed, and MIN_NOVEL_DENSITY have a new colour.
+# The smallest fractions of the pixels, in a neighbourhood about MIN_WIDTH wide, that must have changed (MIN_DENSITY)
+# and that must have a new colour in a redrawn picture (MIN_NOVEL_DENSITY).
 # Lower: scattered noise starts an edit. Higher: sparse marks, such as stubble, are lost.
 MIN_DENSITY, MIN_NOVEL_DENSITY = 0.3, 0.25
 # How far a weak change may extend from a strong one. Lower: soft shadows are cut. Higher: an edit leaks into noise.
@@ -59,7 +60,7 @@ ATTACHED, REACH = 2 * GAP, 2.5
 # If more than this fraction of the background has changed, all of it counts as replaced.
 # Lower: a large hat is left out. Higher: patches of a new background stick to the person.
 REPLACED_BACKGROUND = 0.6
-# The picture has removed a thing if the frame differs this many times more from the surroundings than the picture does.
+# An object counts as removed if |frame - background| > REMOVAL_RATIO * |picture - background| over its area.
 # Lower: added things count as removed ones. Higher: the brim of a removed hat stays.
 REMOVAL_RATIO = 2
 
@@ -112,7 +113,7 @@ class Separation:
     frame: np.ndarray
     points: np.ndarray  # (468, 3) the mesh
     scale: float  # the distance between the eyes, in px
-    skin: np.ndarray  # where the mesh shows paint, and the eyes and mouth
+    skin: np.ndarray  # the skin that the mesh's texture covers, plus the eyes and the mouth
     others: tuple[np.ndarray, ...] = ()  # the meshes of other people
 
     def grown(self, mask: np.ndarray, radius: float) -> np.ndarray:
@@ -151,14 +152,14 @@ class Separation:
 
     @cached_property
     def novelty(self) -> np.ndarray:
-        """How far (H, W) either image has a colour that the other lacks nearby: a moved edge has none."""
+        """How far (H, W) one image's colour lies outside the other's nearby colours. A shifted edge doesn't count."""
         images, nearby = self._blurred(), np.ones((int(NOVELTY_WIDTH * self.scale) | 1,) * 2)
         excess = (cv2.max(a - cv2.dilate(b, nearby), cv2.erode(b, nearby) - a) for a, b in (images, images[::-1]))
         return channel_max(cv2.max(*excess))
 
     @cached_property
     def on_mesh(self) -> np.ndarray:
-        """The weight (H, W) of what may go on the mesh: neither ``regions``, nor skin that is merely redrawn."""
+        """A soft mask (H, W) of the pixels for the mesh's texture. It excludes ``regions`` and merely redrawn skin."""
         weight = 1 - self.feathered(self.regions)
         if self.is_redrawn:
             wash = channel_max(np.abs(blur((self.picture - self.frame) * weight[..., None], GAP * self.scale)))
@@ -226,7 +227,7 @@ class Separation:
         least = np.maximum(MAX_OVERHANG * areas, (MIN_WIDTH * self.scale) ** 2)
         is_stray = self.is_redrawn & (areas < min(MIN_PART * areas.max(), (MIN_PART_SIDE * self.scale) ** 2))
         regions = [labels == label for label in np.flatnonzero((overhangs > least) & ~is_stray)]
-        # People who touch are one to the segmenter. An edit belongs to the one whose face is nearest to most of it.
+        # The segmenter merges people who touch, so each region goes to the face that is nearest on average.
         to_face = distance_to(self.face)
         others = [distance_to(silhouette(points, self.skin.shape) > 0.5) for points in self.others]
         return [region for region in regions if all(to_face[region].mean() <= other[region].mean() for other in others)]
@@ -257,8 +258,9 @@ class Separation:
     def matte(self) -> tuple[np.ndarray, np.ndarray]:
         """The opacity (H, W) of the edited person, and the background behind their edge.
 
-        The segmenter gives the rough outline. Where the frame shows background, the change tells more, also of things
-        that the segmenter doesn't know. In the remaining band, a pixel is a mix of the nearest colours on either side.
+        The segmenter gives the rough outline. Where the frame shows background, the difference to the picture refines
+        that outline, and finds added objects that the segmenter misses. In the remaining band, a pixel is a mix of the
+        nearest colours on either side.
         """
         old, new, picture = self.old_person, self.people[1], self.picture
         was_empty = ~self.grown(old > POSSIBLE_PERSON, EDGE)

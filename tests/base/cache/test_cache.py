@@ -14,8 +14,7 @@ import numpy as np
 import pytest
 from filelock import FileLock
 
-from tempcons.base.cache import Cache, hash_array, hash_file, locked, make_key, write_json
-from tempcons.base.cache import stages as module
+from tempcons.base.cache import Cache, hash_array, hash_file, locked, make_key, stages as module, write_json
 from tempcons.errors import NotCachedError
 
 DEPENDS = {"settings": {"lr": 0.1, "size": [32, 32]}, "seed": 0}

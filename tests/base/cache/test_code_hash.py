@@ -7,8 +7,7 @@ import torch
 from small_family import phases_of
 from tiny import ROOT, tiny_edited, tiny_recipe
 
-from tempcons.base.cache import code_hash as step_code
-from tempcons.base.cache import make_key
+from tempcons.base.cache import code_hash as step_code, make_key
 from tempcons.faces.opening_masks import OpeningMasks
 
 LOSSES = "consistency/losses.py"

@@ -5,8 +5,6 @@ analogy (:mod:`.analogy`) renders the parts of the frame that don't match the ke
 user's restyled version of that source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import product

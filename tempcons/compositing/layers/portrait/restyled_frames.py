@@ -1,7 +1,5 @@
 """The layer of keyframes that are restyled as a whole. It renders every frame, with or without a face."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
