@@ -69,10 +69,14 @@ class TargetLoss(AddedLoss):
 
 
 class SharpnessLoss(AddedLoss):
-    """The local detail that is lost or added, relative to the direct edit."""
+    """The local detail that is lost or added, relative to the video "direct" or "target" of a batch."""
+
+    def __init__(self, reference: str = "direct") -> None:
+        super().__init__()
+        self.reference = reference
 
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
-        return sharpness_loss(pair.images, stack_pair(batch["direct"]), GRAIN_WEIGHT, PATTERN_PX)
+        return sharpness_loss(pair.images, stack_pair(batch[self.reference]), GRAIN_WEIGHT, PATTERN_PX)
 
 
 def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
@@ -82,7 +86,10 @@ def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
         ConfigError: a loss has a wrong target or argument, or names a phase that doesn't exist.
     """
     target = LossConfig.of(TargetLoss, recipe.lambda_target, pixels=recipe.target_pixels)
-    losses = {"target": target, "sharp": LossConfig.of(SharpnessLoss, recipe.lambda_sharp), **recipe.losses}
+    # Codes that can match the target pixel by pixel would also copy the flicker of the direct edit's detail.
+    reference = "target" if recipe.target_pixels and recipe.lambda_target else "direct"
+    sharp = LossConfig.of(SharpnessLoss, recipe.lambda_sharp, reference=reference)
+    losses = {"target": target, "sharp": sharp, **recipe.losses}
     return {name: loss for name, loss in losses.items() if loss and phase in _phases(loss) and loss.weight}
 
 

@@ -23,7 +23,7 @@ class LossConfig:
     phases: list[str] | None = None  # None takes the phases that the loss's class names
 
     @classmethod
-    def of(cls, loss: type, weight: float, **arguments: float) -> "LossConfig":
+    def of(cls, loss: type, weight: float, **arguments: float | str) -> "LossConfig":
         """Name a class, with its arguments."""
         return cls(Component({TARGET: f"{loss.__module__}.{loss.__name__}", **arguments}), weight)
 
