@@ -20,6 +20,8 @@ PART_WEIGHT = 16.0
 BLUR_PX = 3  # the pixels' error is blurred, or else a decoder would drop the fine detail that it can't place exactly
 # Below this, the pixels' error grows as a square. Its gradient then fades, and the other losses take over.
 MIN_SQUARED_ERROR = 1e-3
+# The pixels' error is lowest for a soft image. So the detail that is lost from the target is added, with this weight.
+DETAIL_WEIGHT = 0.06
 
 
 class AddedLoss(nn.Module, ABC):
@@ -62,21 +64,18 @@ class TargetLoss(AddedLoss):
         distance = pair.distance(target).mean()
         if self.pixels:
             squared = F.avg_pool2d(pair.images - target, BLUR_PX, stride=1).square().mean((1, 2, 3))
-            distance = distance + self.pixels * (squared + MIN_SQUARED_ERROR).sqrt().mean()
+            lost_detail = DETAIL_WEIGHT * sharpness_loss(pair.images, target, GRAIN_WEIGHT, PATTERN_PX)
+            distance = distance + self.pixels * ((squared + MIN_SQUARED_ERROR).sqrt().mean() + lost_detail)
         if "parts" in batch:
             return distance + PART_WEIGHT * (stack_pair(batch["parts"]) * (pair.images - target).abs()).mean()
         return distance
 
 
 class SharpnessLoss(AddedLoss):
-    """The local detail that is lost or added, relative to the video "direct" or "target" of a batch."""
-
-    def __init__(self, reference: str = "direct") -> None:
-        super().__init__()
-        self.reference = reference
+    """The local detail that is lost or added, relative to the direct edit."""
 
     def forward(self, pair: RenderedPair, flow: PairFlow, batch: Batch) -> Tensor:
-        return sharpness_loss(pair.images, stack_pair(batch[self.reference]), GRAIN_WEIGHT, PATTERN_PX)
+        return sharpness_loss(pair.images, stack_pair(batch["direct"]), GRAIN_WEIGHT, PATTERN_PX)
 
 
 def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
@@ -85,11 +84,9 @@ def losses_of_phase(recipe: Recipe, phase: str) -> dict[str, LossConfig]:
     Raises:
         ConfigError: a loss has a wrong target or argument, or names a phase that doesn't exist.
     """
-    target = LossConfig.of(TargetLoss, recipe.lambda_target, pixels=recipe.target_pixels)
-    # Codes that can match the target pixel by pixel would also copy the flicker of the direct edit's detail.
-    reference = "target" if recipe.target_pixels and recipe.lambda_target else "direct"
-    sharp = LossConfig.of(SharpnessLoss, recipe.lambda_sharp, reference=reference)
-    losses = {"target": target, "sharp": sharp, **recipe.losses}
+    # Weights that all frames share can lower the pixels' error only by fading the features.
+    target = LossConfig.of(TargetLoss, recipe.lambda_target, pixels=recipe.target_pixels if phase == "phase1" else 0.0)
+    losses = {"target": target, "sharp": LossConfig.of(SharpnessLoss, recipe.lambda_sharp), **recipe.losses}
     return {name: loss for name, loss in losses.items() if loss and phase in _phases(loss) and loss.weight}
 
 

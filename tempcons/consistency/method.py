@@ -53,7 +53,7 @@ DEFAULTS = ("family=custom", "family.generator=null", "edit.file=null", "phase=b
 # own training steps. Pairs of neighbours give all frames the same number of steps.
 SPATIAL = {"mapper": "frames", "pairs": "neighbour", "phase1.steps": None, "phase1.epochs": 6}
 # They also need the pixels' error to the target (see TargetLoss), which must not outweigh the other losses.
-SPATIAL |= {"target_pixels": 16, "lambda_sharp": 200, "lambda_photo": 80}
+SPATIAL |= {"target_pixels": 16, "lambda_photo": 80}
 # The settings of a run that the method reads, besides those of the recipe.
 READ = (
     *("phase", "seed", "anchor", "anchor_window", "budget", "domain", "flow", "trainer", "callbacks", "logger"),

@@ -23,7 +23,7 @@ class LossConfig:
     phases: list[str] | None = None  # None takes the phases that the loss's class names
 
     @classmethod
-    def of(cls, loss: type, weight: float, **arguments: float | str) -> "LossConfig":
+    def of(cls, loss: type, weight: float, **arguments: float) -> "LossConfig":
         """Name a class, with its arguments."""
         return cls(Component({TARGET: f"{loss.__module__}.{loss.__name__}", **arguments}), weight)
 
@@ -69,7 +69,9 @@ class Recipe:
     target_solver: Literal["registered_mean", "steady"] = "registered_mean"  # see :mod:`tempcons.consistency.target`
     target_anchor: float  # how strongly the target ties distant frames together; 0 only removes flicker
     target_data: float  # how strongly the target is tied to the direct edit
-    target_pixels: float = 0.0  # weight of the pixels' root mean square error within the distance to the target
+    target_pixels: float = (
+        0.0  # phase 1: weight of the pixels' root mean square error within the distance to the target
+    )
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
     # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
     fixed_anchor: bool = False
