@@ -23,8 +23,8 @@ from tempcons.compositing.filter_file import load_filter
 from tempcons.editing.sentences.parser import parse_text
 from tempcons.errors import ConfigError, TempconsError
 from tempcons.networks.weights import registry
+from tempcons.networks.weights.arrays import holds_style
 from tempcons.networks.weights.fetch import fetch_packaged
-from tempcons.networks.weights.style_header import holds_style
 
 PAGE = Path(__file__).parent / "page"
 REPORT = Path(__file__).parents[1] / "run" / "report" / "page_assets"  # has the script that keeps videos in step

@@ -14,7 +14,7 @@ from safetensors.numpy import save
 from tempcons.compositing.filter import Filter
 from tempcons.compositing.stack import decode_layer, encode_layer
 from tempcons.errors import InputError
-from tempcons.networks.weights.style_header import holds_style
+from tempcons.networks.weights.arrays import holds_style
 from tempcons.video.images import IMAGE_SUFFIXES, VIDEO_SUFFIXES, is_photo
 from tempcons.video.write import atomic_file
 

@@ -49,9 +49,10 @@ class Component:
         return re.sub(r"^lightning\.pytorch\.", "pytorch_lightning.", self.values[TARGET])
 
     @property
-    def positional(self) -> list[Any]:
-        """The positional arguments."""
-        return convert_value(list[Any], self.values.get(ARGS, []), f"{self.where}.{ARGS}")
+    def _written(self) -> dict[str, Any]:
+        """The arguments that the settings give a value, with the positional ones as a list under ``ARGS``."""
+        named = {name: value for name, value in self.values.items() if name not in RESERVED and value is not None}
+        return named | {ARGS: convert_value(list[Any], self.values.get(ARGS, []), f"{self.where}.{ARGS}")}
 
     def locate(self) -> Callable[..., Any]:
         """Import the target."""
@@ -82,14 +83,14 @@ class Component:
 
         Args:
             defaults: values for arguments that the target declares, and that the settings leave out or set to null.
+                They are passed as they are, even if they contain a ``_target_``.
         """
         target, declared = self.locate(), self.parameters()
         if inspect.isclass(target) and not issubclass(target, interface):
             raise self._wrong_type(interface)
         parameters = list(_parameters(target).values())
-        by_position = [p.name for p in parameters[: len(self.positional)] if p.kind is not p.KEYWORD_ONLY]
-        named = {name: value for name, value in self.values.items() if name not in RESERVED}
-        named = {name: value for name, value in named.items() if value is not None or name in declared}
+        named = {name: value for name, value in self.values.items() if name in declared} | self._written
+        by_position = [p.name for p in parameters[: len(named.pop(ARGS))] if p.kind is not p.KEYWORD_ONLY]
         unset = [name for name in declared if named.get(name) is None and name not in by_position]
         named |= {name: defaults[name] for name in unset if name in defaults}
         if not any(parameter.kind is parameter.VAR_KEYWORD for parameter in parameters):
@@ -99,7 +100,7 @@ class Component:
         for name in (p.name for p in parameters if p.default is p.empty and p.kind in _NAMED):
             if name not in (*named, *by_position) and not self.values.get(PARTIAL):
                 raise ConfigError("config", f"{self.where}.{name} is not set", f"{self.target} needs it")
-        self._map_nested(Component.check, named | {ARGS: self.positional}, self.where)
+        self._map_nested(Component.check, self._written, self.where)
         return named
 
     def build(self, interface: type[Instance] | Any = object, **defaults: Any) -> Instance:
@@ -110,7 +111,7 @@ class Component:
         from hydra.utils import instantiate  # the tools import this module, and start without Hydra
 
         target, arguments = self.locate(), self.check(interface, **defaults)
-        arguments = self._map_nested(Component.build, arguments | {ARGS: self.positional}, self.where)
+        arguments |= self._map_nested(Component.build, self._written, self.where)
         positional, is_partial = arguments.pop(ARGS), self.values.get(PARTIAL)
         try:
             if isinstance(target, type) and dataclasses.is_dataclass(target) and not (is_partial or positional):

@@ -187,8 +187,8 @@ class AdaptedGenerator(FileEditor):
 
     def load(self, family: Family, strength: float) -> Edit:
         from tempcons.editing.adaptation import blend_generators
+        from tempcons.networks.weights.arrays import holds_style
         from tempcons.networks.weights.load import check_code_shape, load_generator
-        from tempcons.networks.weights.style_header import holds_style
 
         if self.file and holds_style(Path(self.file)):
             return Style(file=self.file).load(family, strength)

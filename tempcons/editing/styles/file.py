@@ -9,8 +9,8 @@ from torch import Tensor
 
 from tempcons.base.settings.frame_filter import FrameFilter
 from tempcons.errors import WeightsError
+from tempcons.networks.weights.arrays import STYLE_KIND, holds_style
 from tempcons.networks.weights.assets import Asset, read_asset, save_asset
-from tempcons.networks.weights.style_header import KIND, holds_style
 
 FORMAT = 2  # format 1 lacks the size and the frame filter's sharpening
 SCALE = ":scale"  # suffix of the factors of a tensor that is stored in 8 bits
@@ -47,7 +47,7 @@ def save_style(
             scale = value.abs().amax((-3, -2, -1), keepdim=True).clamp_min(1e-4)
             tensors |= {name: (127 * value / scale).round().to(torch.int8), name + SCALE: scale}
     config = {"format": FORMAT, "family": family, "size": size, "frame_filter": asdict(frame_filter)}
-    save_asset(path, tensors, KIND, config, licence)
+    save_asset(path, tensors, STYLE_KIND, config, licence)
 
 
 def read_style(path: Path, family: str) -> StyleFile:
@@ -59,7 +59,7 @@ def read_style(path: Path, family: str) -> StyleFile:
     if not holds_style(path):
         finding = f"{path} is not a style file, or is damaged"
         raise WeightsError("edit", finding, "use the file that edit=examples wrote")
-    asset = read_asset(path, KIND)
+    asset = read_asset(path, STYLE_KIND)
     return decode_style(replace(asset, record=asset.record | {"card": str(path)}), family)
 
 

@@ -1,4 +1,4 @@
-"""Weights that come with the package as NumPy arrays, for code that runs without PyTorch."""
+"""Reads the arrays and the headers of our weight files, for code that runs without PyTorch."""
 
 from pathlib import Path
 
@@ -9,6 +9,7 @@ from safetensors.numpy import load_file
 from tempcons.errors import WeightsError
 
 ASSETS = Path(__file__).parents[2] / "assets"
+STYLE_KIND = "generator_difference"  # the value of "kind" in the header of a style file
 
 
 def asset_path(name: str) -> Path:
@@ -33,3 +34,12 @@ def asset_licence(name: str) -> str:
     """The licence in the header of a file."""
     with safe_open(asset_path(name), "np") as file:
         return file.metadata()["licence"]
+
+
+def holds_style(path: Path) -> bool:
+    """Return whether a file's header is that of a style."""
+    try:
+        with safe_open(path, "np") as file:
+            return (file.metadata() or {}).get("kind") == STYLE_KIND
+    except (SafetensorError, OSError):
+        return False

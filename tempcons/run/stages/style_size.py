@@ -8,8 +8,8 @@ import torch
 
 from tempcons.editing.styles.file import read_style
 from tempcons.networks.family import CPU_SIZE, GPU_SIZE
+from tempcons.networks.weights.arrays import holds_style
 from tempcons.networks.weights.settings import MOBILE, FamilyConfig
-from tempcons.networks.weights.style_header import holds_style
 from tempcons.run.config import Config
 
 log = logging.getLogger(__name__)

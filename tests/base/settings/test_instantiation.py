@@ -53,3 +53,12 @@ def test_a_positional_argument_replaces_a_default():
 def test_a_mistake_within_a_dictionary_is_found_before_anything_is_built(wrong, finding):
     with pytest.raises(ConfigError, match=finding):
         Component(KEYWORDS | {"parts": {"a": [HALF | wrong]}}, "part").check()
+
+
+def unchanged(settings):
+    return settings
+
+
+def test_the_runs_settings_reach_a_logger_without_being_built():
+    settings = {"part": HALF, "incomplete": {"_target_": "textwrap.indent"}}
+    assert Component({"_target_": f"{__name__}.unchanged"}, "logger").build(settings=settings) == settings

@@ -7,7 +7,7 @@ from small_family import one_edit, small_family
 
 from tempcons.base.settings.frame_filter import FULL_SHARPENING, PENCIL
 from tempcons.editing.load import load_edit
-from tempcons.editing.styles.file import KIND, read_style, save_style
+from tempcons.editing.styles.file import STYLE_KIND, read_style, save_style
 from tempcons.errors import ConfigError, TempconsError, WeightsError
 from tempcons.networks.weights.assets import save_asset
 from tempcons.run.arguments import expand_arguments
@@ -43,11 +43,11 @@ def test_a_file_replaces_the_weights_of_any_style(tmp_path, kind, weights):
     ("kind", "header", "message"),
     [
         ("directions", {}, "is not a style file"),
-        (KIND, {"format": 3}, "update tempcons"),
-        (KIND, {"size": "large"}, "is damaged"),
-        (KIND, {"family": "ffhq"}, "set family=ffhq"),
-        (KIND, {"frame_filter": {"sparkles": 1}}, "is damaged"),
-        (KIND, {"frame_filter": {"lines": "many"}}, "from 0 to 2"),
+        (STYLE_KIND, {"format": 3}, "update tempcons"),
+        (STYLE_KIND, {"size": "large"}, "is damaged"),
+        (STYLE_KIND, {"family": "ffhq"}, "set family=ffhq"),
+        (STYLE_KIND, {"frame_filter": {"sparkles": 1}}, "is damaged"),
+        (STYLE_KIND, {"frame_filter": {"lines": "many"}}, "from 0 to 2"),
     ],
 )
 def test_other_files_are_refused(tmp_path, kind, header, message):
@@ -68,7 +68,7 @@ def test_weights_that_were_read_are_saved_again_without_loss(tmp_path):
 
 def test_a_file_of_format_1_is_for_256_px_and_fully_sharpened(tmp_path):
     header = {"format": 1, "family": "mobile", "frame_filter": {"smoothing": 0.1}}
-    save_asset(tmp_path / "old.safetensors", {BIAS: torch.ones(1)}, KIND, header)
+    save_asset(tmp_path / "old.safetensors", {BIAS: torch.ones(1)}, STYLE_KIND, header)
     style = read_style(tmp_path / "old.safetensors", "mobile")
     assert style.size == 256 and style.frame_filter and style.frame_filter.sharpening == FULL_SHARPENING
 
