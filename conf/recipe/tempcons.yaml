@@ -24,7 +24,7 @@ min_sharpness: 0.9  # relative to the direct edit; a phase that ends with less i
 target_solver: ${oc.select:family.recipes.tempcons.target_solver,registered_mean}  # or steady
 target_anchor: ${oc.select:edit.recipes.tempcons.target_anchor,${domain.tempcons.target_anchor}}
 target_data: ${oc.select:family.recipes.tempcons.target_data,${domain.tempcons.target_data}}
-target_pixels: 0.0  # adds the pixels' error to the perceptual distance from the target; spatial codes need that
+target_pixels: 0.0  # adds the pixels' error to phase 1's distance from the target; spatial codes need that
 pairs: both  # two thirds of the pairs have the anchor, and one third are neighbouring frames
 fixed_anchor: false
 typical_anchor: true  # the anchor is a still frame with open eyes and a typical pose, not the middle frame
