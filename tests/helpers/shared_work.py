@@ -17,6 +17,7 @@ from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from omegaconf import DictConfig, grammar_parser
 
+from tempcons.base.settings import hydra_internals
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import compose_privately
 from tempcons.base.settings.recipes import resolve_recipes
@@ -35,8 +36,10 @@ def _pickled_composition(name: str, choices: tuple[str, ...]) -> bytes:
 def compose_from_cache(name: str, overrides: list[str], with_hydra: bool = False) -> DictConfig:
     """Compose each choice of config groups once, and let Hydra apply the other overrides to a copy."""
     parsed = OverridesParser.create().parse_overrides(list(overrides))
-    if with_hydra or any(item.is_hydra_override() or item.is_sweep_override() for item in parsed):
-        return compose_privately(name, overrides, with_hydra)  # a test may change the files in its hydra.searchpath
+    # A test may change the files in its own copy of conf/, or in its hydra.searchpath.
+    has_own_files = hydra_internals.CONF != CONF or any(item.is_hydra_override() for item in parsed)
+    if with_hydra or has_own_files or any(item.is_sweep_override() for item in parsed):
+        return compose_privately(name, overrides, with_hydra)
     choices = [item for item in parsed if (CONF / item.key_or_group).is_dir() and not isinstance(item.value(), dict)]
     config = pickle.loads(_pickled_composition(name, tuple(item.input_line for item in choices)))
     ConfigLoaderImpl._apply_overrides_to_config([item for item in parsed if item not in choices], config)
