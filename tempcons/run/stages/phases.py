@@ -7,6 +7,7 @@ import numpy as np
 from tempcons.compositing.reference_frames import FRONTAL_SINE, frame_quality
 from tempcons.consistency.edited_video import anchor_windows
 from tempcons.consistency.settings import Recipe
+from tempcons.consistency.sharpness_guard import report_later_blur
 from tempcons.faces import mesh
 from tempcons.faces.edited_crops import EditedCrops
 from tempcons.faces.geometry import Geometry
@@ -28,6 +29,7 @@ def run_recipe(
     if recipe.refit_motion and "phase2" in results and edited.domain == "out" and edited.displacement is not None:
         results["phase2"] = source_motion(geometry, config, context).for_phase(results["phase2"])
         phases.extend_curve("phase2", "after_refit", results["phase2"].frames)
+        report_later_blur("the second fit of the motion", results["phase2"].frames, edited.frames, recipe.min_sharpness)
     return PhaseResults(edited, results, phases.measurements)
 
 
