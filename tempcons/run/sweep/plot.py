@@ -8,6 +8,7 @@ from typing import Any
 import pandas as pd
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
+from matplotlib.lines import Line2D
 from matplotlib.ticker import PercentFormatter
 
 from tempcons.errors import InputError
@@ -40,6 +41,7 @@ STAGES = {"direct": "direct edit", "phase1": "phase 1", "phase2": "phase 2"}
 ERROR_BARS = "The bars show the mean ± the standard deviation over the seeds."
 MAX_LEGEND = 12  # a plot with more lines than this has no legend
 COLUMNS = 4  # small panels in a row
+MARKERS = "os^DvPX*"  # These tell the first setting's values apart. Further values are written beside their points.
 DODGE = 0.15  # The points of one value are spread over this width, so that their bars don't hide each other.
 
 
@@ -62,6 +64,7 @@ def plot_settings(table: pd.DataFrame) -> Figure:
     first, *others = list(variants[0].settings) or ["seed"]
     ticks = {variant: escape_math(variant.settings.get(first, "all seeds")) for variant in variants}
     values = list(dict.fromkeys(ticks.values()))
+    markers = dict(zip(values, MARKERS, strict=False))
     lines: dict[str, list[seeds.Variant]] = {}
     for variant in sorted(variants, key=lambda variant: values.index(ticks[variant])):
         lines.setdefault(" ".join(f"{name}={variant.settings[name]}" for name in others), []).append(variant)
@@ -78,9 +81,14 @@ def plot_settings(table: pd.DataFrame) -> Figure:
             for position, variant in zip(positions, line, strict=True):
                 axes.scatter([position] * len(variant.metrics), variant.metrics[metric], s=8, color=colour, alpha=0.5)
         for metric, axes in trade_offs.items():
-            axes.errorbar(mean.lpips, mean[metric], std[metric], std.lpips, elinewidth=1, **style)
+            axes.errorbar(mean.lpips, mean[metric], std[metric], std.lpips, elinewidth=1, markersize=0, **style)
             for variant, x, y in zip(line, mean.lpips, mean[metric], strict=True):
-                axes.annotate(ticks[variant], (x, y), (5, 5), textcoords="offset points", color=colour)
+                axes.plot(x, y, marker=markers.get(ticks[variant], "."), markersize=7, color=colour)
+                if ticks[variant] not in markers:
+                    axes.annotate(ticks[variant], (x, y), (5, 5), textcoords="offset points", color=colour)
+    for axes in trade_offs.values():
+        handles = [Line2D([], [], marker=marker, linestyle="", color="gray") for marker in markers.values()]
+        axes.legend(handles, list(markers), fontsize="small")
     if 1 < len(lines) <= MAX_LEGEND:
         figure.legend(handles=figure.axes[0].containers, loc="outside lower center", ncols=COLUMNS)
     figure.suptitle(f"{ERROR_BARS} Each small dot is one seed." if has_spread else seeds.ONE_SEED, fontsize="medium")

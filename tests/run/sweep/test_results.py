@@ -116,6 +116,15 @@ def test_paper_recipe_is_shown_with_the_published_numbers(table1: Path) -> None:
     assert row(paper_table(metrics, "1"), edit="nada_pixar", method="recipe_paper")["e_warp (paper)"] == 0.0025
 
 
+def test_the_trade_offs_legend_names_the_marker_of_each_job(folder: Path) -> None:
+    table = jobs_table(read_jobs(folder), read_metrics(folder))
+    [axes] = (axes for axes in plot_settings(table).axes if axes.get_title().startswith("E_warp against"))
+    legend = axes.get_legend()
+    values = {line.get_marker(): text.get_text() for line, text in zip(legend.get_lines(), legend.texts, strict=True)}
+    shown = {(values[line.get_marker()], *line.get_xydata()[0]) for line in axes.lines if line.get_markersize()}
+    assert shown == set(zip(table.lambda_r, table.lpips, table.change, strict=True))
+
+
 def test_the_plot_has_a_line_for_each_value_of_the_second_setting(folder: Path, tmp_path: Path) -> None:
     table = jobs_table(read_jobs(folder), read_metrics(folder))
     axes = plot_settings(table).axes[0]
