@@ -35,6 +35,7 @@ PARTS = {
     "target": ("without the target", "lambda_target=0"),
     "phase1": ("without phase 1", "phase=generator"),
     "refit": ("without the second fit of the motion", "refit_motion=false"),
+    "untrained": ("that second fit alone, without training", "phase=generator", "phase2.steps=0"),
     "bfloat16": ("in bfloat16", "+callbacks.bfloat16._target_=experiments.paper.bfloat16.InBfloat16"),
 }
 STYLE_CLIPS = {

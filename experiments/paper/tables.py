@@ -99,7 +99,7 @@ def edits_table(number: str, rows: pd.DataFrame) -> str:
 
 def comparison_table(rows: pd.DataFrame) -> str:
     """Format each method on one edit of each domain."""
-    rows, cells = with_changes(rows), dict[str, Row]()
+    rows, cells = with_shared_start(rows), dict[str, Row]()
     shown = rows[[method in SHOWN[job.rpartition("-")[2]] for job, method in zip(rows.job, rows.method, strict=True)]]
     for edit, runs in shown.groupby("edit"):
         cells |= {f"`{edit}`: {title}": row for title, row in methods_of(runs).items()}
