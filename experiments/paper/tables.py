@@ -108,7 +108,7 @@ def comparison_table(rows: pd.DataFrame) -> str:
 
 def ablation_table(rows: pd.DataFrame) -> str:
     """Format Table 3. A recipe or phase that an edit still lacks gets dashes."""
-    rows, cells = with_changes(rows), {}
+    rows, cells = with_shared_start(rows), {}
     for (edit, domain), runs in rows.groupby(["edit", "domain"]):
         for recipe, phase in product(jobs.RECIPES, jobs.RESULTS):
             published = " / ".join(published_change("3", str(domain), phase)) if recipe == "paper" else None
