@@ -41,6 +41,10 @@ SIZE, GRID = 256, 64  # the largest side in px at which flow is estimated, and t
 FLOW_SIGMA = 0.5  # the flow's blur, in px at GRID; a less smooth warp puts kinks into lids and irises
 BORDER_PX = 3  # the warp fades out over this many px at GRID towards the border, as nothing lies beyond it
 PULL = 0.015  # weight of r_t^2; a correction fades within about eight frames
+# The largest root mean square of a frame's warp, in hundredths of the side. In a fast turn of the head, the flows
+# differ by far more than a wobble, and a warp that made up for all of it would bend the face.
+MAX_WARP = 1.0
+BOUND_ROUNDS = 30  # enough to meet that bound within a few percent
 # The direct edit's fields must also describe the source's motion, but only roughly. That motion is several times as
 # large as the corrections, so at its full weight it would take most of a long clip's fields.
 SOURCE_WEIGHT = 0.2
@@ -151,16 +155,29 @@ def fit_motion(
     wobble, motion = steps[evenly_spaced(len(steps), MAX_PCA_FRAMES)].unbind(1)
     sample = torch.cat([wobble, source_weight * motion]) if source_weight else wobble
     axes = torch.linalg.svd(sample, full_matrices=False)[2][:components]
-    weights, moved = (_integrated(part, scenes) for part in (steps @ axes.T / FIELD_SCALE).unbind(1))
+    corrections, source_steps = (steps @ axes.T / FIELD_SCALE).unbind(1)
+    weights, moved = _bounded(corrections, scenes), _integrated(source_steps, scenes, np.full(len(steps), PULL))
     fields = FIELD_SCALE * axes.unflatten(1, (GRID, GRID, 2)).permute(0, 3, 1, 2)
     return fields.contiguous(), weights, moved
 
 
-def _integrated(steps: Tensor, scenes: Sequence[range]) -> Tensor:
-    """Return the r (T, K) that minimises |r_t+1 - r_t - steps_t|^2 + PULL |r_t|^2 in each scene."""
+def _bounded(steps: Tensor, scenes: Sequence[range]) -> Tensor:
+    """Integrate the steps (T, K), with a stronger pull in the frames whose warp would exceed ``MAX_WARP``.
+
+    Unlike scaling the warp down, this gives up the slow drift first, and keeps the quick corrections.
+    """
+    pull = np.full(len(steps), PULL)
+    for _ in range(BOUND_ROUNDS):
+        weights = _integrated(steps, scenes, pull)
+        pull = (pull * weights.norm(dim=1).numpy() / MAX_WARP).clip(min=PULL)
+    return weights
+
+
+def _integrated(steps: Tensor, scenes: Sequence[range], pull: np.ndarray) -> Tensor:
+    """Return the r (T, K) that minimises |r_t+1 - r_t - steps_t|^2 + pull_t |r_t|^2 in each scene."""
     result = torch.zeros(steps.shape)
     for scene in (scene for scene in scenes if len(scene) > 1):
-        bands = np.array([[-1], [2 + PULL]]).repeat(len(scene), 1)
+        bands = np.stack([-np.ones(len(scene)), 2 + pull[scene]])
         bands[1, [0, -1]] -= 1
         right_side = -np.diff(steps[scene.start : scene.stop - 1].numpy(), axis=0, prepend=0, append=0)
         result[scene.start : scene.stop] = torch.from_numpy(solveh_banded(bands, right_side))

@@ -56,6 +56,14 @@ def test_scarce_fields_go_to_the_wobble_and_not_to_the_sources_larger_motion():
     assert FarnebackFlow().pair(warped[:-1], warped[1:])[0][:, 1, 60:200, 60:200].abs().mean() < 0.2
 
 
+def test_a_large_lag_gives_a_small_warp_that_still_removes_the_wobble():
+    wobbling = Frames(np.stack([np.roll(frame, index % 2, 0) for index, frame in enumerate(swaying(0 * SWAY).array)]))
+    fields, weights, _ = fit_motion(wobbling, swaying(2.0 * np.arange(16)), [range(16)], EVERYWHERE, 8)
+    flows = 256 * torch.tensordot(weights, fields, dims=1)
+    assert flows.square().sum(1).mean((1, 2)).sqrt().max() < 2.8  # px; the lag reaches 15 px at both ends
+    assert flows[:, 1, 16:48, 16:48].mean((1, 2)).diff().abs().median() == pytest.approx(1, abs=0.2)
+
+
 def test_the_warp_reads_nothing_beyond_the_border():
     fields, weights, _ = fit_motion(swaying(0 * SWAY), swaying(SWAY), [range(16)], EVERYWHERE, 8)
     sideways = 256 * torch.tensordot(weights, fields, dims=1)[:, 0].abs()
