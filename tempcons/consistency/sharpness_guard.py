@@ -60,7 +60,7 @@ def report_later_blur(step: str, frames: Frames, direct: Frames, minimum: float)
     """Warn if ``frames`` are less sharp than the minimum after a step that comes later than the guard."""
     reference, kept = _total_sharpness(direct), _total_sharpness(frames)
     if kept < minimum * reference:
-        finding = f"after {step}, the sharpness is {kept / reference:.2f} of the direct edit's"
+        finding = f"after {step}, the sharpness is {kept / reference:.3f} of the direct edit's"
         log.warning("%s, which is below min_sharpness=%g; raise that setting to keep more detail", finding, minimum)
 
 
