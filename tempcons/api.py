@@ -77,7 +77,7 @@ def edit(
     if not any(override.startswith(edit_prefixes) for override in settings):
         settings = (f"edit={edit or 'smile'}", *settings)
     from tempcons.base.settings.cli import compose_overrides, without_directory_flags
-    from tempcons.base.settings.folders import folders_in
+    from tempcons.base.settings.origin import Origin
     from tempcons.base.settings.saved_run import save_run
     from tempcons.run import pipeline
     from tempcons.run.arguments import expand_arguments
@@ -85,7 +85,7 @@ def edit(
 
     overrides = without_directory_flags(expand_arguments([setting("clip.path", clip), *settings]))
     composed = compose_overrides(overrides)
-    config = parse(composed, folders_in(overrides))
+    config = parse(composed, Origin.of_overrides(overrides))
     output_folder = Path(folder or new_folder(config.output.root, config.edit.name))
     metrics = pipeline.run_pipeline(config, output_folder)
     if not config.dry_run:
@@ -225,7 +225,7 @@ def paint(clip: str | Path, pictures: str | Path | Sequence[str | Path], *settin
 
 
 def compose(*settings: str) -> Config:
-    """Compose and validate the configuration of ``python train.py SETTINGS``.
+    """Compose and validate the configuration of ``python train.py SETTINGS`` on this machine.
 
     Raises:
         ConfigError: unknown or invalid settings.
@@ -236,11 +236,13 @@ def compose(*settings: str) -> Config:
         >>> config.edit.name, config.recipe.lambda_r
         ('nada_sketch', 50.0)
     """
-    from tempcons.base.settings.folders import folders_in
-    from tempcons.run import arguments
+    from tempcons.base.settings.cli import compose_overrides
+    from tempcons.base.settings.origin import Origin
+    from tempcons.run.arguments import expand_arguments
     from tempcons.run.config import parse
 
-    return parse(arguments.compose(settings), folders_in(settings))
+    overrides = expand_arguments(settings)
+    return parse(compose_overrides(overrides), Origin.of_overrides(overrides))
 
 
 def setting(name: str, path: str | Path) -> str:

@@ -41,7 +41,7 @@ def test_an_unknown_name_is_an_attribute_error():
 
 
 def test_a_public_name_can_be_a_target():
-    flow = parsed("family.flow._target_=tempcons.DISFlow", "family.flow.weights=null", "family.flow.updates=null")
+    flow = parsed("family.flow._target_=tempcons.DISFlow")
     assert isinstance(flow.family.flow.network.build(tempcons.FlowNetwork), tempcons.DISFlow)
 
 

@@ -2,9 +2,10 @@
 
 import pytest
 from omegaconf import OmegaConf
-from shared_work import compose_from_cache
+from shared_work import compose_from_cache, sources_from_cache
 
-from tempcons.base.settings.hydra_internals import compose_privately
+from tempcons.base.settings.folders import CONF
+from tempcons.base.settings.hydra_internals import compose_privately, read_sources
 
 
 @pytest.mark.parametrize(
@@ -16,3 +17,4 @@ def test_cached_settings_are_those_that_hydra_composes(overrides):
     assert OmegaConf.to_yaml(compose_from_cache("config", overrides)) == OmegaConf.to_yaml(
         compose_privately("config", overrides)
     )
+    assert sources_from_cache(CONF / "config", overrides, [CONF]) == read_sources(CONF / "config", overrides, [CONF])

@@ -138,7 +138,6 @@ def open_editor(config: Config) -> FrameEditor:
     Raises:
         TempconsError: something the user can fix.
     """
-    config = config.for_this_machine()  # a run does this too, and so finds this inversion in the cache
     fetch_files(config)
     cache = Cache(Path(config.output.cache))
     clip = read_clip(config.clip, cache)

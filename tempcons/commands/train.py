@@ -15,8 +15,10 @@ from hydra.types import RunMode
 from omegaconf import Container, DictConfig, OmegaConf
 
 from tempcons.base.settings.cli import report_errors
-from tempcons.base.settings.folders import CONF, folders_in
+from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import lazy_help_allowed, parse_flags, register_file_source
+from tempcons.base.settings.origin import Origin
+from tempcons.base.settings.resolve import settings_of_run
 from tempcons.errors import ConfigError
 from tempcons.run.agent import warn_unless_online
 from tempcons.run.arguments import expand_arguments
@@ -43,20 +45,24 @@ def train(config: DictConfig) -> Objectives | None:
 
 
 def print_job_settings(package: str | None) -> None:
-    """Print ``--cfg job``: Hydra's own output, with the recipe resolved for the editor's domain as in a run.
+    """Print ``--cfg job``: Hydra's own output, with the budget, domain and recipe of a run on this machine.
 
     Raises:
         ConfigError: there is no setting or group named ``package``.
     """
     from tempcons.consistency.settings import RECIPE  # slow to import
+    from tempcons.networks.training.settings import computes_on_gpu
     from tempcons.run.config import parse
 
-    sys.argv[1:] = [*(argument for argument in sys.argv[1:] if argument != "--resolve"), f"--package={ROOT_PACKAGE}"]
+    arguments = [argument for argument in sys.argv[1:] if argument != "--resolve"]
+    sys.argv[1:] = [*arguments, "--cfg=all", f"--package={ROOT_PACKAGE}"]
     with redirect_stdout(io.StringIO()) as unresolved:
         train()
-    config = DictConfig(OmegaConf.create(unresolved.getvalue()))
+    composed = DictConfig(OmegaConf.create(unresolved.getvalue()))
+    origin, config = Origin.of_job(composed.pop("hydra")), composed
     with suppress(ConfigError):  # settings that are missing or wrong are still shown
-        used = parse(config, folders_in(sys.argv)).composed
+        config = OmegaConf.create(settings_of_run(composed, origin, computes_on_gpu(composed)))
+        used = parse(composed, origin).composed
         config.update({name: used[name] for name in (*RECIPE, "compare", "domain") if name in used})
     is_whole = package in (None, ROOT_PACKAGE)
     shown = config if is_whole else OmegaConf.select(config, str(package))

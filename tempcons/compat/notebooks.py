@@ -9,6 +9,7 @@ import pandas as pd
 from omegaconf import DictConfig
 
 from tempcons.base.settings.migration import renew
+from tempcons.base.settings.origin import Origin
 from tempcons.run.config import Config, parse as parse_config
 from tempcons.run.sweep import results
 from tempcons.run.sweep.page import draw_pareto, pareto_front
@@ -21,7 +22,7 @@ if __name__ == "tempcons.schema":  # the notebook that imports it passes old set
 
 def parse(config: DictConfig) -> Config:
     config.metrics.controls = True  # that release always measured the controls
-    parsed = parse_config(config)
+    parsed = parse_config(config, Origin())
     object.__setattr__(parsed, "hyper", parsed.recipe)
     return parsed
 

@@ -14,8 +14,8 @@ from torch import Tensor, nn
 from tempcons.base.runtime.threads import limit_threads
 from tempcons.base.settings.cli import check_values, compose_overrides
 from tempcons.base.settings.components import Component
-from tempcons.base.settings.folders import folders_in
 from tempcons.base.settings.migration import renew
+from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.recipes import choose_domain, resolve_recipes
 from tempcons.base.settings.resolve import bundled_names, resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
@@ -42,7 +42,7 @@ from tempcons.networks.render import render_frames
 from tempcons.networks.training.callbacks import load_epochs
 from tempcons.networks.training.logger_settings import parse_loggers
 from tempcons.networks.training.run_log import RunLog
-from tempcons.networks.training.settings import TrainerConfig
+from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.settings import FamilyConfig
 
@@ -149,8 +149,11 @@ def set_up(
 ) -> Method:
     """Check the arguments of :func:`tempcons.make_consistent`, load the networks, and render the direct edit."""
     is_tensor = isinstance(codes, Tensor)
-    raw, composed = _read(settings, on_gpu=is_tensor and codes.is_cuda, is_spatial=is_tensor and codes.ndim > 3)
-    return build_method(generator, codes, raw, composed, None if source is None else lambda _: source, sample_codes)
+    overrides = _overrides(settings, on_gpu=is_tensor and codes.is_cuda, is_spatial=is_tensor and codes.ndim > 3)
+    config, origin = compose_overrides(overrides), Origin.of_overrides(overrides)
+    raw, composed = resolve_settings(config, [*RECIPE, *bundled_names()], origin, computes_on_gpu(config))
+    read_source = None if source is None else lambda _: source
+    return build_method(generator, codes, raw, composed, origin, read_source, sample_codes)
 
 
 def build_method(
@@ -158,6 +161,7 @@ def build_method(
     codes: Tensor,
     raw: dict[str, Any],
     composed: dict[str, Any],
+    origin: Origin,
     source: Callable[[ImageGenerator], Tensor] | None,
     sample_codes: Sampler | None,
     frame_ids: np.ndarray | None = None,
@@ -168,7 +172,7 @@ def build_method(
         source: returns the source frames (T, 3, H, W), given the generator whose size they must have.
         frame_ids: (T,) None numbers the frames from 0.
     """
-    domain = choose_domain(raw["domain"], "out" if source is None else "in")
+    domain = choose_domain(raw["domain"], "out" if source is None else "in", origin)
     composed |= resolve_recipes(raw | {"domain": domain, "edit": {}}, RECIPE, [composed["family"]["name"]])
     recipe, family = build_recipe(composed), build_dataclass(FamilyConfig, composed["family"], "family")
     trainer = TrainerConfig.from_settings(composed["trainer"], composed["callbacks"])
@@ -225,7 +229,7 @@ def build_method(
     return Method(phases, networks, composed["phase"], loggers, composed)
 
 
-def _read(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> tuple[dict[str, Any], dict[str, Any]]:
+def _overrides(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> list[str]:
     names = [setting.lstrip("+~").partition("=")[0] for setting in settings]
     for name in names:
         if not any(re.fullmatch(rf"{re.escape(known)}(\..*)?", name) for known in (*RECIPE, *READ)):
@@ -235,7 +239,7 @@ def _read(settings: Sequence[str], on_gpu: bool, is_spatial: bool) -> tuple[dict
     is_ours = "recipe" not in names or "recipe=tempcons" in settings
     spatial = [f"{name}={SPATIAL[name] or 'null'}" for name in SPATIAL if is_spatial and is_ours and name not in names]
     check_values(overrides := renew([*DEFAULTS, *quiet, *device, *spatial, *settings]))
-    return resolve_settings(compose_overrides(overrides), [*RECIPE, *bundled_names()], folders_in(settings), on_gpu)
+    return overrides
 
 
 def unwrapped(generator: ImageGenerator) -> nn.Module:

@@ -1,10 +1,7 @@
 """The typed configuration: built from Hydra's, and validated before any stage runs."""
 
 import dataclasses
-from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import partial
-from pathlib import Path
 from typing import Any
 
 from omegaconf import DictConfig, OmegaConf
@@ -13,6 +10,7 @@ from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import explain_settings
 from tempcons.base.settings.components import Component, components_in
 from tempcons.base.settings.folders import make_importable
+from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.per_person import settings_per_person
 from tempcons.base.settings.recipes import choose_domain, plain_values, resolve_recipes
 from tempcons.base.settings.resolve import resolve_settings
@@ -30,7 +28,7 @@ from tempcons.faces.lids import WEIGHTS as EYE_LANDMARKS
 from tempcons.faces.mesh import WEIGHTS as FACE_MESH
 from tempcons.faces.settings import AlignConfig
 from tempcons.networks.training.logger_settings import parse_loggers
-from tempcons.networks.training.settings import TrainerConfig
+from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
 from tempcons.networks.weights.settings import FACE_RECOGNITION, FamilyConfig
 from tempcons.run.baselines.interface import Baseline
 from tempcons.run.bundled_targets import BUNDLED
@@ -108,8 +106,6 @@ class Config:
     composed: dict[str, Any]  # the settings as plain values, with the recipes resolved for this edit
     others: tuple["Config", ...] = ()  # settings for the other people, if ``people`` gives each their own edit
     may_run_own_code: bool = False  # the settings name a class that isn't bundled, or come from a user's folder
-    # parses the settings for a run on a GPU, where ``budget=auto`` has other values; a changed copy has none
-    on_gpu: Callable[[], "Config"] | None = dataclasses.field(default=None, init=False, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         if self.phase not in PHASES:
@@ -126,10 +122,9 @@ class Config:
             raise ConfigError(
                 "config", finding, "set domain=out or inversion=restyle_psp, as the paper does (Section 4.2)"
             )
-
-    def for_this_machine(self) -> "Config":
-        """Return the settings with a GPU's defaults if the trainer uses one. Finding out may load PyTorch."""
-        return self.on_gpu() if self.on_gpu is not None and self.trainer.uses_gpu else self
+        if self.composites and self.stitch.tuning is not None and self.edit.domain == "out":
+            finding = f"stitch tuning is only for in-domain edits, and edit={self.edit.name} is a style"
+            raise ConfigError("config", finding, "set stitch=feather")
 
     @property
     def title(self) -> str:
@@ -174,37 +169,30 @@ CONVERTED = (*RECIPE, "budget", "callbacks", "codes", "people")
 SETTINGS = (*CONVERTED, "flow", *(name for name in settings_of(Config) if name not in DERIVED))
 
 
-def parse(config: DictConfig, folders: Sequence[Path] = (), on_gpu: bool = False) -> Config:
-    """Validate Hydra's configuration and convert it to a :class:`Config`.
+def parse(config: DictConfig, origin: Origin) -> Config:
+    """Validate Hydra's configuration and convert it to a :class:`Config` for this machine.
 
     Editors, inversions and baselines are created here. The other components need PyTorch, and are checked when a run
     starts.
-
-    Args:
-        folders: the user's config folders, for the edits of a stack and the modules that targets name.
-        on_gpu: what ``budget=auto`` takes the device for. Finding out needs PyTorch, so a run does that later.
 
     Raises:
         ConfigError: the first invalid setting.
     """
     if config.get("codes") is not None:
         raise ConfigError("config", "codes=FILE works only for train.py", "from Python, call tempcons.make_consistent")
-    raw, composed = resolve_settings(config, SETTINGS, folders, on_gpu)
+    raw, composed = resolve_settings(config, SETTINGS, origin, computes_on_gpu(config))
     with explain_settings():
-        first, *others = (_parse(raw, values, Catalogue(tuple(folders))) for values in settings_per_person(composed))
-    has_own_code = bool(folders) or any(component.target not in BUNDLED for component in components_in(composed))
-    parsed = dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
-    if not on_gpu:
-        warn_of_edit_with_people(composed)
-        object.__setattr__(parsed, "on_gpu", partial(parse, config, folders, on_gpu=True))
-    return parsed
+        first, *others = (_parse(raw, values, origin) for values in settings_per_person(composed))
+    warn_of_edit_with_people(composed)
+    has_own_code = bool(origin.folders) or any(part.target not in BUNDLED for part in components_in(composed))
+    return dataclasses.replace(first, others=tuple(others), may_run_own_code=has_own_code)
 
 
-def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) -> Config:
+def _parse(raw: dict[str, Any], composed: dict[str, Any], origin: Origin) -> Config:
     """Build the configuration for one person."""
-    family = build_dataclass(FamilyConfig, composed["family"], "family")
+    family, catalogue = build_dataclass(FamilyConfig, composed["family"], "family"), Catalogue(origin.folders)
     edit = parse_edit(composed["edit"], family.name, catalogue)
-    domain = choose_domain(raw.get("domain"), edit.domain)
+    domain = choose_domain(raw.get("domain"), edit.domain, origin)
     raw = raw | {"domain": domain, "edit": raw["edit"] | {"recipes": edit.recipes}}
     recipes, on_mesh = (resolve_recipes(raw, RECIPE, (edit.name, family.name), mesh) for mesh in (False, True))
     composed = composed | recipes | {"inversion": with_pivots(composed["inversion"], composed["budget"], catalogue)}
@@ -224,7 +212,7 @@ def _parse(raw: dict[str, Any], composed: dict[str, Any], catalogue: Catalogue) 
     if values.setdefault("baselines", {}):
         from tempcons.run.baselines.methods import parse_baselines  # loads PyTorch
 
-        values["baselines"] = parse_baselines(values["baselines"], family.name, catalogue)
+        values["baselines"] = parse_baselines(values["baselines"], family.name, edit.name, catalogue)
     return build_dataclass(Config, {**values, "composed": composed}, "")
 
 

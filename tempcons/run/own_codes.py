@@ -2,7 +2,6 @@
 
 import copy
 import logging
-from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -17,8 +16,8 @@ from tempcons.base.frames import to_images
 from tempcons.base.runtime.latest import point_latest
 from tempcons.base.runtime.new_files import check_folder
 from tempcons.base.runtime.stage_log import logged_stage
-from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import Component
+from tempcons.base.settings.origin import Origin
 from tempcons.base.settings.resolve import resolve_settings
 from tempcons.base.settings.typed import build_dataclass, convert_value
 from tempcons.consistency.driver import Phases
@@ -29,7 +28,7 @@ from tempcons.networks.device import explain_memory
 from tempcons.networks.family import build_module, load_family_generator
 from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.module_generator import ModuleGenerator
-from tempcons.networks.training.settings import TrainerConfig
+from tempcons.networks.training.settings import TrainerConfig, computes_on_gpu
 from tempcons.networks.weights.fetch import fetch_packaged
 from tempcons.networks.weights.settings import FamilyConfig
 from tempcons.run.cached_phases import CachedPhases
@@ -51,12 +50,8 @@ UNUSED = (
 MAX_STRETCH = 0.02  # the fraction by which a source's aspect ratio may differ from that of the generator's images
 
 
-def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folders: Sequence[Path]) -> dict[str, float]:
+def run_on_codes(config: DictConfig, folder: Path, origin: Origin) -> dict[str, float]:
     """Run the phases on the file that ``codes`` names, write the outputs, and return the result's metrics.
-
-    Args:
-        typed: the names of the settings on the command line.
-        folders: the user's config folders.
 
     Raises:
         TempconsError: invalid input or settings. The codes and the clip are checked before any work.
@@ -64,10 +59,10 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
     if config.dry_run:
         raise ConfigError("config", "a run on your own codes has no dry run", "try it with debug=default instead")
     path = Path(convert_value(str, config.codes, "codes")).expanduser()
-    codes = read_codes(path)
+    codes, typed = read_codes(path), [override.lstrip("+~").partition("=")[0] for override in origin.overrides]
     if unused := [name for name in typed if any(f"{name}.".startswith(f"{group}.") for group in UNUSED)]:
         log.warning("a run on your own codes ignores %s", ", ".join(unused))
-    _, composed = _resolved(_for_codes(config, path.stem, typed, is_spatial=False), folders)
+    _, composed = _resolved(config, origin, path.stem, is_spatial=False)
     trainer = TrainerConfig.from_settings(composed["trainer"], {})
     build_dataclass(MetricsConfig, composed["metrics"], "metrics")
     output = build_dataclass(OutputConfig, composed["output"], "output")
@@ -77,12 +72,12 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
     family = build_dataclass(FamilyConfig, composed["family"], "family")
     generator = _load_generator(family, trainer)
     codes = _in_declared_shape(codes, generator, family.name, path)
-    raw, composed = _resolved(_for_codes(config, path.stem, typed, is_spatial=codes.ndim > 3), folders)
+    raw, composed = _resolved(config, origin, path.stem, is_spatial=codes.ndim > 3)
     for needed in (folder, Path(output.cache)):
         check_folder(needed)
 
     source = None if clip is None else lambda adapted: _resized(clip, adapted)
-    method = build_method(generator, codes, raw, composed, source, None, frame_ids)
+    method = build_method(generator, codes, raw, composed, origin, source, None, frame_ids)
     cache = Cache(Path(output.cache))
 
     def cached(phases: Phases) -> Phases:
@@ -104,26 +99,15 @@ def run_on_codes(config: DictConfig, folder: Path, typed: Collection[str], folde
     return report.result
 
 
-def _resolved(config: DictConfig, folders: Sequence[Path]) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return :func:`resolve_settings` for the device that the settings choose."""
-    raw, composed = resolve_settings(config, SETTINGS, folders)
-    if TrainerConfig.from_settings(composed["trainer"], {}).uses_gpu:
-        return resolve_settings(config, SETTINGS, folders, on_gpu=True)
-    return raw, composed
-
-
-def _for_codes(config: DictConfig, name: str, typed: Collection[str], is_spatial: bool) -> DictConfig:
-    """Return the settings without an edit. For spatial codes, defaults that the user hasn't touched become theirs."""
+def _resolved(config: DictConfig, origin: Origin, name: str, is_spatial: bool) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return :func:`resolve_settings` without an edit. Spatial codes have other defaults in the default recipe."""
     config = copy.deepcopy(config)
     with open_dict(config):
         config.edit = {"name": name}
-    if is_spatial and config.recipe == "tempcons":
-        raw: Any = OmegaConf.to_container(config)
-        actual, defaults = flattened(raw), flattened(Catalogue().load("recipe", "tempcons"))
-        for setting, value in SPATIAL.items():
-            if setting not in typed and actual.get(setting) == defaults.get(setting):
-                OmegaConf.update(config, setting, value)
-    return config
+    if is_spatial and config.recipe == "tempcons" and (given := origin.set_after("recipe/tempcons")) is not None:
+        for setting in SPATIAL.keys() - flattened(given).keys():
+            OmegaConf.update(config, setting, SPATIAL[setting])
+    return resolve_settings(config, SETTINGS, origin, computes_on_gpu(config))
 
 
 def _select_frames(codes: Tensor, clip: Clip | None, config: ClipConfig, path: Path) -> tuple[Tensor, np.ndarray]:

@@ -40,7 +40,6 @@ def run_pipeline(config: Config, folder: Path) -> dict[str, float]:
         >>> from pathlib import Path
         >>> tempcons.run_pipeline(tempcons.compose("edit=nada_sketch"), Path("outputs/sketch"))  # doctest: +SKIP
     """
-    config = config.for_this_machine()
     downloads = without_downloads(config) if config.dry_run else nullcontext()
     with downloads, open_job(config, folder) as job:  # clip, networks, cache, loggers
         edits: list[PersonResult] = []

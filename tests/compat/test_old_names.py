@@ -13,10 +13,12 @@ from composed import parsed
 from sweeps import write_job
 from tiny import ROOT
 
+import tempcons
 from tempcons.base.cache import write_json
 from tempcons.base.settings.cli import CONF
 from tempcons.base.settings.migration import renew
 from tempcons.base.settings.old_names import EDITORS
+from tempcons.base.settings.origin import Origin
 from tempcons.commands.sweep import main
 from tempcons.editing.inversion.methods import PTI, Joint
 from tempcons.run.arguments import compose
@@ -61,14 +63,14 @@ def test_a_command_of_an_earlier_readme_runs(command, tmp_path, monkeypatch, cap
 
 
 def test_what_an_old_name_stands_for(capsys):
-    config = parse(compose(["edit=happy", "phase=stitch", "family=embedded", "compare=true"]))
+    config = tempcons.compose("edit=happy", "phase=stitch", "family=embedded", "compare=true")
     assert (config.edit.name, config.phase, config.family.name) == ("smile", "full", "mobile")
     assert config.compare == parsed("edit=smile", "recipe=paper").recipe
     assert "edit=happy is edit=smile now" in capsys.readouterr().err
 
 
 def test_the_strength_of_an_edit_has_one_name(capsys):
-    assert parse(compose(["edit=beard", "edit.embedded.strength=1.2"])).edit.strength == 1.2
+    assert tempcons.compose("edit=beard", "edit.embedded.strength=1.2").edit.strength == 1.2
     assert "edit.embedded.strength=1.2 is edit.strength=1.2 now" in capsys.readouterr().err
 
 
@@ -79,13 +81,13 @@ def test_a_module_that_is_gone_names_its_successor():
 
 def test_pivotal_tuning_of_the_default_family_is_its_own_method_now(capsys):
     """On the command line, and in a file of settings, which no argument names."""
-    assert parse(compose(["inversion=pti", "inversion.pivotal.steps=9"])).inversion.noise.steps == 9
-    assert isinstance(parse(compose(["inversion=pti_ffhq", "edit.embedded.tuning=0.5"])).inversion, Joint)
-    official = parse(compose(["family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0"]))
+    assert tempcons.compose("inversion=pti", "inversion.pivotal.steps=9").inversion.noise.steps == 9
+    assert isinstance(tempcons.compose("inversion=pti_ffhq", "edit.embedded.tuning=0.5").inversion, Joint)
+    official = tempcons.compose("family=ffhq", "inversion=pti_ffhq", "inversion.pivotal.codes_lr=0")
     assert isinstance(official.inversion, PTI)
     composed = compose([])
     composed.inversion = {"name": "pti", "pivot": "encoder"}
-    assert parse(composed).inversion == parse(compose([])).inversion
+    assert parse(composed, Origin()).inversion == parsed().inversion
     assert "inversion=joint takes its place" in capsys.readouterr().err
 
 

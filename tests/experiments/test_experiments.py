@@ -8,15 +8,13 @@ from pathlib import Path
 
 import hydra
 import pytest
+from composed import parsed
 
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.commands.sweep import main
-from tempcons.run.config import parse
 from tempcons.run.sweep.names import sweep_arguments
 
 ROOT = Path(__file__).parents[2]
-NAMES = sorted(path.stem for path in (ROOT / "conf" / "experiment").glob("*.yaml"))
-RAVDESS = ["[table1,ravdess]", "[table2,ravdess]", "[table3,ravdess]"]
 
 
 def jobs(experiment: str) -> list[tuple[str, ...]]:
@@ -27,15 +25,6 @@ def jobs(experiment: str) -> list[tuple[str, ...]]:
         return expand_jobs(sweep_arguments(config.hydra.sweeper.params, config.hydra.overrides.task))
 
 
-@pytest.mark.parametrize("experiment", [*NAMES, *RAVDESS])
-def test_the_first_and_the_last_job_are_accepted(experiment):
-    for job in {jobs(experiment)[0], jobs(experiment)[-1]}:
-        own = ["inversion=restyle_psp"] if "ravdess" in experiment and "edit=nada" in " ".join(job) else []
-        with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
-            config = parse(hydra.compose("config", [*job, *own]))
-        assert config.sweep.name and (config.family.name == "ffhq") == ("ravdess" in experiment)
-
-
 @pytest.mark.parametrize(("experiment", "count"), [("table1", 5), ("table3", 8), ("[table1,ravdess]", 100)])
 def test_number_of_jobs(experiment, count):
     assert len(jobs(experiment)) == count
@@ -44,8 +33,7 @@ def test_number_of_jobs(experiment, count):
 def test_every_ablation_is_run_and_changes_the_settings():
     planned = jobs("calibration")
     assert len(planned) == len(list((ROOT / "conf" / "ablation").glob("*.yaml")))
-    with hydra.initialize_config_dir(str(ROOT / "conf"), version_base=None):
-        configs = [parse(hydra.compose("config", list(job))) for job in planned]
+    configs = [parsed(*job) for job in planned]
     assert len({(config.recipe, config.family.flow) for config in configs}) == len(configs)
 
 

@@ -15,11 +15,12 @@ import numpy as np
 import pytest
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
 from hydra.core.override_parser.overrides_parser import OverridesParser
+from hydra.core.override_parser.types import Override
 from omegaconf import DictConfig, grammar_parser
 
 from tempcons.base.settings import hydra_internals
 from tempcons.base.settings.folders import CONF
-from tempcons.base.settings.hydra_internals import compose_privately
+from tempcons.base.settings.hydra_internals import compose_privately, read_sources
 from tempcons.base.settings.recipes import resolve_recipes
 from tempcons.networks.lite import LiteNetwork
 
@@ -33,6 +34,10 @@ def _pickled_composition(name: str, choices: tuple[str, ...]) -> bytes:
     return pickle.dumps(compose_privately(name, choices))  # unpickling is several times as fast as a deep copy
 
 
+def _is_choice(item: Override) -> bool:
+    return (CONF / item.key_or_group).is_dir() and not isinstance(item.value(), dict)
+
+
 def compose_from_cache(name: str, overrides: list[str], with_hydra: bool = False) -> DictConfig:
     """Compose each choice of config groups once, and let Hydra apply the other overrides to a copy."""
     parsed = OverridesParser.create().parse_overrides(list(overrides))
@@ -40,15 +45,30 @@ def compose_from_cache(name: str, overrides: list[str], with_hydra: bool = False
     has_own_files = hydra_internals.CONF != CONF or any(item.is_hydra_override() for item in parsed)
     if with_hydra or has_own_files or any(item.is_sweep_override() for item in parsed):
         return compose_privately(name, overrides, with_hydra)
-    choices = [item for item in parsed if (CONF / item.key_or_group).is_dir() and not isinstance(item.value(), dict)]
+    choices = list(filter(_is_choice, parsed))
     config = pickle.loads(_pickled_composition(name, tuple(item.input_line for item in choices)))
     ConfigLoaderImpl._apply_overrides_to_config([item for item in parsed if item not in choices], config)
     return config
 
 
+@cache
+def _files_of(choices: tuple[str, ...]) -> list:
+    return read_sources(CONF / "config", choices, [])[0]
+
+
+def sources_from_cache(primary: Path, overrides: list[str], folders: list[Path]) -> tuple[list, list]:
+    """Read the files of each choice of config groups once."""
+    if {hydra_internals.CONF, primary.parent, *folders} != {CONF} or primary.name != "config":
+        return read_sources(primary, overrides, folders)
+    parsed = OverridesParser.create().parse_overrides(list(overrides))
+    values = [(item.key_or_group, item.value()) for item in parsed if not _is_choice(item) and not item.is_delete()]
+    return copy.deepcopy(_files_of(tuple(item.input_line for item in parsed if _is_choice(item)))), values
+
+
 def share_composition(patch: pytest.MonkeyPatch) -> None:
-    """Cache the settings of ``compose_overrides``, and OmegaConf's parse tree of each ``${...}``."""
+    """Cache the settings of ``compose_overrides``, their sources, and OmegaConf's parse tree of each ``${...}``."""
     patch.setattr("tempcons.base.settings.cli.compose_privately", compose_from_cache)
+    patch.setattr("tempcons.base.settings.origin.read_sources", sources_from_cache)
     patch.setattr("omegaconf.base.parse", cache(grammar_parser.parse))
 
 

@@ -169,16 +169,17 @@ def test_a_setting_selects_reference_frames_and_the_name_of_the_recipe_does_not(
     assert not replace(default, recipe=replace(default.recipe, recipe="mine")).renders_every_frame
 
 
-def test_the_budget_follows_the_device_unless_it_is_chosen():
-    automatic, chosen = (compose("edit=nada_sketch", *budget) for budget in ([], ["budget=quick"]))
-    assert automatic.recipe == compose("edit=nada_sketch", "budget=standard").recipe and automatic.recipe.phase2.growth
-    on_gpu, thorough = automatic.on_gpu(), compose("edit=nada_sketch", "budget=thorough")
-    assert (on_gpu.recipe, on_gpu.inversion) == (thorough.recipe, thorough.inversion)
+def test_the_budget_follows_the_device_unless_it_is_chosen(monkeypatch):
+    on_cpu, quick = compose("edit=nada_sketch"), compose("edit=nada_sketch", "budget=quick")
+    assert on_cpu == compose("edit=nada_sketch", "budget=standard") and on_cpu.recipe.phase2.growth
+    monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
+    on_gpu = compose("edit=nada_sketch")
+    assert on_gpu == compose("edit=nada_sketch", "budget=thorough")
     assert on_gpu.recipe.phase2.patch == on_gpu.mesh_recipe.phase2.patch == 1 and not on_gpu.recipe.thumbnails
-    assert replace(automatic, seed=1).on_gpu is None  # parsing again would lose the change
-    assert chosen.on_gpu().recipe == chosen.recipe and not chosen.recipe.phase2.growth
+    assert compose("edit=nada_sketch", "budget=quick") == quick and not quick.recipe.phase2.growth
 
 
 @pytest.mark.parametrize("setting", ["phase2.steps=7", "budget.out.phase2.steps=7"])
-def test_steps_that_a_user_sets_win_over_the_budget_of_a_gpu(setting):
-    assert compose("edit=nada_sketch", setting).on_gpu().recipe.phase2.steps == 7
+def test_steps_that_a_user_sets_win_over_the_budget_of_a_gpu(setting, monkeypatch):
+    monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
+    assert compose("edit=nada_sketch", setting).recipe.phase2.steps == 7

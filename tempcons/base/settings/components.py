@@ -78,6 +78,15 @@ class Component:
             return list(settings_of(target))
         return [name for name, parameter in _parameters(target).items() if parameter.kind in _NAMED]
 
+    def arguments_not_inherited(self, replaced: Component) -> set[str]:
+        """Return the arguments of a component that this one replaces, or none if this is that class or a subclass."""
+        try:
+            new, old = self.locate(), replaced.locate()
+        except ConfigError:  # the new target is reported when it is checked, and the old one needn't exist
+            return set()
+        is_derived = new is old or (inspect.isclass(new) and old in new.__mro__)
+        return set() if is_derived else {ARGS, *replaced.parameters()}
+
     def check(self, interface: Any = object, **defaults: Any) -> dict[str, Any]:
         """Check the target's base class and the names of its arguments without calling it. Return the named arguments.
 

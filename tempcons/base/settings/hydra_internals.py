@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from threading import RLock
+from typing import Any
 
 import hydra
 from hydra._internal.config_loader_impl import ConfigLoaderImpl
@@ -17,13 +18,15 @@ from hydra._internal.core_plugins.basic_sweeper import BasicSweeper
 from hydra._internal.sources_registry import SourcesRegistry
 from hydra._internal.utils import get_args_parser
 from hydra.core.config_loader import ConfigLoader
+from hydra.core.config_search_path import SearchPathQuery
 from hydra.core.config_store import ConfigStore
 from hydra.core.global_hydra import GlobalHydra
 from hydra.core.override_parser.overrides_parser import OverridesParser
 from hydra.core.plugins import Plugins
 from hydra.core.singleton import Singleton
 from hydra.plugins.config_source import ConfigResult
-from omegaconf import DictConfig
+from hydra.types import RunMode
+from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.files import package_header, read_settings
 from tempcons.base.settings.folders import CONF
@@ -93,6 +96,26 @@ def compose_privately(name: str | None, overrides: Sequence[str], with_hydra: bo
     """Compose a primary config of ``conf/``, or for None only the overrides; ``with_hydra`` keeps Hydra's section."""
     with private_hydra(CONF):
         return hydra.compose(name, overrides=list(overrides), return_hydra_config=with_hydra)
+
+
+def read_sources(
+    primary: Path, overrides: Sequence[str], folders: Sequence[Path]
+) -> tuple[list[tuple[str, str, Any]], list[tuple[str, Any]]]:
+    """Return what Hydra merges, in order: the name, package and values of each file, and the overrides' settings.
+
+    Only the private loader can be given further ``folders`` to search, and reads a single file.
+    """
+    with private_hydra(primary.parent) as public:
+        for folder in folders:  # Hydra expects its schemas last
+            public.get_search_path().prepend("command-line", f"file://{folder}", SearchPathQuery("schema"))
+        loader = ConfigLoaderImpl(public.get_search_path())
+        plan = loader.compute_defaults_list(primary.name, list(overrides), RunMode.RUN)
+        files: list[tuple[str, str, Any]] = []
+        for default in plan.defaults:
+            if not (name := str(default.config_path)).startswith("hydra/"):
+                loaded: Any = loader.repository.load_config(name)
+                files.append((name, default.package or "", OmegaConf.to_container(loaded.config)))
+    return files, [(item.key_or_group, item.value()) for item in plan.config_overrides if not item.is_delete()]
 
 
 def expand_jobs(arguments: Sequence[str], search_path: Sequence[str] = ()) -> list[tuple[str, ...]]:

@@ -96,6 +96,8 @@ FORMER_KEYS = {
 }
 # Values of a recipe that were tables by edit, family and domain, such as {in: 0.04, out: 0.04, eyeglasses: 0.12}.
 TABLES = {"alpha", "lambda_r", "target_anchor", "target_data", *_within("phase1 phase2", "epochs lr patch steps")}
+# Saved runs have these values from before they included the family's calibration, so a repeat takes today's.
+NOT_RESTORED = ("domain.paper.phase2.lr",)
 # Keys that the metrics of tempcons steady keep, beside their current names.
 STEADY_METRICS = {"e_warp": "e_guided_1", "e_long": "e_guided_8"}
 # Arguments of python -m tempcons.sweep.

@@ -1,30 +1,32 @@
 """Turns Hydra's composed configuration into plain values with today's names."""
 
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 from omegaconf import DictConfig, OmegaConf
 
+from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.cli import suggest_setting
-from tempcons.base.settings.components import TARGET, components_in
+from tempcons.base.settings.components import TARGET, Component, components_in
 from tempcons.base.settings.files import read_settings
 from tempcons.base.settings.folders import CONF, make_importable
 from tempcons.base.settings.migration import migrate
-from tempcons.base.settings.recipes import plain_values, with_budget
-from tempcons.errors import ConfigError
+from tempcons.base.settings.old_names import TARGETS
+from tempcons.base.settings.origin import Origin, section_of
+from tempcons.base.settings.recipes import plain_values
+from tempcons.errors import ConfigError, near_names
 
 
 def resolve_settings(
-    config: DictConfig, known: Sequence[str], folders: Sequence[Path] = (), on_gpu: bool = False
+    config: DictConfig, known: Sequence[str], origin: Origin, on_gpu: bool
 ) -> tuple[dict[str, Any], dict[str, Any]]:
     """Return the settings twice: unresolved, and resolved with today's names. Their targets become importable.
 
     Raises:
         ConfigError: a name at the top level is not among ``known``, or a loss or a callback is malformed.
     """
-    config = with_budget(config, on_gpu)
-    composed = migrate(plain_values(config))
+    raw = settings_of_run(config, origin, on_gpu)
+    composed = migrate(plain_values(OmegaConf.create(raw)))
     for name in composed.keys() - set(known):
         raise ConfigError("config", f"no setting {name}", suggest_setting(str(name), known))
     for group in ("losses", "callbacks"):
@@ -35,9 +37,28 @@ def resolve_settings(
             raise ConfigError("config", f"{group}.{TARGET} has no name", f"nest it, as in {group}.NAME.{TARGET}")
     if flow := composed.pop("flow", None):  # the group replaces the family's network, without merging its arguments
         composed["family"]["flow"] = {"size": composed["family"]["flow"].get("size")} | flow
-    make_importable((component.target for component in components_in(composed)), folders)
-    raw: Any = OmegaConf.to_container(config)
+    make_importable((component.target for component in components_in(composed)), origin.folders)
     return raw | {"family": raw["family"] | {"recipes": composed["family"].get("recipes", {})}}, composed
+
+
+def settings_of_run(config: DictConfig, origin: Origin, on_gpu: bool) -> dict[str, Any]:
+    """Return the unresolved settings with the device's budget, and without the arguments of replaced targets.
+
+    Hydra can't do either: a sweep may be composed on another machine than it runs on, and Hydra merges all
+    dictionaries.
+    """
+    raw: Any = OmegaConf.to_container(config)
+    budget = raw.get("budget") or Catalogue().load("budget", "quick")  # a primary config of an earlier release has none
+    if not isinstance(budget, dict):
+        raise ConfigError("config", f"budget = {budget!r}", near_names(str(budget), Catalogue().names("budget")))
+    raw["budget"] = origin.in_place_of_auto("budget", "thorough" if on_gpu else "standard") or budget
+    for where, old, left_over in origin.replaced_targets():
+        if isinstance(new := (section := section_of(raw, where)).get(TARGET), str):
+            make_importable((old, new), origin.folders)
+            replaced, chosen = (Component({TARGET: TARGETS.get(target, target)}, where) for target in (old, new))
+            for name in left_over & chosen.arguments_not_inherited(replaced):
+                section.pop(name, None)
+    return raw
 
 
 def bundled_names() -> list[str]:

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import torch
 
+from tempcons.base.runtime.machine import NO_GPUS
+
 PCI_DEVICES = Path("/sys/bus/pci/devices")  # Linux lists the graphics cards here
 NVIDIA_VENDOR, DISPLAY_CLASS = "0x10de", "0x03"
 # PyTorch's builds, the preferred first: the oldest driver that runs each, and the compute capabilities it has code for.
@@ -42,7 +44,7 @@ def supports_arch(arch: str, major: int, minor: int) -> bool:
 
 def gpu_remedy() -> str | None:
     """Say what helps with a :func:`gpu_problem`. None if there is no NVIDIA GPU, or all are hidden on purpose."""
-    if os.environ.get("CUDA_VISIBLE_DEVICES") in ("", "-1", "NoDevFiles"):  # Slurm sets the last
+    if os.environ.get("CUDA_VISIBLE_DEVICES") in NO_GPUS:
         return None
     if (card := query_driver()) is None:
         if not torch.cuda.device_count() and not has_nvidia_card():

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import sys
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal
 
+from omegaconf import DictConfig, OmegaConf
+
 from tempcons.base.cache import component_key
+from tempcons.base.runtime.machine import may_have_gpu
 from tempcons.base.settings.components import Component
 from tempcons.base.settings.typed import build_dataclass, settings_of
 from tempcons.errors import ConfigError, check_number
@@ -14,8 +18,23 @@ if TYPE_CHECKING:
     import torch
 
 ALL_DEVICES = -1  # Lightning's value of ``devices`` for all GPUs
+WARM_UP_FRACTION = 0.05  # of a fit's steps
 Schedule = Literal["constant", "cosine"]
 Precision = Literal["32-true", "bf16-mixed"]
+
+
+def computes_on_gpu(config: DictConfig) -> bool:
+    """Return whether a run with Hydra's configuration computes on a GPU of this machine."""
+    return OmegaConf.select(config, "trainer.accelerator") != "cpu" and has_usable_gpu()
+
+
+def has_usable_gpu() -> bool:
+    """Return whether PyTorch can use a GPU. Without a driver, this doesn't import PyTorch, which takes seconds."""
+    if "torch" not in sys.modules and not may_have_gpu():
+        return False
+    from tempcons.networks.training.gpu import gpu_problem
+
+    return gpu_problem() is None
 
 
 def steps_for(frames: int, steps: float, growth: float = 0.25) -> int:
@@ -68,9 +87,8 @@ class TrainerConfig:
 
     @property
     def uses_gpu(self) -> bool:
-        from tempcons.networks.training.gpu import gpu_problem
-
-        return self.accelerator != "cpu" and gpu_problem() is None
+        """Whether the run computes on a GPU."""
+        return self.accelerator != "cpu" and has_usable_gpu()
 
     @property
     def device_count(self) -> int:

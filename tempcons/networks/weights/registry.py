@@ -100,6 +100,13 @@ def require(names: Iterable[str]) -> dict[str, Path]:
     return paths
 
 
+def why_unavailable(name: str) -> str | None:
+    """Say that weights are neither on this machine nor published, and how to add them; None if they can be had."""
+    if (item := entry(name)).sources or item.is_on_machine:
+        return None
+    return f"{name} has no public weights ({item.what}); to use your own, run: {fetch_command(f'{name}=FILE')}"
+
+
 def require_file(name: str) -> Path:
     """Return the path of one file; see :func:`require`."""
     return require([name])[name]

@@ -1,5 +1,6 @@
 """Baselines: other methods, shown in the same table as a run's result. A baseline's fields are its settings."""
 
+import logging
 import re
 from dataclasses import dataclass
 from pathlib import Path
@@ -9,7 +10,7 @@ import torch
 
 from tempcons.base.frames import Frames
 from tempcons.base.settings.catalogue import Catalogue
-from tempcons.base.settings.components import Component, is_component
+from tempcons.base.settings.components import TARGET, Component, is_component
 from tempcons.base.settings.typed import build_dataclass
 from tempcons.consistency.settings import Recipe
 from tempcons.editing.config import EditConfig
@@ -24,6 +25,8 @@ from tempcons.run.baselines.control_names import CONTROLS
 from tempcons.run.baselines.dvp_settings import PriorSettings
 from tempcons.run.baselines.interface import Baseline
 from tempcons.video.clip import ClipConfig, read_clip
+
+log = logging.getLogger(__name__)
 
 # Names of a run's own videos, which a baseline can't use.
 RESERVED_NAMES = ("input", "direct", "phase1", "phase2", "controls", "side_by_side", *CONTROLS)
@@ -116,8 +119,10 @@ class ExternalBaseline(Baseline):
 KINDS = {"dvp": DeepVideoPriorBaseline, "wplus": ExplicitBaseline, "latent_transformer": EditBaseline}
 
 
-def parse_baselines(values: Any, family: str, catalogue: Catalogue) -> dict[str, Baseline]:
+def parse_baselines(values: Any, family: str, edit: str, catalogue: Catalogue) -> dict[str, Baseline]:
     """Build the baselines by name. An entry is the path of another tool's output, a component, or one of KINDS.
+
+    The Latent Transformer is left out, with a warning, if it has no weights for the family and the edit.
 
     Raises:
         TempconsError: an unknown baseline, wrong settings, or a path that doesn't exist.
@@ -131,6 +136,9 @@ def parse_baselines(values: Any, family: str, catalogue: Catalogue) -> dict[str,
             baselines[name] = ExternalBaseline(value)
         elif is_component(value):
             baselines[name] = Component.from_setting(value, where).build(Baseline)
+        elif KINDS.get(name) is EditBaseline and not value.get("edit", {}).keys() & {family, TARGET}:
+            lacking = f"family={family}" if "edit" in value else f"edit={edit}"
+            log.warning("the baseline %s is left out, as it has no public weights for %s", name, lacking)
         elif name in KINDS:
             edits = {"edit": parse_edit(value["edit"], family, catalogue, f"{where}.edit")} if "edit" in value else {}
             baselines[name] = build_dataclass(KINDS[name], value | edits, where)

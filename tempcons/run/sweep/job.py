@@ -18,13 +18,15 @@ from tempcons.base.runtime.collector import uncollected_imports
 from tempcons.base.runtime.exit_codes import explain_unwritable
 from tempcons.base.settings.catalogue import Catalogue
 from tempcons.base.settings.components import components_in
-from tempcons.base.settings.folders import CONF, PACKAGE, folder_of, make_importable
+from tempcons.base.settings.folders import PACKAGE, make_importable
 from tempcons.base.settings.old_names import ENDS
+from tempcons.base.settings.origin import Origin
 from tempcons.compositing.effect_settings.table import OWN_FILE_VARIABLE, effect_table
-from tempcons.errors import ConfigError, TempconsError, near_names
+from tempcons.errors import ConfigError, MissingWeightsError, TempconsError, near_names
 from tempcons.networks.training.job_log import begin_attempt
+from tempcons.networks.weights.registry import why_unavailable
 from tempcons.run.sweep.gpu import reserve_gpu
-from tempcons.run.sweep.names import run_name, setting_name
+from tempcons.run.sweep.names import run_name
 
 log = logging.getLogger(__name__)
 
@@ -35,12 +37,18 @@ Objectives = float | tuple[float, ...]
 def run_job(config: DictConfig, folder: Path) -> Objectives | None:
     """Run a job unless it is finished, and return the metrics named in ``sweep.objectives`` for the sweeper.
 
-    A job that fails records its error and returns None, so that the other jobs continue.
+    A job that fails records its error and returns None, so that the other jobs continue. One that needs weights which
+    nobody has published counts as skipped, as repeating it wouldn't help.
     """
     try:
         with explain_unwritable():
             metrics = run_once(config, folder)
     except Exception as error:
+        missing = error.names if isinstance(error, MissingWeightsError) else []
+        if reason := "; ".join(filter(None, map(why_unavailable, missing))):
+            log.warning("%s is skipped: %s", folder.name, reason)
+            write_json(folder / STATUS, {"state": "skipped", "error": reason})
+            return None
         is_known = isinstance(error, TempconsError)
         text = str(error) if is_known else f"{type(error).__name__}: {error}"
         log.error("%s failed: %s", folder.name, text, exc_info=not is_known)
@@ -55,12 +63,12 @@ def run(config: DictConfig, folder: Path) -> dict[str, float]:
         with uncollected_imports():
             from tempcons.run.own_codes import run_on_codes
 
-        return run_on_codes(config, folder, list(map(setting_name, HydraConfig.get().overrides.task)), user_folders())
+        return run_on_codes(config, folder, job_origin())
     # Imported here so that invalid settings are reported before the pipeline loads, which takes seconds.
     from tempcons.run.config import parse
     from tempcons.video.clip import DEMO, find_source
 
-    settings = parse(config, user_folders())
+    settings = parse(config, job_origin())
     if settings.clip.path != DEMO:  # the demo clip may have to be downloaded first
         find_source(settings.clip)
     with uncollected_imports():
@@ -80,7 +88,7 @@ def run_once(config: DictConfig, folder: Path) -> dict[str, float]:
     if config.trainer.devices != 1:
         raise ConfigError("config", f"trainer.devices = {config.trainer.devices} in a sweep", "leave it at 1")
     with FileLock(folder / ".lock"):
-        status, code = read_status(folder), code_key(config)
+        status, code = read_status(folder), code_key(config, job_origin().folders)
         if status["state"] == "done":
             if status.get("code") == code:
                 log.info("%s is already finished, skipping it", folder.name)
@@ -103,21 +111,17 @@ def name_after_settings(config: DictConfig, folder: Path) -> None:
         config.logger.name = run_name(folder)
 
 
-def user_folders() -> list[Path]:
-    """Return the config folders that Hydra searches in this job, apart from its own and the bundled one."""
-    sources = HydraConfig.get().runtime.config_sources if HydraConfig.initialized() else []
-    folders = [
-        folder_of(f"{item.schema}://{item.path}") for item in sources if item.provider not in ("hydra", "schema")
-    ]
-    return [folder for folder in folders if folder and folder != CONF.resolve()]
+def job_origin() -> Origin:
+    """Return what Hydra composed this job's configuration from."""
+    return Origin.of_job(HydraConfig.get())
 
 
-def code_key(config: DictConfig) -> str:
+def code_key(config: DictConfig, folders: Sequence[Path]) -> str:
     """Hash our code, weights and libraries, the edit files (a stack only names them), and users' code and effects."""
     files = [
         path for pattern in ("*.py", "*.yaml", "*.png", "*.safetensors") for path in sorted(PACKAGE.rglob(pattern))
     ]
-    catalogue = Catalogue(tuple(user_folders()))
+    catalogue = Catalogue(tuple(folders))
     hashes = {str(path.relative_to(PACKAGE.parent)): hash_file(path) for path in files}
     hashes |= {f"edit={name}": hash_file(path) for name, path in catalogue.files("edit").items()}
     settings = [OmegaConf.to_container(config, resolve=True), catalogue.listing("edit")]

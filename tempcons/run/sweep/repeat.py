@@ -19,7 +19,7 @@ from tempcons.base.settings.cli import SWEEP_FLAGS, compose_overrides
 from tempcons.base.settings.folders import CONF
 from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import is_gone, renew, with_current_targets
-from tempcons.base.settings.old_names import CHOICES
+from tempcons.base.settings.old_names import CHOICES, NOT_RESTORED
 from tempcons.base.settings.per_person import SHARED
 from tempcons.base.settings.quoting import FILES, quoted
 from tempcons.base.settings.saved_run import SavedRun, find_saved_config, load_saved_run
@@ -91,6 +91,7 @@ def repeat_arguments(folder: Path, changes: Sequence[str]) -> list[str]:
     # A group such as recipe sets values under other names than its own.
     changed += [name for name, _ in _differences(before, after)]
     skipped = [*changed, *swept_settings(overrides), *NOT_IN_KEY, *_replaced_groups(saved), "edit.description"]
+    skipped += NOT_RESTORED
     restored = [override for _, override in _differences(*with_current_targets([saved.values, before]))]
     restored = renew(_without([*restored, *_moved_files(saved)], skipped))
     kept = [override for override in kept if setting_name(override) not in map(setting_name, restored)]

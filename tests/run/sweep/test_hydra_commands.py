@@ -106,10 +106,11 @@ def test_saved_values_outlast_other_defaults_but_not_a_change(run, tmp_path):
     run("edit=nada_text", "hydra.run.dir=old")
     saved = OmegaConf.load(path := tmp_path / "old" / "config" / "config.yaml")
     saved.lambda_r, saved.render.crf = 7.0, 20
+    saved.domain.paper.phase2.lr = 8e-4  # as earlier releases saved it, without the calibration
     OmegaConf.save(saved, path)
     [same], [paper] = run("repeat", "old", "edit.target=ink"), run("repeat", "old", "recipe=paper")
     assert (same.recipe.lambda_r, same.render.crf, same.edit.name, same.edit.target) == (7, 20, "nada_text", "ink")
-    assert (paper.recipe.lambda_r, paper.render.crf) == (200, 20)
+    assert (paper.recipe.lambda_r, paper.recipe.phase2.lr, paper.render.crf) == (200, 1e-3, 20)
     assert [job.recipe.lambda_r for job in run("repeat", "old", "-m", "lambda_r=1,2")] == [1, 2]
 
 

@@ -61,9 +61,8 @@ def test_a_job_runs_again_if_a_file_changes_that_only_a_stacked_edit_or_an_effec
     effects = "effects: {own: {layer: surface, pigments: [{colour: [1, 0, 0], mask: mask.png}]}}"
     Path("effects.yaml").write_text(effects, encoding="utf-8")
     monkeypatch.setenv("TEMPCONS_EFFECTS", str(tmp_path / "effects.yaml"))
-    monkeypatch.setattr(job, "user_folders", lambda: [tmp_path])
     keys = set()
     for number, name in enumerate(["d.npy", "mask.png"] * 2):
         Path(name).write_bytes(bytes(number))
-        keys.add(job.code_key(OmegaConf.create()))
+        keys.add(job.code_key(OmegaConf.create(), [tmp_path]))
     assert len(keys) == 4

@@ -61,7 +61,7 @@ def test_offline_a_job_leaves_one_log_with_the_whole_curves(sweep, tmp_path, cap
     assert resumed.info.run_id == stopped.info.run_id
     assert_each_point_once(resumed.history)
 
-    monkeypatch.setattr(job, "code_key", lambda config: "changed")
+    monkeypatch.setattr(job, "code_key", lambda config, folders: "changed")
     assert train(sweep, capsys, tmp_path).code == 0
     changed = read_run(folder)
     assert changed.info.run_id != resumed.info.run_id

@@ -18,6 +18,7 @@ from omegaconf import OmegaConf
 
 from tempcons.base.cache import write_json
 from tempcons.base.settings.hydra_internals import expand_jobs
+from tempcons.base.settings.origin import Origin
 from tempcons.errors import ConfigError
 from tempcons.run.sweep import callback, job
 from tempcons.run.sweep.gpu import SLURM_ID_VARIABLES, reserve_gpu
@@ -97,9 +98,10 @@ def test_job_key_depends_only_on_what_affects_the_result(tmp_path: Path) -> None
 def test_finished_job_runs_again_after_a_code_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     run = Mock(return_value={"e_warp": 1.0})
     monkeypatch.setattr(job, "run", run)
+    monkeypatch.setattr(job, "job_origin", Origin)
     config = compose("trainer=cpu")
     for code, calls in (("old", 1), ("old", 1), ("new", 2)):
-        monkeypatch.setattr(job, "code_key", lambda config, code=code: code)
+        monkeypatch.setattr(job, "code_key", lambda config, folders, code=code: code)
         write_json(tmp_path / job.METRICS, {"direct": {}})
         assert job.run_once(config, tmp_path) == {"e_warp": 1.0} and run.call_count == calls
 

@@ -1,0 +1,90 @@
+"""Which file or override set which value. A composed configuration no longer tells that."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property, reduce
+from pathlib import Path
+from typing import Any
+
+from omegaconf import OmegaConf
+
+from tempcons.base.settings.catalogue import Catalogue
+from tempcons.base.settings.components import TARGET, components_in
+from tempcons.base.settings.folders import CONF, folder_of, folders_in
+from tempcons.base.settings.hydra_internals import read_sources
+
+Values = dict[str, Any]
+COMMAND_LINE = ""  # takes the place of a file's name
+
+
+@dataclass(frozen=True)
+class Origin:
+    """What Hydra composed a configuration from."""
+
+    overrides: tuple[str, ...] = ()
+    folders: tuple[Path, ...] = ()  # the user's config folders
+    primary: Path | None = None  # the primary config; with None, all values count as the user's own
+
+    @classmethod
+    def of_overrides(cls, overrides: Sequence[str]) -> "Origin":
+        """Describe conf/config.yaml with these overrides, among which there may be a ``--config-dir``."""
+        settings = (override for override in overrides if not override.lstrip("+").startswith(("-", "hydra")))
+        return cls(tuple(settings), folders_in(overrides), CONF / "config")
+
+    @classmethod
+    def of_job(cls, hydra: Any) -> "Origin":
+        """Describe a job, given the section ``hydra`` of its configuration."""
+        sources = [source for source in hydra.runtime.config_sources if source.provider not in ("hydra", "schema")]
+        folders = list(filter(None, (folder_of(f"{source.schema}://{source.path}") for source in sources)))
+        own = tuple(folder for folder in folders if folder != CONF.resolve())
+        overrides: Any = OmegaConf.to_container(hydra.overrides.task)  # unresolved
+        return cls(tuple(overrides), own, folders[0] / hydra.job.config_name)
+
+    @cached_property
+    def sources(self) -> list[tuple[str, Values]]:
+        """Each file, as in "budget/auto", with the unresolved values that it sets. The command line comes last."""
+        if self.primary is None:
+            return []
+        files, overrides = read_sources(self.primary, self.overrides, [*self.folders, CONF])
+        typed: Values = reduce(merged, (_nested(name, value) for name, value in overrides), {})
+        return [*((file, _nested(package, values)) for file, package, values in files), (COMMAND_LINE, typed)]
+
+    def set_after(self, file: str) -> Values | None:
+        """Return the values that later files and the command line set; None if the file isn't among the sources."""
+        if file not in (files := [name for name, _ in self.sources]):
+            return None
+        return reduce(merged, (values for _, values in self.sources[files.index(file) + 1 :]))
+
+    def in_place_of_auto(self, group: str, option: str) -> Values | None:
+        """Return a group's unresolved settings as if ``option`` had been chosen; None unless ``auto`` was chosen."""
+        later = self.set_after(f"{group}/auto")
+        return None if later is None else merged(Catalogue().load(group, option), section_of(later, group))
+
+    def replaced_targets(self) -> Iterator[tuple[str, str, set[str]]]:
+        """Yield each setting whose ``_target_`` was replaced, with the old target and the keys not set since then."""
+        for where in sorted({component.where for _, values in self.sources for component in components_in(values)}):
+            target, owners = None, dict[str, str | None]()  # the target for which each key was last set
+            for section in (section_of(values, where) for _, values in self.sources):
+                target = section.get(TARGET, target)
+                owners |= dict.fromkeys(section, target)
+            for old in filter(None, set(owners.values()) - {target}):
+                yield where, old, {name for name, owner in owners.items() if owner == old}
+
+
+def merged(base: Values, changes: Values) -> Values:
+    """Merge nested values. A change wins, unless both values are dictionaries."""
+    return base | {
+        name: merged(base[name], value) if isinstance(value, dict) and isinstance(base.get(name), dict) else value
+        for name, value in changes.items()
+    }
+
+
+def section_of(values: Any, where: str) -> Values:
+    """Return the dictionary at a dotted name within nested values, or an empty one if there is none."""
+    for name in where.split("."):
+        values = values.get(name) if isinstance(values, dict) else None
+    return values if isinstance(values, dict) else {}
+
+
+def _nested(where: str, value: Any) -> Values:
+    return reduce(lambda inner, name: {name: inner}, filter(None, where.split(".")[::-1]), value)
