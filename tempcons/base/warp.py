@@ -18,6 +18,7 @@ from kornia.geometry.transform import remap, rescale
 from kornia.geometry.transform.imgwarp import create_meshgrid  # kornia 0.8 and 0.9 both have it here
 from torch import Tensor
 
+from tempcons.base.constants import constant
 from tempcons.errors import check_shape
 
 Padding = Literal["zeros", "border"]
@@ -115,10 +116,10 @@ def motion_boundary(flow: Tensor) -> Tensor:
 def _positions(flow: Tensor, padding: Padding = "zeros") -> Tensor:
     """Return p + F(p) as (B, 2, H, W), normalised so that the image's outer edges are at -1 and 1."""
     height, width = flow.shape[-2:]
-    scale = flow.new_tensor([2 / width, 2 / height]).view(1, 2, 1, 1)
+    scale = constant((2 / width, 2 / height), flow).view(1, 2, 1, 1)
     positions = pixel_grid(height, width, flow) + flow
     if padding == "border":  # PyTorch's own border padding crashes in the backward pass if a position is NaN
-        positions = positions.clamp(flow.new_zeros(1), flow.new_tensor([width - 1, height - 1]).view(1, 2, 1, 1))
+        positions = positions.clamp(flow.new_zeros(1), constant((width - 1, height - 1), flow).view(1, 2, 1, 1))
     return (positions + 0.5) * scale - 1
 
 

@@ -19,6 +19,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from tempcons.base.constants import constant
 from tempcons.networks.generator import LEAKY_SLOPE, ConstantInput, EqualLinear, FaceGenerator, Features, Noise
 from tempcons.networks.residual_motion import Window, render_warped
 from tempcons.networks.styled_mix import styled_mix
@@ -43,7 +44,7 @@ def inverse_haar(bands: Tensor) -> Tensor:
     so the low-pass band is the mean of 2x2 pixels.
     """
     with torch.autocast(bands.device.type, enabled=False):  # images stay in full precision
-        pixels = bands.new_tensor(HAAR) @ bands.permute(0, 2, 3, 1).unflatten(3, (4, -1))  # (B, H, W, 4, C)
+        pixels = constant(HAAR, bands) @ bands.permute(0, 2, 3, 1).unflatten(3, (4, -1))  # (B, H, W, 4, C)
     return pixels.unflatten(3, (2, 2)).transpose(2, 3).flatten(3, 4).flatten(1, 2).permute(0, 3, 1, 2)
 
 

@@ -13,6 +13,7 @@ import torch
 import torch.nn.functional as F
 from torch import Tensor, nn
 
+from tempcons.base.constants import constant
 from tempcons.errors import check_images, check_range, check_shape
 
 Features = tuple[Tensor, ...]
@@ -75,7 +76,7 @@ class FeatureDistance(nn.Module):
         They are normalised to unit length, then scaled by the learned channel weights.
         """
         check_images(images, "images")
-        shift, scale = images.new_tensor([SHIFT, SCALE])[..., None, None]
+        shift, scale = constant((SHIFT, SCALE), images)[..., None, None]
         x, taps = (images - shift) / scale, []
         for index, layer in enumerate(self.trunk):
             x = layer(x)

@@ -14,6 +14,7 @@ from torch import Tensor, nn
 from torchvision.models.optical_flow import RAFT
 from torchvision.models.optical_flow._utils import upsample_flow
 
+from tempcons.base.constants import computed_constant
 from tempcons.base.warp import pixel_grid, warp
 from tempcons.errors import check_images
 from tempcons.networks.flow import FlowNetwork
@@ -66,7 +67,8 @@ class RaftFlow(nn.Module, FlowNetwork):
         flow = torch.zeros_like(cells)
         for _ in range(self.updates):
             flow = flow.detach()  # as in the paper
-            correlation = volume.index_pyramid(cells + flow)
+            with torch.device(flow.device):  # torchvision would make its offsets on the CPU, and copy them
+                correlation = volume.index_pyramid(cells + flow)
             hidden, delta = block(hidden, context, correlation, flow)
             flow = flow + delta
         return flow, hidden
@@ -178,7 +180,7 @@ def image_gradients(images: Tensor) -> Tensor:
 
 def gaussian_blur(values: Tensor, sigma: float) -> Tensor:
     """Blur (B, C, H, W) by ``sigma`` px with replicated borders; on small images, matrix products beat convolutions."""
-    vertical, horizontal = (_blur_matrix(side, sigma).to(values) for side in values.shape[-2:])
+    vertical, horizontal = (computed_constant(_blur_matrix, side, sigma, like=values) for side in values.shape[-2:])
     return vertical @ (values @ horizontal.T)
 
 

@@ -6,7 +6,7 @@ long-range error, the distance to the direct edit, and detail and motion relativ
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any
@@ -20,7 +20,7 @@ from tempcons.base.runtime.threads import in_threads
 from tempcons.consistency.metrics.ewarp import OwnFlow, SourceFlow, known_mean, safe_ratio
 from tempcons.consistency.metrics.quality import Distance, coarse_detail, sharpness
 from tempcons.errors import InputError
-from tempcons.networks.flow import FlowNetwork, move_networks
+from tempcons.networks.flow import FlowNetwork, OpenCVFlow, move_networks
 from tempcons.networks.perceptual import FeatureDistance, Features
 
 LONG_STEP = 4  # e_long compares the anchor with every fourth frame
@@ -121,8 +121,10 @@ class Evaluator:
         rows: list[dict[str, Any]] = [{"frame": t} for t in range(len(frames))]
         problem = why_unmeasurable(frames, self.skipped)
         if not problem:
-            measure_frame = partial(self._measure_frame, frames, self._image(frames, self.anchor or 0))
-            rows = list(in_threads(measure_frame, range(len(frames)), self.device))
+            # The CPU's threads work ahead while a GPU measures its own part of a frame.
+            devices = dict.fromkeys([*map(self._device_of, self.flows), torch.device(self.device)])
+            parts = zip(*(self._measure_on(device, frames) for device in devices), strict=True)
+            rows = [dict(item for part in row for item in part.items()) for row in parts]
         summary: dict[str, Any] = {key: known_mean(row.get(key) for row in rows) for key in PER_FRAME}
         summary["lpips"] = summary["distance"]  # stored files and users' scripts know LPIPS as "distance"
         summary["second_flow"] = {}
@@ -131,28 +133,38 @@ class Evaluator:
             summary["second_flow"][flow.name] = means
         return VideoMetrics(summary, rows, problem)
 
+    def _device_of(self, flow: FlowNetwork) -> torch.device:
+        """Return where a flow's errors are measured. On a GPU, OpenCV's would be computed one frame at a time."""
+        return torch.device("cpu" if isinstance(flow, OpenCVFlow) else self.device)
+
+    def _measure_on(self, device: torch.device, frames: Frames) -> Iterator[dict[str, Any]]:
+        """Yield the part of each frame's row that is measured on this device."""
+        measure_frame = partial(self._measure_frame, frames, frames.images([self.anchor or 0]).to(device), device)
+        return in_threads(measure_frame, range(len(frames)), device)
+
     @torch.no_grad()
-    def _measure_frame(self, frames: Frames, anchor: Tensor, t: int) -> dict[str, Any]:
-        """Return a frame's row. The keys of an additional flow end with its rank, as in ``e_warp/1``."""
+    def _measure_frame(self, frames: Frames, anchor: Tensor, device: torch.device, t: int) -> dict[str, Any]:
+        """Return a device's part of a row. The keys of an additional flow end with its rank, as in ``e_warp/1``."""
         if t in self.skipped:
             return {"frame": t}
-        image, values = self._image(frames, t), dict[str, Tensor]()
-        if (t, t + 1) in self.neighbours:
-            following = self._image(frames, t + 1)
-            for rank, flow in enumerate(self.flows):
+        image, values = frames.images([t]).to(device), dict[str, Tensor]()
+        flows = {rank: flow for rank, flow in enumerate(self.flows) if self._device_of(flow) == device}
+        if flows and (t, t + 1) in self.neighbours:
+            following = frames.images([t + 1]).to(device)
+            for rank, flow in flows.items():
                 pair, suffix = OwnFlow.estimate(flow, image, following, self.flow_size), f"/{rank}" * (rank > 0)
                 values |= {f"e_warp{suffix}": pair.e_warp, f"motion_px{suffix}": pair.motion_px}
-            if self.source is not None:
+            if 0 in flows and self.source is not None:
                 values["e_warp_lai2018"] = self._source_flow(self.source, (t, t + 1)).error(image, following)
-        if (self.anchor, t) in self.distant:
-            values["e_long"] = OwnFlow.estimate(self.flows[0], anchor, image, self.flow_size).e_long
-        values |= {"sharpness_abs": sharpness(image), "coarse_detail_abs": coarse_detail(image)}
-        if self.perceptual is not None:
-            values["distance"] = self._distance(self.perceptual, image, t)
+        if 0 in flows and (self.anchor, t) in self.distant:
+            values["e_long"] = OwnFlow.estimate(flows[0], anchor, image, self.flow_size).e_long
+        if device == torch.device(self.device):
+            values |= {"sharpness_abs": sharpness(image), "coarse_detail_abs": coarse_detail(image)}
+            values |= {} if self.perceptual is None else {"distance": self._distance(self.perceptual, image, t)}
         return {"frame": t} | {key: known_mean([value.item()]) for key, value in values.items()}
 
     def _distance(self, perceptual: Distance, image: Tensor, t: int) -> Tensor:
-        if image.equal(direct := self._image(self.direct, t)):
+        if image.equal(direct := self.direct.images([t]).to(self.device)):
             return torch.zeros(1)
         key = int(self.direct.positions[t])
         if key not in self.direct_features or not isinstance(perceptual, FeatureDistance):
@@ -166,14 +178,11 @@ class Evaluator:
         key = tuple(source.positions[list(pair)].tolist())
         if (flow := self.source_flows.get(key)) is None:
             height, width = reduced_size(self.direct.size, self.source_size)
-            a, b = (self._image(source, t) for t in pair)
+            a, b = (source.images([t]).to(self._device_of(self.flows[0])) for t in pair)
             flow = SourceFlow.estimate(self.flows[0], a, b, (height, width))
             if len(self.source_flows) * height * width < KEPT_FLOW_PIXELS:
                 self.source_flows[key] = flow
         return flow
-
-    def _image(self, frames: Frames, t: int) -> Tensor:
-        return frames.images([t]).to(self.device)
 
 
 def blank_frames(frames: Frames) -> list[int]:
