@@ -5,6 +5,8 @@
 defaults:
   - _self_
   - clip: demo
+  # This comes before recipe, because a recipe may select it.
+  - stitch: detail
   - recipe: tempcons
   - inversion: joint
   - budget: auto
@@ -18,7 +20,6 @@ defaults:
   - family: mobile
   - flow: null
   - metrics: null
-  - stitch: detail
   - losses: null
   - callbacks: null
   - trainer: default

@@ -4,6 +4,7 @@ name: quick
 inversion: {codes_steps: 26, noise_steps: 48, rough_ratio: 3.5}
 thumbnails: true
 growth: 0.0  # a clip of more than 32 frames multiplies the phases' steps by (frames / 32) ** growth
+divide_steps: true  # several devices divide the phases' steps among them
 in:
   phase1: {steps: 36, patch: 1.0}  # phase 1 trains on the proxy, which a patch would hardly speed up
   phase2: {steps: 24, patch: 1.0}

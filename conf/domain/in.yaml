@@ -5,7 +5,10 @@ paper:  # Section 4.3
   lambda_m: ${oc.select:family.calibration.lambda_m,7.5}  # the released code's value; the paper gives none
   frozen_share: 0.0
   phase1: {lr: 0.05, epochs: 10}
-  phase2: {lr: 1.0e-4, epochs: 5}
+  phase2: {lr: "${oc.select:family.calibration.phase2_lr,1.0e-4}", epochs: 5}
+paper_literal:  # the values above that a family may calibrate
+  lambda_m: 7.5
+  phase2: {lr: 1.0e-4}
 released_code:
   lambda_m: 7.5
   lambda_r: 100.0

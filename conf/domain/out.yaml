@@ -5,7 +5,10 @@ paper:  # Section 4.2
   lambda_m: 0.0
   frozen_share: 0.4444  # the last 8 of 18 layers are frozen (Section 3.3)
   phase1: {lr: 0.005, epochs: 5}
-  phase2: {lr: 8.0e-4, epochs: 5}
+  phase2: {lr: "${oc.select:family.calibration.phase2_lr,8.0e-4}", epochs: 5}
+paper_literal:  # the values above that a family may calibrate
+  lambda_m: 0.0
+  phase2: {lr: 8.0e-4}
 released_code:  # The released code can't run out-of-domain edits, but its script names these values.
   lambda_m: 0.0
   lambda_r: 200.0

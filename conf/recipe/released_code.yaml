@@ -9,7 +9,9 @@ lambda_photo: 1.0
 lambda_eps: 10.0
 lambda_rf: 0.2
 lambda_r: ${domain.released_code.lambda_r}
+r_factor: 0.1
 lambda_m: ${domain.released_code.lambda_m}
+lambda_l1: 1.0
 lambda_target: 0.0
 lambda_sharp: 0.0
 target_anchor: 0.0
@@ -23,6 +25,8 @@ last_layer: null
 frozen_share: 0.0
 visibility: 5.0
 outside_power: 4.0
+mask_eps: true
+mask_parts: true
 detach_masks: false
 mapper: levels
 thumbnails: false
@@ -31,9 +35,11 @@ phase1:
   lr: ${domain.released_code.phase1.lr}
   epochs: ${domain.released_code.phase1.epochs}
   schedule: constant
+  warm_up: 0.05
   kernel_lr: null
 phase2:
   lr: ${domain.released_code.phase2.lr}
   epochs: ${domain.released_code.phase2.epochs}
   schedule: constant
+  warm_up: 0.05
   kernel_lr: null

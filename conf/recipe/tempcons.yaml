@@ -14,10 +14,12 @@ lambda_photo: ${domain.tempcons.lambda_photo}
 lambda_eps: 1.0  # the paper's value, 10, also damps the head's motion
 lambda_rf: 0.1
 lambda_r: 20.0
+r_factor: 0.1
 # Each step pulls the weights back towards the original ones, by weight_decay times lambda_r. Muon's steps have the same
 # length whatever the loss is, so without this decay a larger lambda_r wouldn't reduce the drift.
 weight_decay: 1.2e-4
 lambda_m: 0.0
+lambda_l1: 1.0
 lambda_target: 200.0
 lambda_sharp: 16.0  # repeating patterns don't count as detail; otherwise the generator would hatch the skin
 min_sharpness: 0.9  # relative to the direct edit; a phase that ends with less is partly undone
@@ -36,6 +38,8 @@ last_layer: null
 frozen_share: 0.0
 visibility: 10.0
 outside_power: 1.0
+mask_eps: true
+mask_parts: true
 detach_masks: true
 # This MLP reads how a frame's code differs from the other codes. The paper's MLP (levels) reads the code itself.
 # Preconditioned gradient descent trains it instead of Adam, so phase1.lr has another scale than in the paper.
@@ -51,16 +55,20 @@ phase1:
   lr: ${oc.select:edit.recipes.tempcons.phase1_lr,6.0}
   epochs: 2
   schedule: cosine
+  warm_up: 0.05
   kernel_lr: null
   steps: ${domain.tempcons.phase1.steps}
   growth: ${budget.growth}
+  divide_steps: ${oc.select:budget.divide_steps,true}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase1.patch}}
 phase2:
   lr: 1.0e-3
   epochs: 1
   schedule: cosine
+  warm_up: 0.05
   kernel_lr: ${domain.tempcons.phase2.kernel_lr}
   noise_lr: ${domain.tempcons.phase2.noise_lr}
   steps: ${domain.tempcons.phase2.steps}
   growth: ${budget.growth}
+  divide_steps: ${oc.select:budget.divide_steps,true}
   patch: ${oc.select:family.recipes.tempcons.patch,${domain.tempcons.phase2.patch}}

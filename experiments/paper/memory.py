@@ -152,7 +152,12 @@ def run_stages(config: Config, lpips: FeatureDistance) -> Iterator[str]:
 def train(module: pl.LightningModule, batch: Any, config: Config) -> None:
     """Take two training steps as Lightning would; in the second, the optimiser's moments are allocated."""
     trainer = SimpleNamespace(
-        world_size=1, global_step=0, current_epoch=0, estimated_stepping_batches=2, gradient_clip_val=None
+        world_size=1,
+        global_rank=0,
+        global_step=0,
+        current_epoch=0,
+        estimated_stepping_batches=2,
+        gradient_clip_val=None,
     )
     module.trainer = trainer  # type: ignore[assignment]
     module.log = module.log_dict = lambda *_, **__: None  # type: ignore[method-assign, assignment]

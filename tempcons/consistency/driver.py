@@ -6,6 +6,7 @@ directly, and a run adds a cache (:mod:`tempcons.run.cached_phases`).
 
 import copy
 import logging
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -108,9 +109,11 @@ class Phases:
         return folder
 
     def epoch_steps(self, settings: PhaseSettings) -> int | None:
-        """Return the most steps in an epoch of a phase; None for no limit."""
-        frames = len(self.video.codes)
-        return settings.steps and max(settings.steps, steps_for(frames, settings.steps, settings.growth))
+        """Return the most steps that each device takes in an epoch of a phase; None for no limit."""
+        if not settings.steps:
+            return settings.steps
+        steps = max(settings.steps, steps_for(len(self.video.codes), settings.steps, settings.growth))
+        return math.ceil(steps / self.trainer.device_count) if settings.divide_steps else steps
 
     def describe_length(self, phase: str) -> str:
         """Say for the log how long "phase1" or "phase2" trains, and that its steps count per epoch."""
@@ -204,7 +207,7 @@ class Phases:
 
     def latent_phase(self, mapper: nn.Module | None = None) -> LatentMLPPhase:
         """Create the module of phase 1, with the recipe's MLP unless another is given."""
-        video, recipe, networks = self.video, self.recipe, self.networks
+        video, recipe, networks = self.video, self.recipe.on_devices(self.trainer.device_count), self.networks
         torch.manual_seed(self.seed)  # the random state would depend on which earlier stages were cached
         use_proxy = recipe.thumbnails and video.domain == "in" and networks.flow_size <= Thumbnails.size
         proxy = networks.thumbnails(video.generator) if use_proxy else None
@@ -215,7 +218,7 @@ class Phases:
 
     def generator_phase(self) -> GeneratorTunePhase:
         """Create the module of phase 2."""
-        video, recipe, networks = self.video, self.recipe, self.networks
+        video, recipe, networks = self.video, self.recipe.on_devices(self.trainer.device_count), self.networks
         regularisation = networks.sample_codes, networks.alpha_interp
         module = GeneratorTunePhase(
             video.generator, *regularisation, networks.perceptual, recipe, video.domain == "in", self.seed
@@ -271,6 +274,9 @@ class Phases:
             callbacks.insert(0, ValidationSchedule(1 if self.is_monitored else self.metrics_every or 1))
         label, logger, steps = f"{name} ({self.recipe.recipe})", self.loggers(name), self.epoch_steps(settings)
         log.info("%s: %s", label, self.describe_length(name))
+        if self.trainer.device_count > 1:  # other processes train, and one of them needs this one's GPU
+            module.cpu()
+            self.networks.leave_device()
         fit(
             module,
             pairs,

@@ -21,10 +21,11 @@ class RenderedPair:
         images: (2B, 3, H, W) in [-1, 1], the B anchors first.
         size: resolution in px at which flow is computed.
         lpips: perceptual network.
+        lambda_l1: the weight of the mean absolute difference within the distances.
     """
 
-    def __init__(self, images: Tensor, size: int, lpips: FeatureDistance) -> None:
-        self.images, self.size, self.lpips = images.clamp(-1, 1), size, lpips
+    def __init__(self, images: Tensor, size: int, lpips: FeatureDistance, lambda_l1: float = 1.0) -> None:
+        self.images, self.size, self.lpips, self.lambda_l1 = images.clamp(-1, 1), size, lpips, lambda_l1
 
     @cached_property
     def features(self) -> Features:
@@ -44,14 +45,14 @@ class RenderedPair:
     def distance(self, others: Tensor) -> Tensor:
         """Return the (2B,) perceptual distances to other images: LPIPS plus the mean absolute difference."""
         perceptual = self.lpips.distance_of_features(self.features, self.lpips.features(others))
-        return perceptual + colour_difference(self.images, others).mean((1, 2, 3))
+        return perceptual + self.lambda_l1 * colour_difference(self.images, others).mean((1, 2, 3))
 
     def distance_map(self, others: Tensor) -> Tensor:
         """Return the (2B, 1, H, W) per-pixel perceptual distance to images at full or at the flow's resolution."""
         is_full_size = others.shape == self.images.shape
         images, features = (self.images, self.features) if is_full_size else (self.small, self.small_features)
         perceptual = self.lpips.map_of_features(features, self.lpips.features(others), others.shape[-2:])
-        return perceptual + colour_difference(images, others)
+        return perceptual + self.lambda_l1 * colour_difference(images, others)
 
 
 @dataclass(frozen=True)
@@ -76,7 +77,7 @@ class FlowMaskCallback(pl.Callback):
     Args:
         flow: flow network.
         size: resolution in px at which flow is computed; images are downscaled to it by area averaging.
-        recipe: provides k of the visibility mask, and whether masks are detached.
+        recipe: provides k of the visibility mask, and the other settings of the masks.
 
     Example:
         >>> import tempcons, torch
@@ -102,7 +103,8 @@ class FlowMaskCallback(pl.Callback):
         Args:
             pair: rendered images.
             inputs: (2B, 3, H, W) their aligned input frames; None out-of-domain, where M^PD is undefined.
-            unoccluded: (2B, 1, H, W) a mask that is 0 at parts that open or close, which count as occluded.
+            unoccluded: (2B, 1, H, W) a mask that is 0 at parts that open or close, which count as occluded if the
+                recipe has ``mask_parts``.
         """
         anchor, frame = pair.small.chunk(2)
         forward, backward = self.flow.pair(anchor, frame)
@@ -115,7 +117,7 @@ class FlowMaskCallback(pl.Callback):
             difference = self._maybe_detach(difference_mask(input_distance))
             small_difference = downscale(difference, pair.size)
         visible = self._maybe_detach(visibility_mask(error, self.recipe.visibility))
-        if unoccluded is not None:
+        if unoccluded is not None and self.recipe.mask_parts:
             unoccluded = downscale(unoccluded, pair.size)
             # LPIPS has a wide receptive field, so a mask alone would still pull a closed eye towards the open one.
             visible, warped = visible * unoccluded, unoccluded * warped + (1 - unoccluded) * pair.small

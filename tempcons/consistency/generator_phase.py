@@ -30,7 +30,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         lpips: perceptual network of the losses.
         recipe: loss weights and optimiser settings.
         in_domain: if true, minimise Eq. 5; otherwise Eq. 8, with the last layers frozen.
-        seed: seed of the sampled codes. It is combined with the step number, so a resumed run samples the same codes.
+        seed: seed of the sampled codes. It is combined with the step and the device, so a resumed run samples the same.
 
     Example:
         >>> import pytorch_lightning as pl, tempcons, torch
@@ -74,7 +74,7 @@ class GeneratorTunePhase(ConsistencyPhase):
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
-            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
+            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible if r.mask_eps else None),
             **self.added_losses(pair, batch, flow),  # not in the paper
         }
         if flow.input_distance is not None and flow.difference is not None:  # Eq. 6, in-domain only
@@ -89,20 +89,22 @@ class GeneratorTunePhase(ConsistencyPhase):
         if self.global_step % interval:
             return codes.new_zeros(())
         # L_r has its own sequence of patches. Every n-th patch of the training steps might always miss some corners.
-        patch = TrainingPatch.at_step(self.global_step // interval, self.settings.patch, self.flow_masks.size)
+        turn = self.turn_of(self.global_step // interval)
+        patch = TrainingPatch.at_step(turn, self.settings.patch, self.flow_masks.size)
         return interval * self.local_regularisation(codes, patch)
 
     def local_regularisation(self, codes: Tensor, patch: TrainingPatch = ENTIRE_CROP) -> Tensor:
         """Compute L_r (Eq. 7) at a code W_r near one frame of each pair, alternating between the two frames."""
-        rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.global_step)
+        rng = torch.Generator().manual_seed(self.seed * 1_000_003 + self.turn_of(self.global_step))
         frame_codes = codes.chunk(2)[self.global_step // self.recipe.regularise_every % 2]
         w_r = nearby_codes(frame_codes, self.sample_codes(len(frame_codes), rng).to(frame_codes), self.alpha_interp)
         window = patch.window(self.generator.size)
         with torch.no_grad():
             original_images = self.original.render_window(w_r, *window, noise="none")
         tuned_images = self.generator.render_window(w_r, *window, noise="none")
-        distance = RenderedPair(tuned_images, self.generator.size, self.lpips).distance(original_images.clamp(-1, 1))
-        return local_regularisation_loss(distance, original_images, tuned_images)
+        tuned = RenderedPair(tuned_images, self.generator.size, self.lpips, self.recipe.lambda_l1)
+        distance = tuned.distance(original_images.clamp(-1, 1))
+        return local_regularisation_loss(distance, original_images, tuned_images, self.recipe.r_factor)
 
     def optimizer_step(self, epoch: int, batch_idx: int, optimizer: Any, optimizer_closure: Any = None) -> None:
         """Take a step, then decay the weights towards the original ones, in proportion to ``lambda_r``.

@@ -17,7 +17,6 @@ from tempcons.networks.image_generator import ImageGenerator
 from tempcons.networks.mapper import LevelsMapper
 from tempcons.networks.perceptual import FeatureDistance
 from tempcons.networks.thumbnail import Thumbnails
-from tempcons.networks.training.module import scheduled
 from tempcons.networks.training.typical_codes import typical_codes
 
 
@@ -68,7 +67,10 @@ class LatentMLPPhase(ConsistencyPhase):
         }
 
     def render_pairs(self, refined: Tensor, codes: Tensor, batch: Batch, patch: TrainingPatch) -> Tensor:
-        """Render the refined codes (2B, ...) of a batch. With ``fixed_anchor``, anchors show the direct edit."""
+        """Render the refined codes (2B, ...) of a batch. With ``fixed_anchor``, anchors show the direct edit.
+
+        That holds only for training. :meth:`refine` moves the anchor's code like any other, as the released code does.
+        """
         direct = stack_pair(batch["direct"])
         frame_ids = [] if self.proxy is None else stack_pair(batch["frame_ids"]).tolist()
         fixed = len(codes) // 2 if self.recipe.fixed_anchor else 0
@@ -105,7 +107,7 @@ class LatentMLPPhase(ConsistencyPhase):
         pair, flow = self.flow_and_masks(images, batch, patch)  # Section 3.2
         losses = {
             "photo": r.lambda_photo * photometric_loss(pair.distance_map(flow.warped), flow.mask),  # Eq. 1
-            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible.detach()),
+            "eps": r.lambda_eps * cycle_loss(flow.error, flow.visible if r.mask_eps else None),
             **self.added_losses(pair, batch, flow),  # not in the paper
             "rf": r.lambda_rf * residual_loss(residual),  # Eq. 4
         }
@@ -122,11 +124,10 @@ class LatentMLPPhase(ConsistencyPhase):
         return self.generator.synthesis(self.refine(codes.to(self.device))).to(codes.device)
 
     def configure_optimizers(self) -> OptimizerLRScheduler:
-        settings, steps = self.settings, int(self.trainer.estimated_stepping_batches)
         if isinstance(self.mapper, MotionMapper):
-            return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule, WARM_UP)
+            return self.with_schedule(self.mapper.optimiser(self.settings.lr), WARM_UP)
         if isinstance(self.mapper, FrameMapper):
-            return scheduled(self.mapper.optimiser(settings.lr), steps, settings.schedule)
+            return self.with_schedule(self.mapper.optimiser(self.settings.lr))
         return self.build_optimiser(self.mapper)
 
 

@@ -3,8 +3,8 @@
 Equation numbers refer to Xu, AlBahar, Huang, "Temporally Consistent Semantic Video Editing", ECCV 2022. A pair is an
 anchor frame and another frame i. The tensors of B pairs are stacked to (2B, ...), the B anchors first.
 
-Where the paper uses LPIPS, this code uses LPIPS plus the mean absolute difference. LPIPS is insensitive to colour and
-brightness, which would drift with a small generator (:class:`tempcons.consistency.flow_masks.RenderedPair`).
+Where the paper uses LPIPS, the setting ``lambda_l1`` adds the mean absolute difference. LPIPS is insensitive to colour
+and brightness, which would drift with a small generator (:class:`tempcons.consistency.flow_masks.RenderedPair`).
 """
 
 import torch
@@ -52,13 +52,13 @@ def photometric_loss(distance: Tensor, mask: Tensor) -> Tensor:
     return 2 * masked_mean(distance, mask)
 
 
-def cycle_loss(error: Tensor, visible: Tensor) -> Tensor:
-    """L_eps (Eq. 3, 5, 8): mean round-trip error (2B, 1, H, W) of the flow in px, over visible pixels.
+def cycle_loss(error: Tensor, visible: Tensor | None = None) -> Tensor:
+    """L_eps (Eq. 3, 5, 8): mean round-trip error (2B, 1, H, W) of the flow in px.
 
     The paper writes a norm over all pixels. Pixels that are occluded or leave the image have large errors that no edit
-    can fix, so the mean is weighted by visibility, as in the released code.
+    can fix, so the released code weights the mean by ``visible``.
     """
-    return 2 * masked_mean(error, visible)
+    return 2 * (error.mean() if visible is None else masked_mean(error, visible.detach()))
 
 
 def update_codes(codes: Tensor, residual: Tensor, alpha: float) -> Tensor:

@@ -79,7 +79,7 @@ class RaritySampler(DistributedSampler):
         random = torch.Generator().manual_seed(hash((self.seed, self.epoch, self.rank)) % 2**63)
         fraction = torch.rand((), generator=random).item()
         for position, index in enumerate(super().__iter__()):
-            if is_centre_step(position // self.batch):
+            if is_centre_step(position // self.batch * self.num_replicas + self.rank):
                 fraction = (fraction + GOLDEN_RATIO) % 1  # random samples could miss a rare kind of frame
                 yield min(int(torch.searchsorted(self.cumulative, fraction)), len(self.cumulative) - 1)
             else:

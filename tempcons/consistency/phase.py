@@ -67,16 +67,21 @@ class ConsistencyPhase(PartialCheckpointModule):
         """Like :meth:`render`, but frame by frame. On a CPU, that allows several threads, which is faster."""
         return torch.cat(list(self.generator.map_batches(self.render, codes.to(self.device), self.device)))
 
+    def turn_of(self, step: int) -> int:
+        """Number a step of this device among those of all devices, so that each has other patches and samples."""
+        return step * self.trainer.world_size + self.global_rank
+
     def next_patch(self, batch: Batch, batch_idx: int) -> tuple[TrainingPatch, Batch]:
         """Return the patch that this step renders, and the batch with its images cropped to it."""
-        patch = TrainingPatch.at_step(batch_idx, self.settings.patch, self.flow_masks.size, self.current_epoch)
+        turn = self.turn_of(batch_idx)
+        patch = TrainingPatch.at_step(turn, self.settings.patch, self.flow_masks.size, self.current_epoch)
         return patch, {name: values if name in NO_IMAGES else patch.crop(values) for name, values in batch.items()}
 
     def flow_and_masks(
         self, images: Tensor, batch: Batch, patch: TrainingPatch = ENTIRE_CROP
     ) -> tuple[RenderedPair, PairFlow]:
         """Wrap the rendered images (2B, 3, H, W) of a batch, and compute their flow and masks."""
-        pair = RenderedPair(images, patch.pixels(self.flow_masks.size), self.lpips)
+        pair = RenderedPair(images, patch.pixels(self.flow_masks.size), self.lpips, self.recipe.lambda_l1)
         inputs, unoccluded = (stack_pair(batch[name]) if name in batch else None for name in ("input", "unoccluded"))
         return pair, self.flow_masks(pair, inputs, unoccluded)
 
@@ -135,5 +140,9 @@ class ConsistencyPhase(PartialCheckpointModule):
         fused = not self.trainer.gradient_clip_val  # in mixed precision, Lightning can't clip with a fused optimiser
         groups = parameter_groups(trained, settings.lr, settings.kernel_lr, *scale)
         groups += [{"params": list(noises), "lr": settings.noise_lr}] if noises else []
-        optimiser = Muon(groups, settings.lr, fused=fused)
-        return scheduled(optimiser, int(self.trainer.estimated_stepping_batches), settings.schedule)
+        return self.with_schedule(Muon(groups, settings.lr, fused=fused))
+
+    def with_schedule(self, optimiser: torch.optim.Optimizer, rise: int = 1) -> OptimizerLRScheduler:
+        """Give an optimiser the phase's schedule. If that has a warm-up, it lasts for at least ``rise`` steps."""
+        steps = int(self.trainer.estimated_stepping_batches)
+        return scheduled(optimiser, steps, self.settings.schedule, rise, self.settings.warm_up)

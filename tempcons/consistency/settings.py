@@ -7,7 +7,7 @@ from tempcons.base.settings.components import TARGET, Component
 from tempcons.base.settings.old_names import CHOICES
 from tempcons.base.settings.typed import build_dataclass, convert_value, settings_of
 from tempcons.errors import ConfigError, check_number
-from tempcons.networks.training.settings import Schedule
+from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
 
 PHASE_NAMES = ("phase1", "phase2")
 OWN_TERMS = ("photo", "eps", "rf", "r", "m", "target", "sharp")  # names of the bundled losses in logs
@@ -43,13 +43,20 @@ class PhaseSettings:
 
     lr: float  # learning rate of Adam, or of the SGD that trains the mappers "motion" and "frames"
     epochs: int  # an epoch is one pass over the pairs, unless ``steps`` limits it
-    schedule: Schedule = "constant"  # "constant" (the paper), or "cosine": a short warm-up, then decay to 0
+    schedule: Schedule = "constant"  # after the warm-up: "constant" (the paper), or "cosine", which decays to 0
     # learning rate of Muon for the generator's convolution kernels; None: Adam trains them too
     kernel_lr: float | None = None
     steps: int | None = None  # maximum number of optimiser steps per epoch; 0: no training; None: no limit
     patch: float = 1.0  # side of the square that a step renders, as a fraction of the frame's side
     noise_lr: float | None = None  # phase 2: Adam's learning rate for a clip's moving noise maps; None freezes them
     growth: float = 0.0  # above 32 frames, ``steps`` is multiplied by (frames / 32) ** growth
+    warm_up: float = WARM_UP_FRACTION  # fraction of the steps over which the learning rate rises; the paper has none
+    divide_steps: bool = False  # several devices divide ``steps`` among them; otherwise each takes them all
+
+    def with_rates_times(self, factor: float) -> "PhaseSettings":
+        """Return these settings with all learning rates multiplied."""
+        kernel_lr, noise_lr = (rate and factor * rate for rate in (self.kernel_lr, self.noise_lr))
+        return replace(self, lr=factor * self.lr, kernel_lr=kernel_lr, noise_lr=noise_lr)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,6 +70,8 @@ class Recipe:
     lambda_rf: float  # size of the residuals (Eq. 4); phase 1
     lambda_r: float  # local regularisation (Eq. 7); phase 2
     lambda_m: float  # similarity to the input outside the edit (Eq. 6); phase 2, in-domain
+    lambda_l1: float = 1.0  # mean absolute difference, added to each LPIPS of the losses and masks; not in the paper
+    r_factor: float = 0.1  # factor of both terms of L_r, as in PTI; Eq. 7 has none
     lambda_target: float  # distance to the target video; not in the paper
     lambda_sharp: float  # local detail lost relative to the direct edit; not in the paper
     min_sharpness: float = 0.0  # relative to the direct edit; a phase that ends below it is partly undone
@@ -73,7 +82,7 @@ class Recipe:
         0.0  # phase 1: weight of the pixels' root mean square error within the distance to the target
     )
     pairs: Literal["anchor", "neighbour", "both"]  # "anchor" is the paper's; "both" repeats anchor pairs twice
-    # in phase 1, keep the anchor's image fixed at the direct edit and refine only the other frame of a pair
+    # phase 1 trains against the anchor's image in the direct edit; the trained MLP still moves the anchor's code
     fixed_anchor: bool = False
     typical_anchor: bool = False  # a run's anchor is a typical, sharp frame; otherwise the middle one
     rare_frames: bool = False  # every third step prefers the frames that few others resemble
@@ -87,6 +96,8 @@ class Recipe:
     frozen_share: float  # fraction of the synthesis layers, counted from the last, that is frozen out-of-domain
     visibility: float  # k of M^vis = exp(-k eps)
     outside_power: float  # power of (1 - M^PD) in Eq. 6
+    mask_eps: bool = True  # L_eps is weighted by M^vis, as in the released code; otherwise it covers all pixels
+    mask_parts: bool = True  # eyes and mouth count as occluded while they open or close; not in the paper
     detach_masks: bool  # stop gradients at the masks; otherwise masking out pixels also lowers the loss
     # Where phase 1 starts: at the direct edit ("zero"), near it ("random"), or at :mod:`.solved_residuals` ("solved").
     # "solved" acts like "zero" if the recipe has no target, or if the mapper is "levels".
@@ -116,8 +127,23 @@ class Recipe:
             check_number(f"{name}.steps", phase.steps, 0)
             check_number(f"{name}.noise_lr", phase.noise_lr, 0)
             check_number(f"{name}.growth", phase.growth, 0)
+            if not 0 <= phase.warm_up <= 1:
+                raise ConfigError("config", f"{name}.warm_up = {phase.warm_up}", "use a fraction from 0 to 1")
             if not 0 < phase.patch <= 1:
                 raise ConfigError("config", f"{name}.patch = {phase.patch}", "use a fraction above 0, and at most 1")
+
+    def on_devices(self, count: int) -> "Recipe":
+        """Return the recipe that each of ``count`` devices trains with.
+
+        A phase whose steps are divided takes fewer steps on larger batches. Its learning rates and its weight decay
+        therefore grow with the square root of ``count``. Source: Malladi et al. 2022, "On the SDEs and Scaling Rules
+        for Adaptive Gradient Algorithms".
+        """
+        first, second = (
+            count**0.5 if phase.divide_steps and phase.steps else 1 for phase in (self.phase1, self.phase2)
+        )
+        phase1, phase2 = self.phase1.with_rates_times(first), self.phase2.with_rates_times(second)
+        return replace(self, phase1=phase1, phase2=phase2, weight_decay=second * self.weight_decay)
 
 
 RECIPE = tuple(settings_of(Recipe))  # the names of a recipe's settings

@@ -73,9 +73,9 @@ class Family(PhaseNetworks):
         """Return the entries of :attr:`keys` that a stage depends on, to be merged with its other inputs."""
         return {"family": {part: self.keys[part] for part in parts}}
 
-    def to_device(self) -> None:
-        super().to_device()
-        self.generator.to(self.device)
+    @property
+    def movable(self) -> list[object]:
+        return [*super().movable, self.generator]
 
 
 def load_family(

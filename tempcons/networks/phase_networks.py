@@ -31,6 +31,16 @@ class PhaseNetworks:
             return None
         return Thumbnails(generator, self.thumbnail_head)
 
+    @property
+    def movable(self) -> list[object]:
+        """The networks that stages expect on the device."""
+        return [self.flow, self.measuring_flow, self.second_flow, self.perceptual]
+
     def to_device(self) -> None:
         """Move the networks to the device. Lightning leaves them on the CPU after a fit."""
-        move_networks(self.device, self.flow, self.measuring_flow, self.second_flow, self.perceptual)
+        move_networks(self.device, *self.movable)
+
+    def leave_device(self) -> None:
+        """Move the networks to the CPU, and hand the GPU memory that PyTorch has cached to other processes."""
+        move_networks("cpu", *self.movable)
+        torch.cuda.empty_cache()

@@ -77,7 +77,7 @@ def test_a_step_compares_its_patch_with_the_same_part_of_the_target(generator, n
     patch.crop(target).neg_()  # equal to the frames within the patch of step 1 only
     losses = []
     for step in (1, 2):
-        phase.trainer = SimpleNamespace(world_size=1, global_step=step, current_epoch=0)
+        phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=step, current_epoch=0)
         phase.training_step({"codes": codes[None], "direct": direct[None], "target": target[None]}, step)
         losses.append(phase.loss_terms["target"].item())
     assert losses[0] < 1e-4 and losses[1] > 1e-2
@@ -95,6 +95,6 @@ def test_the_lazy_regularisation_sees_the_entire_crop(generator):
     phase.flow_masks, visits = FlowMaskCallback(ZeroFlow(), SIZE, recipe), torch.zeros(SIZE, SIZE)
     phase.local_regularisation = lambda codes, patch: patch.crop(visits).add_(1).sum()
     for step in range(24):
-        phase.trainer = SimpleNamespace(global_step=step)
+        phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=step)
         phase.lazy_regularisation(tiny_codes(generator, 2))
     assert visits.min() > 0

@@ -63,7 +63,7 @@ def make_phase(kind: str, domain: Domain, recipe: Recipe) -> tuple[Any, Batch]:
 
 def set_step(phase: ConsistencyPhase, step: int) -> None:
     """Attach a fake trainer at a given step. The values for the loggers are stored in ``phase.logged``."""
-    phase.trainer = SimpleNamespace(world_size=1, global_step=step, current_epoch=0)  # type: ignore[assignment]
+    phase.trainer = SimpleNamespace(world_size=1, global_rank=0, global_step=step, current_epoch=0)  # type: ignore[assignment]
     phase.log_dict = lambda values, logger=True, **_: logger and setattr(phase, "logged", values)  # type: ignore[method-assign, assignment]
 
 

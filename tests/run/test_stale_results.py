@@ -44,7 +44,7 @@ CHANGES = {
     """,
     f"{INVERSION} inversion.noise.sizes=[]": "inversion.noise.finest_size=16",
     f"{STYLE} phase=latent residual_motion=0": """
-        target_pixels=90
+        target_pixels=90 lambda_l1=90 mask_eps=false mask_parts=false phase1.warm_up=0
         lambda_photo=900 lambda_eps=900 lambda_target=0 lambda_sharp=900 pairs=anchor fixed_anchor=true
         rare_frames=false pairs_per_step=2 visibility=900 detach_masks=false family.flow.updates=2 flow=dis
         alpha=0.5 lambda_rf=9 mapper=levels mapper_init=zero target_anchor=20 target_data=5 anchor=0 anchor_window=2
@@ -58,6 +58,7 @@ CHANGES = {
         lambda_r=900 weight_decay=0.01 lambda_m=900 regularise_every=1 first_layer=1 last_layer=6 frozen_share=0.2
         outside_power=3 thumbnails=false phase2.lr=0.01 phase2.epochs=2 phase2.schedule=constant phase2.kernel_lr=0.1
         phase2.noise_lr=0.1 phase2.steps=1 phase2.growth=0.5 phase2.patch=0.5 recipe=released_code
+        r_factor=90 phase2.warm_up=1
     """,
     STYLE: """
         refit_motion=false residual_motion=1 seed=1 edit=nada_elf edit.strength=0.5 edit.from=0.04s edit.to=0.06s
@@ -81,6 +82,7 @@ WITHOUT_CASE = {
     "they choose hardware, which changes only the rounding": "trainer.accelerator trainer.num_threads trainer.workers",
     "the tiny networks offer no other value": "family.generator family.size family.flow.weights metrics.identity",
     "they belong to an edit's file, which edit=... changes": "edit.layer edit.mobile edit.ffhq",
+    "they act only with several processes": "phase1.divide_steps phase2.divide_steps",
     "they need other files or processes": "codes clip.fps stitch.tuning trainer.devices",
 }
 CASES = [(run, change) for run, changes in CHANGES.items() for change in changes.split()]

@@ -2,9 +2,11 @@
 
 import ctypes
 import sys
+from threading import Event
 
 M_TRIM_THRESHOLD, M_MMAP_THRESHOLD, M_ARENA_MAX = -1, -3, -8
 USUAL_THRESHOLD = 32 << 20  # bytes; glibc raises its threshold up to this in a program that frees large blocks
+KEEPING = Event()  # set while freed memory is kept, which glibc can't be asked
 
 
 def keep_freed_memory() -> None:
@@ -12,6 +14,7 @@ def keep_freed_memory() -> None:
 
     Feature maps are tens of MB; mapping and clearing their pages again costs up to a third of a step on a CPU.
     """
+    KEEPING.set()
     if sys.platform.startswith("linux"):
         libc = ctypes.CDLL(None)
         if not libc.mallopt(M_MMAP_THRESHOLD, 1 << 30):  # refused by glibc before 2.35
@@ -22,6 +25,7 @@ def keep_freed_memory() -> None:
 
 def stop_keeping_freed_memory() -> None:
     """Return large freed blocks to the system again. glibc has no way to lift the limit on arenas."""
+    KEEPING.clear()
     if sys.platform.startswith("linux"):
         ctypes.CDLL(None).mallopt(M_MMAP_THRESHOLD, USUAL_THRESHOLD)
         ctypes.CDLL(None).mallopt(M_TRIM_THRESHOLD, 2 * USUAL_THRESHOLD)

@@ -15,13 +15,13 @@ def nearby_codes(codes: Tensor, sampled: Tensor, distance: float) -> Tensor:
     return codes + distance * direction / length
 
 
-def local_regularisation_loss(distance: Tensor, old: Tensor, new: Tensor) -> Tensor:
+def local_regularisation_loss(distance: Tensor, old: Tensor, new: Tensor, factor: float = 0.1) -> Tensor:
     """L_r (Eq. 7): distance between images (B, 3, H, W) of the original and the tuned generator at codes W_r.
 
-    ``distance`` (B,) is the perceptual distance between ``old`` and ``new``. Both terms have weight 0.1 as in PTI, from
-    which the paper takes this loss, so that lambda_r has the same scale.
+    ``distance`` (B,) is the perceptual distance between ``old`` and ``new``. Both terms are multiplied by ``factor``.
+    Eq. 7 has none, but PTI, from which the paper takes this loss, and the paper's released code have 0.1.
     """
-    return 0.1 * (distance.mean() + (old - new).square().mean())
+    return factor * (distance.mean() + (old - new).square().mean())
 
 
 def sharpness_loss(images: Tensor, reference: Tensor, excess: float = 0.0, period: int | None = None) -> Tensor:

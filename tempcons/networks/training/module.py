@@ -6,8 +6,9 @@ from typing import Any
 import pytorch_lightning as pl
 import torch
 from pytorch_lightning.utilities.types import OptimizerLRScheduler
+from torch.optim.lr_scheduler import LambdaLR
 
-from tempcons.networks.training.settings import Schedule
+from tempcons.networks.training.settings import WARM_UP_FRACTION, Schedule
 
 
 class PartialCheckpointModule(pl.LightningModule):
@@ -26,13 +27,18 @@ class PartialCheckpointModule(pl.LightningModule):
         checkpoint["state_dict"] = {**self.state_dict(), **checkpoint["state_dict"]}
 
 
-def lr_factor(step: int, steps: int, schedule: Schedule, rise: int = 1) -> float:
-    """Return the learning rate's factor: linear warm-up over at least ``rise`` steps, then constant or cosine."""
-    warm_up = min(1.0, (step + 1) / max(rise, steps // 20))
-    return warm_up if schedule == "constant" else warm_up * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
+def lr_factor(step: int, steps: int, schedule: Schedule, rise: int = 1, warm_up: float = WARM_UP_FRACTION) -> float:
+    """Return the learning rate's factor: a linear warm-up, then constant or cosine.
+
+    The warm-up lasts for the fraction ``warm_up`` of the steps, but for at least ``rise`` steps. 0 turns it off.
+    """
+    risen = min(1.0, (step + 1) / max(rise, int(warm_up * steps))) if warm_up else 1.0
+    return risen if schedule == "constant" else risen * 0.5 * (1 + math.cos(math.pi * min(1.0, step / steps)))
 
 
-def scheduled(optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule, rise: int = 1) -> OptimizerLRScheduler:
-    """Return the result of ``configure_optimizers`` for a learning rate that is updated at every step."""
-    scheduler = torch.optim.lr_scheduler.LambdaLR(optimiser, lambda step: lr_factor(step, steps, schedule, rise))
+def scheduled(
+    optimiser: torch.optim.Optimizer, steps: int, schedule: Schedule, rise: int = 1, warm_up: float = WARM_UP_FRACTION
+) -> OptimizerLRScheduler:
+    """Return the result of ``configure_optimizers`` for a learning rate that follows :func:`lr_factor` at each step."""
+    scheduler = LambdaLR(optimiser, lambda step: lr_factor(step, steps, schedule, rise, warm_up))
     return {"optimizer": optimiser, "lr_scheduler": {"scheduler": scheduler, "interval": "step"}}

@@ -2,9 +2,11 @@
 
 import io
 import logging
+import pickle
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from multiprocessing import Pipe, set_start_method
 from multiprocessing.connection import Connection
 from multiprocessing.reduction import ForkingPickler
@@ -18,6 +20,7 @@ from torch import Tensor, nn
 from torch.multiprocessing.reductions import reduce_tensor
 from torch.multiprocessing.spawn import ProcessException
 
+from tempcons.base.runtime.allocator import KEEPING, keep_freed_memory
 from tempcons.base.runtime.events import Event, emit, subscribe
 from tempcons.errors import TempconsError
 
@@ -46,8 +49,10 @@ class SpawnedDDP(DDPStrategy):
     pipe: Connection  # the connection to the parent process, which :func:`relay_messages` sets
 
     def __init__(self, ignored: Sequence[str]) -> None:
-        super().__init__(start_method=START_METHOD)
-        self.ignored = ignored
+        # Lightning would choose NCCL for GPUs, which Windows lacks.
+        backend = None if torch.distributed.is_nccl_available() else "gloo"
+        super().__init__(start_method=START_METHOD, process_group_backend=backend)
+        self.ignored, self.keeps_memory = ignored, KEEPING.is_set()
 
     def setup_environment(self) -> None:
         for message in (*self.ignored, *HARMLESS_WARNINGS):
@@ -57,6 +62,8 @@ class SpawnedDDP(DDPStrategy):
         logging.getLogger("pytorch_lightning.profilers").setLevel(logging.INFO)  # a report that the user asked for
         PACKAGE_LOG.setLevel(logging.INFO)
         PACKAGE_LOG.addHandler(_PipeHandler(self.pipe))
+        if self.keeps_memory:  # as the parent does
+            keep_freed_memory()
         # Start a data loader's workers in the system's usual way. Spawned like this process, each would import PyTorch.
         set_start_method(None, force=True)
         super().setup_environment()
@@ -71,7 +78,7 @@ class _Launcher(_MultiProcessingLauncher):
     _strategy: SpawnedDDP
 
     def launch(self, *args: Any, **kwargs: Any) -> Any:
-        with _tensors_by_value():
+        with _tensors_by_value(), _starting_together():
             return super().launch(*args, **kwargs)
 
     def _wrapping_function(self, *args: Any, **kwargs: Any) -> None:
@@ -81,6 +88,34 @@ class _Launcher(_MultiProcessingLauncher):
         except (TempconsError, torch.cuda.OutOfMemoryError) as error:
             self._strategy.pipe.send(error)
             raise
+
+
+@contextmanager
+def _starting_together() -> Iterator[None]:
+    """Let new processes import their modules at the same time, which takes each of them several seconds.
+
+    Python starts a process only when the previous one has read its arguments, and unpickling them imports Lightning.
+    """
+    start = torch.multiprocessing.start_processes
+    torch.multiprocessing.start_processes = lambda fn, args, **options: start(_PackedCall(fn, args), **options)  # type: ignore[assignment, misc]
+    try:
+        yield
+    finally:
+        torch.multiprocessing.start_processes = start
+
+
+class _PackedCall:
+    """A function with all arguments but its first. It is pickled as one block, which is read before it is unpacked."""
+
+    def __init__(self, function: Callable[..., None], arguments: Sequence[Any]) -> None:
+        self.call = partial(_call_with_rank, function, arguments)
+
+    def __reduce__(self) -> tuple[Any, tuple]:
+        return pickle.loads, (bytes(ForkingPickler.dumps(self.call)),)
+
+
+def _call_with_rank(function: Callable[..., None], arguments: Sequence[Any], rank: int) -> None:
+    function(rank, *arguments)
 
 
 @contextmanager

@@ -1,0 +1,3 @@
+# The paper uses stitch tuning for in-domain edits (Section 3.4).
+defaults:
+  - /stitch/tuned@_here_
