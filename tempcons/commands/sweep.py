@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import shlex
 import sys
 from collections.abc import Sequence
 from functools import partial
@@ -10,13 +11,13 @@ from pathlib import Path
 from tempcons.base.settings import old_names
 from tempcons.base.settings.cli import report_errors
 from tempcons.commands import new_parser
-from tempcons.run.sweep.results import command_line, count_states, read_jobs, read_metrics
+from tempcons.run.sweep.results import command_line, count_states, describe_skipped, read_jobs, read_metrics
 from tempcons.run.sweep.summary import summary_text
 from tempcons.run.sweep.tables import FORMATS, jobs_table, paper_table, to_text
 
 DESCRIPTION = """Read the folder of a sweep, or create its dashboard.
 
-status DIR        which jobs are done, failed or missing
+status DIR        which jobs are done, failed, skipped or missing
 table DIR         settings and metrics, averaged over the seeds; --format csv has a row for each finished job
 paper DIR         each method's results for each edit; with --table, next to the paper's published numbers
 plot DIR          write DIR/NAME.png: the metrics over the swept settings
@@ -50,7 +51,8 @@ def main(arguments: Sequence[str]) -> None:
 
 def read_folder(folder: Path, options: argparse.Namespace) -> None:
     """Run an action on a sweep's folder, and print how many of its jobs are done."""
-    jobs = read_jobs(folder)
+    experiment = f"table{options.table}" if options.command == "paper" and options.table else None
+    jobs = read_jobs(folder, experiment=experiment)
     if options.command == "status":
         print(jobs.reset_index().to_string(index=False, na_rep="-"))
     elif options.command == "report":
@@ -64,7 +66,9 @@ def read_folder(folder: Path, options: argparse.Namespace) -> None:
         path = (options.out or folder) / f"{folder.resolve().name}.png"
         print(f"plot: {write_plot(jobs_table(jobs, read_metrics(folder)), path)}")
     else:
-        metrics, command = read_metrics(folder), command_line(folder)
+        metrics, command = read_metrics(folder, experiment), command_line(folder)
+        if experiment and experiment not in command and "experiment" in read_jobs(folder):  # that ran another table
+            command = shlex.join(["tempcons", "sweep", "paper", str(folder), "--table", options.table])
         if options.command == "table":
             format_as = partial(summary_text, jobs_table(jobs, metrics))
         else:
@@ -77,4 +81,4 @@ def read_folder(folder: Path, options: argparse.Namespace) -> None:
                 path = options.out / f"{folder.resolve().name}.{kind}"
                 path.write_text(format_as(kind, command), encoding="utf-8")
                 print(path)
-    print(count_states(jobs), file=sys.stderr)
+    print(*describe_skipped(jobs), count_states(jobs), sep="\n", file=sys.stderr)

@@ -6,12 +6,15 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tempcons.api import compose
-from tempcons.base.settings.cli import report_errors
+from tempcons.base.settings.cli import compose_overrides, report_errors
+from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.migration import without_gone
 from tempcons.commands import log_to_terminal
 from tempcons.errors import WeightsError
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.fetch import fetch
+from tempcons.run.arguments import expand_arguments
+from tempcons.run.sweep.names import setting_name
 
 
 def list_weights() -> None:
@@ -45,6 +48,22 @@ def inspect_file(path: Path) -> None:
     print(f"{path}: {checkpoint.kind}{size}, {len(checkpoint.state)} tensors, {count:,} numbers")
 
 
+def needed_weights(settings: Sequence[str]) -> list[str]:
+    """Return the weights of a run, or of all jobs in an experiment's grid. Jobs that a sweep skips are left out."""
+    params = compose_overrides(expand_arguments(settings), with_hydra=True).hydra.sweeper.get("params") or {}
+    fixed = {"clip.path", "seed", *map(setting_name, settings)}  # the first two need no weights
+    if not (grid := [f"{name}={values}" for name, values in params.items() if name not in fixed]):
+        return compose(*settings).official_weights()
+    names = []
+    for job in expand_jobs(grid):
+        needed = compose(*job, *settings).official_weights()
+        if reason := "; ".join(filter(None, map(registry.why_unavailable, needed))):
+            print(f"left out {' '.join(job)}: {reason}", file=sys.stderr)
+        else:
+            names += needed
+    return names
+
+
 def main(arguments: Sequence[str] | None = None) -> None:
     """Parse the arguments and run the subcommand."""
     parser = argparse.ArgumentParser(prog="tempcons weights", description=__doc__)
@@ -53,7 +72,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
     fetch_parser = commands.add_parser("fetch", help="download, verify and install weights")
     fetch_parser.add_argument("names", nargs="*", metavar="NAME", help="NAME=PATH installs a local file")
     settings = fetch_parser.add_argument("--for", nargs="+", default=[], dest="settings", metavar="SETTING")
-    settings.help = "fetch all weights that a run with these settings needs, such as family=ffhq edit=eyeglasses"
+    settings.help = "fetch all weights that a run or an experiment needs, such as family=ffhq edit=eyeglasses"
     commands.add_parser("verify", help="verify installed weights").add_argument("names", nargs="*")
     commands.add_parser("inspect", help="show which network a file contains").add_argument("file", type=Path)
     options = parser.parse_args(arguments)
@@ -65,7 +84,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
             list_weights()
         elif options.command == "fetch":
             names = without_gone(dict.fromkeys(options.names))
-            fetch([*names, *(compose(*options.settings).official_weights() if options.settings else [])])
+            fetch([*names, *(needed_weights(options.settings) if options.settings else [])])
         elif options.command == "verify":
             sys.exit(min(1, verify_weights(options.names)))
         else:

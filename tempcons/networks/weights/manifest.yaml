@@ -232,6 +232,11 @@ latent-transformer-eyeglasses: &transformer
   licence: InterDigital's (research only)
   page: https://github.com/InterDigitalInc/latent-transformer
   sources: ["drive:14uipafI5mena7LFFtvPh6r5HdzjBqFEt#tnet_15.pth.tar"]
+latent-transformer-no-beard:
+  <<: *transformer
+  what: Latent Transformer of CelebA's attribute 24, no beard
+  file: latent_transformer/tnet_24.pth.tar
+  sources: ["drive:14uipafI5mena7LFFtvPh6r5HdzjBqFEt#tnet_24.pth.tar"]
 latent-transformer-smiling:
   <<: *transformer
   what: Latent Transformer of CelebA's attribute 31, smiling

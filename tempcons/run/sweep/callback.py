@@ -43,10 +43,10 @@ class SweepCallback(Callback):
         print(f"sweep: {config.hydra.sweep.dir}", flush=True)
 
     def on_multirun_end(self, config: DictConfig, **kwargs: Any) -> None:
-        """Print the sweep's table and its failed jobs, and write its page. Exit with 1 unless all jobs are done."""
+        """Print the sweep's table and its failed jobs, and write its page. Exit with 1 if work remains."""
         # Imported here because they load pandas and matplotlib, which --help doesn't need.
         from tempcons.run.sweep.page import write_sweep_page
-        from tempcons.run.sweep.results import count_states, describe_job, read_jobs
+        from tempcons.run.sweep.results import count_states, describe_job, describe_skipped, read_jobs
 
         folder = Path(config.hydra.sweep.dir)
         with report_errors():
@@ -56,12 +56,12 @@ class SweepCallback(Callback):
                 print_results(folder, set(jobs.index))
             for _, job in jobs[jobs.state == "failed"].iterrows():
                 print(f"failed: {describe_job(job)}: {job.error}", file=sys.stderr)
-            print(f"sweep {folder}: {count_states(jobs)}", file=sys.stderr)
+            print(*describe_skipped(jobs), f"sweep {folder}: {count_states(jobs)}", sep="\n", file=sys.stderr)
             print(f"report: {write_sweep_page(folder)}", flush=True)
         except (InputError, OSError) as error:
             print(f"no report: {error}", file=sys.stderr)
         finally:
-            if any(jobs.state != "done"):
+            if not jobs.state.isin(["done", "skipped"]).all() or not any(jobs.state == "done"):
                 print("repeat the command to run only the unfinished jobs", file=sys.stderr)
                 sys.exit(1)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pandas as pd
 import yaml
-from omegaconf import DictConfig
+from omegaconf import DictConfig, OmegaConf
 
 from tempcons.base.settings.help import program
 from tempcons.base.settings.hydra_internals import expand_jobs
@@ -30,15 +30,16 @@ CHANGES = {"change": "e_warp", "change_lai2018": "e_warp_lai2018"}  # relative c
 SETTINGS_WITH_COLUMNS = ["edit", "phase", "seed", "clip.path"]
 
 
-def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.DataFrame:
+def read_jobs(folder: Path, latest: bool = False, metrics: bool = False, experiment: str | None = None) -> pd.DataFrame:
     """Return a sweep's jobs, indexed by folder name. Jobs that were never started have the index "".
 
     Args:
         latest: return only the jobs of the latest command, if its sweeper plans them in advance.
         metrics: add the ``METRIC_COLUMNS`` of each job's result. They are NaN for an unfinished job.
+        experiment: return only the jobs of this experiment, if there are any. Several experiments may share a folder.
 
     Returns:
-        ``state`` ("done", "failed" or "missing"), ``error``, and every setting that differs between jobs.
+        ``state`` ("done", "failed", "skipped" or "missing"), ``error``, and every setting that differs between jobs.
 
     Raises:
         InputError: no sweep in ``folder``; with ``metrics``, also if no job is finished.
@@ -63,11 +64,14 @@ def read_jobs(folder: Path, latest: bool = False, metrics: bool = False) -> pd.D
         rows.append(row | dict(override.lstrip("+~").partition("=")[::2] for override in overrides))
     if not rows:
         raise InputError("sweep", f"no jobs in {folder}", "give the folder that a sweep printed at its start")
-    jobs = pd.DataFrame(rows).set_index("job")
+    own = [row for row in rows if experiment in re.findall(r"\w+", row.get("experiment", ""))]
+    jobs = pd.DataFrame(own or rows).set_index("job")
     relevant = [name for name in jobs.columns[2:] if re.split("[./]", name)[0] not in NOT_IN_KEY]
     swept = [name for name in relevant if jobs[name].nunique(dropna=False) > 1]
     jobs = jobs[["state", "error", *swept]]
-    return jobs.join(read_metrics(folder).query("is_result").set_index("job")[METRIC_COLUMNS]) if metrics else jobs
+    if not metrics:
+        return jobs
+    return jobs.join(read_metrics(folder, experiment).query("is_result").set_index("job")[METRIC_COLUMNS])
 
 
 def read_command(folder: Path) -> Any:
@@ -88,7 +92,7 @@ def planned_jobs(folder: Path) -> list[tuple[str, ...]]:
 def command_line(folder: Path) -> str:
     """Return the command that runs the sweep."""
     command = read_command(folder)
-    arguments = command.overrides.task if command else []
+    arguments: Any = OmegaConf.to_container(command.overrides.task) if command else []  # as typed, unresolved
     # Hydra lists its own settings apart from the task's. Of these, only the user's folders decide what runs.
     sources = command.runtime.get("config_sources", []) if command else []
     folders = [f"--config-dir={source.path}" for source in sources if source.provider == "command-line"]
@@ -101,14 +105,20 @@ def count_states(jobs: pd.DataFrame) -> str:
     return ", ".join(f"{number} {state}" for state, number in jobs.state.value_counts().sort_index().items())
 
 
+def describe_skipped(jobs: pd.DataFrame) -> list[str]:
+    """Return a line for each reason why jobs were skipped."""
+    reasons = jobs[jobs.state == "skipped"].error.value_counts(sort=False)
+    return [f"left out {count} job{'s' * (count > 1)}: {reason}" for reason, count in reasons.items()]
+
+
 def describe_job(job: pd.Series) -> str:
     """Format the swept settings in a row of :func:`read_jobs`, as in 'lambda_r=50 alpha=0.04'."""
     settings = job.drop(["state", "error"]).dropna()
     return " ".join(f"{name}={value}" for name, value in settings.items())
 
 
-def read_metrics(folder: Path) -> pd.DataFrame:
-    """Return the metrics of every method in every finished job.
+def read_metrics(folder: Path, experiment: str | None = None) -> pd.DataFrame:
+    """Return the metrics of every method in every finished job; see :func:`read_jobs` for ``experiment``.
 
     Returns:
         ``job``, ``edit``, ``domain``, ``phase``, ``clip``, ``seed`` and ``settings`` (the other swept settings);
@@ -123,7 +133,7 @@ def read_metrics(folder: Path) -> pd.DataFrame:
         >>> metrics = tempcons.read_metrics(Path("outputs/sweeps/NAME"))  # doctest: +SKIP
         >>> metrics[metrics.is_result].groupby("settings").e_warp.mean()  # doctest: +SKIP
     """
-    jobs = read_jobs(folder)
+    jobs = read_jobs(folder, experiment=experiment)
     done = jobs[jobs.state == "done"].drop(columns=SETTINGS_WITH_COLUMNS, errors="ignore")
     if done.empty:
         raise InputError("sweep", f"none of {len(jobs)} jobs is finished", "run the same command again")
