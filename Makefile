@@ -2,6 +2,7 @@
 # make test    the fast tests, and one real journey for each thing that the README shows; PYTEST_ARGS="-k warp" picks some
 # make test-quick   only the fast tests
 # make test-all     all tests; it installs the extras
+# make test-gpu     the tests of the simulated GPU, on a real one; they are skipped without it
 # make lint    ruff and mypy
 # make setup   only the virtual environment, with the tools of tests and lint, and the files that it needs
 # make figures CLIPS=FOLDER   measure the tables of docs/results.md, or only TABLES="table1 styles"; SCALE=full takes three seeds
@@ -42,7 +43,7 @@ CHECK_VERSION := import sys; low, high = (tuple(map(int, v.split("."))) for v in
 REBUILD := $(shell $(RUN)/python -c 'import pip; $(CHECK_VERSION)' >/dev/null 2>&1 || echo venv-rebuild)
 
 .DEFAULT_GOAL := demo
-.PHONY: setup demo test test-quick test-all lint figures bytecode venv-rebuild torch-switch
+.PHONY: setup demo test test-quick test-all test-gpu lint figures bytecode venv-rebuild torch-switch
 
 setup: $(INSTALLED)
 
@@ -100,6 +101,10 @@ test-quick: $(INSTALLED) bytecode
 
 test-all: $(WITH_EXTRAS) bytecode
 	$(PYTEST) $(PYTEST_ARGS)
+
+# One process, so that the tests don't share the GPU's memory. TF32 is off, as some compare its results with the CPU's.
+test-gpu: $(INSTALLED) bytecode
+	TEMPCONS_TEST_GPU=1 NVIDIA_TF32_OVERRIDE=0 $(RUN)/python -m pytest -m gpu -rfEs $(PYTEST_ARGS)
 
 figures: $(RUNNABLE)
 	$(RUN)/python -m experiments.figures "$(CLIPS)" $(TABLES) --scale $(SCALE)

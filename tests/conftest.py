@@ -12,6 +12,8 @@ from pathlib import Path
 os.environ |= {"WANDB_MODE": "offline", "WANDB_ERROR_REPORTING": "false", "WANDB_SILENT": "true"}
 if os.environ.get("OMP_NUM_THREADS") == "1":  # as make sets it; OpenCV has a variable of its own
     os.environ.setdefault("OPENCV_FOR_THREADS_NUM", "1")
+if not (WANTS_REAL_GPU := os.environ.get("TEMPCONS_TEST_GPU") == "1"):  # only make test-gpu uses the machine's GPU
+    os.environ["CUDA_VISIBLE_DEVICES"] = ""
 
 TESTS = Path(__file__).parent
 SITE = TESTS / "helpers" / "site"
@@ -23,6 +25,7 @@ import torch
 from shared_work import IS_CACHING, share_composition, share_generator, share_recipes, share_tracking
 
 from tempcons.base.runtime.allocator import keep_freed_memory, release_freed_memory
+from tempcons.networks.training.gpu import gpu_problem
 
 # Files that take more than about ten seconds: they run whole commands, start processes, or use the real networks on
 # many frames. They count as marked ``slow``.
@@ -47,6 +50,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.path in paths:
             item.add_marker(pytest.mark.slow)
+        if WANTS_REAL_GPU and item.get_closest_marker("gpu") and (problem := gpu_problem()):
+            item.add_marker(pytest.mark.skip(reason=f"no usable GPU: {problem}"))
 
 
 def pytest_runtest_logstart() -> None:

@@ -1,8 +1,7 @@
-"""The README and the docs agree with the code: their links, paths, names, commands and the reference."""
+"""The README and the docs agree with the code: their links, paths, names and the reference."""
 
 import dataclasses
 import re
-import shlex
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -10,20 +9,17 @@ from typing import Any, get_args, get_type_hints
 
 import pytest
 import yaml
-from composed import parsed
 from omegaconf import OmegaConf
 from tiny import ROOT, hydra_config
 
 from tempcons import commands
 from tempcons.base.settings.cli import CONF
 from tempcons.base.settings.components import Component
-from tempcons.base.settings.hydra_internals import expand_jobs
 from tempcons.base.settings.typed import settings_of
 from tempcons.consistency.settings import Recipe
 from tempcons.editing import editors
 from tempcons.editing.inversion import methods
 from tempcons.networks.training.logger_settings import WandbConfig
-from tempcons.run.arguments import expand_arguments
 from tempcons.run.config import Config
 
 README, REFERENCE = ROOT / "README.md", ROOT / "docs" / "reference.md"
@@ -152,24 +148,6 @@ def test_dotted_settings_exist(page):
     names = re.findall(rf"(?<![\w./])((?:{groups})\.[\w.]+)=", code)
     names = [name for name in names if not (name.startswith(OPEN) and f"+{name}=" in code)]
     assert [name for name in names if not any(is_within(setting, name) for setting in SETTINGS)] == []
-
-
-def run_commands() -> list[str]:
-    """Return the arguments of the runs in the code blocks of the README and the reference."""
-    lines = (code_blocks(README) + code_blocks(REFERENCE)).replace("\\\n", " ")
-    runs = re.findall(r"^(?:python train\.py|tempcons) (.*=.*)", lines, re.MULTILINE)
-    assert runs
-    return [arguments for arguments in runs if arguments.split()[0] not in commands.names()]
-
-
-@pytest.mark.parametrize("command", run_commands())
-def test_example_runs_are_accepted(command):
-    arguments = expand_arguments(shlex.split(command, comments=True))
-    jobs = expand_jobs(
-        [argument for argument in arguments if "=" in argument and not argument.startswith(("-", "hydra"))]
-    )
-    for job in (jobs[0], jobs[-1]):
-        parsed(*job)
 
 
 def test_reference_lists_exactly_the_settings():

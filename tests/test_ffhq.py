@@ -14,31 +14,25 @@ from unittest.mock import patch
 import pytest
 import torch
 from composed import parsed
-from pretend_gpu import pretended_gpu
+from pretend_gpu import a_gpu, pretended_gpu
 from safetensors.torch import load_file
-from snapshots import install_names, tiny_generator, write_snapshot
 from tiny import same_state
 from tiny_assets import random_weights
 from tiny_family import face_clip
-from torch import Tensor, nn
-from torchvision.models.optical_flow import raft_small
+from tiny_official import generator, write_weights
 
 from tempcons.editing.edit import edit
 from tempcons.editing.inversion.methods import PTI
 from tempcons.errors import WeightsError
 from tempcons.faces.edited_crops import EditedCrops
-from tempcons.networks.encoders import E4EEncoder, ReStyleEncoder
 from tempcons.networks.family import load_family
-from tempcons.networks.latent_transformer import LatentTransformerNetwork
-from tempcons.networks.mapper import LevelsMapper
-from tempcons.networks.stylegan2 import Generator
 from tempcons.networks.training.settings import steps_for
 from tempcons.networks.weights import registry
 from tempcons.networks.weights.settings import ENCODERS
 from tempcons.networks.weights.stored import saved_codes
 from tempcons.run import pipeline
 
-SIZE, STYLE_DIM, ROWS, FRAMES = 64, 16, 10, 3
+FRAMES = 3
 SMALL_NETWORKS = (
     "family.size=null",
     *(f"family.flow.{setting}" for setting in ("kind=raft_small", "weights=raft-small", "size=48", "updates=1")),
@@ -75,59 +69,6 @@ def test_all_missing_weights_are_listed_before_any_stage(tmp_path, monkeypatch):
     assert not list((tmp_path / "cache").iterdir())
 
 
-def generator(seed: int) -> Generator:
-    channels = {4: 8, 8: 8, 16: 6, 32: 4, 64: 4}
-    return tiny_generator(SIZE, seed, style_dim=STYLE_DIM, channels=channels)
-
-
-def prefixed(prefix: str, network: nn.Module) -> dict[str, Tensor]:
-    return network.state_dict(prefix=f"{prefix}.")
-
-
-def write_weights(folder: Path) -> None:
-    """Write small random networks under the official names, in the official layouts."""
-    base = generator(1)
-    mean = base.style(torch.randn(4096, base.z_dim, generator=torch.Generator().manual_seed(0))).mean(0).detach()
-    with pytest.MonkeyPatch.context() as patch:
-        install_names(patch)
-        write_snapshot(registry.entry("stylegan2-ada-ffhq").path, base, mean)
-    encoders = {
-        "e4e-ffhq": ("Encoder4Editing", E4EEncoder(SIZE, STYLE_DIM)),
-        "restyle-psp-ffhq": ("BackboneEncoder", ReStyleEncoder(ROWS, False, STYLE_DIM)),
-        "restyle-e4e-ffhq": (
-            "ProgressiveBackboneEncoder",
-            ReStyleEncoder(ROWS, True, STYLE_DIM),
-        ),
-    }
-    contents: dict[str, Any] = {
-        name: {
-            "state_dict": prefixed("encoder", encoder) | prefixed("decoder", base),
-            "opts": {
-                "encoder_type": kind,
-                "n_iters_per_batch": 2,
-                "stylegan_size": SIZE,
-                "output_size": SIZE,
-            },
-            "latent_avg": mean.repeat(ROWS, 1),
-        }
-        for name, (kind, encoder) in encoders.items()
-    }
-    mapper = {
-        "state_dict": prefixed("mapper", LevelsMapper(STYLE_DIM, ROWS)),
-        "opts": {"stylegan_size": SIZE},
-    }
-    contents |= {"styleclip-eyeglasses": mapper, "nada-elf": {"g_ema": generator(2).state_dict()}}
-    contents |= {"latent-transformer-eyeglasses": LatentTransformerNetwork(ROWS, STYLE_DIM).state_dict()}
-    contents |= {
-        "interfacegan-smile": torch.ones(1, STYLE_DIM),
-        "raft-small": raft_small(weights=None).state_dict(),
-    }
-    for name, content in contents.items():
-        path = registry.entry(name).path
-        path.parent.mkdir(exist_ok=True)
-        torch.save(content, path)
-
-
 @pytest.fixture(scope="module")
 def base(tmp_path_factory) -> Iterator[Path]:
     folder = tmp_path_factory.mktemp("ffhq")
@@ -157,7 +98,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
         edits.append(edit(*arguments[:-1], with_unedited=True))  # the tests compare with the unedited codes
         return edits[-1]
 
-    with pretended_gpu(), patch("tempcons.run.stages.reference_frames.edit", record_edit):
+    with a_gpu(), patch("tempcons.run.stages.reference_frames.edit", record_edit):
         pipeline.run_pipeline(parsed("family=ffhq", *quick, *overrides), folder)
     steps = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))["steps"]
     return (
@@ -167,6 +108,7 @@ def run(base: Path, name: str, *overrides: str) -> tuple[dict[str, Any], dict[st
     )
 
 
+@pytest.mark.gpu
 @pytest.mark.slow
 def test_in_domain_with_every_baseline(base):
     """PTI on e4e codes, a StyleCLIP mapper, both phases, compositing."""
@@ -185,6 +127,7 @@ def test_in_domain_with_every_baseline(base):
     assert same_state(edited.generator, generator(1).state_dict() | tuned)
 
 
+@pytest.mark.gpu
 @pytest.mark.slow
 def test_out_of_domain(base):
     """ReStyle codes, a StyleGAN-NADA generator whose last layers stay frozen."""
@@ -197,6 +140,7 @@ def test_out_of_domain(base):
     assert not [name for name in tuned if name.startswith(("style.", "convs.7.", "to_rgbs.3."))]
 
 
+@pytest.mark.gpu
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "inversion",

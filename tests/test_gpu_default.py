@@ -9,13 +9,13 @@ import numpy as np
 import pytest
 import torch
 from composed import parsed
-from pretend_gpu import CPU, GPU, pretended_gpu
+from pretend_gpu import CPU, GPU, a_gpu
 from tiny import ROOT, tiny_codes, tiny_mobile
 from tiny_assets import random_weights
 from tiny_family import face_clip
 
 from tempcons.networks.family import load_family_generator
-from tempcons.networks.render import BYTES_PER_PX, render_batch, render_frames
+from tempcons.networks.render import render_batch, render_frames
 from tempcons.run import pipeline
 from tempcons.run.config import Config
 
@@ -45,7 +45,7 @@ def test_the_documented_settings_differ_from_a_gpus_default_only_in_the_device(e
     monkeypatch.setattr(torch.cpu, "_is_avx512_bf16_supported", lambda: True)  # such a CPU has another default
     on_cpu = in_effect(parsed(*EDITS[edit], *documented_settings()), CPU)
     monkeypatch.setattr("tempcons.networks.training.gpu.gpu_problem", lambda: None)
-    on_gpu = in_effect(parsed(*EDITS[edit]).on_gpu(), GPU)
+    on_gpu = in_effect(parsed(*EDITS[edit]), GPU)
     assert on_cpu.composed == on_gpu.composed and on_cpu == on_gpu
     assert (on_gpu.family.size, on_gpu.composed["budget"]["name"]) == (512, "thorough")
 
@@ -65,6 +65,7 @@ def stage(folder: Path, name: str) -> tuple[dict, np.ndarray]:
     return inputs, np.load(manifest.with_name("frames.npy")).astype(int)
 
 
+@pytest.mark.gpu
 @pytest.mark.slow
 def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     """With small random networks."""
@@ -73,7 +74,7 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     settings = f"clip.path={clip}", f"align.landmarks_path={points}", *noise, *EDITS["default"]
     with random_weights(tmp_path / "weights"):
         run(tmp_path / "cpu", *settings, *documented_settings())
-        with pretended_gpu():
+        with a_gpu():
             run(tmp_path / "gpu", *settings)
     for name in ("edit", "phase1", "phase2"):
         (cpu_inputs, cpu_frames), (gpu_inputs, gpu_frames) = (stage(tmp_path / side, name) for side in ("cpu", "gpu"))
@@ -82,12 +83,14 @@ def test_a_cpu_repeats_the_run_of_a_gpu(tmp_path):
     assert np.abs(cpu_frames - gpu_frames).mean() < 0.25 * np.abs(trained - direct).mean()
 
 
+@pytest.mark.gpu
 @pytest.mark.slow
 def test_the_real_networks_run_on_a_gpu_and_the_first_lines_say_how(tmp_path, caplog):
     """At half of a GPU's default size, which the test of the documented settings checks."""
-    with caplog.at_level("INFO"), pretended_gpu():
+    with caplog.at_level("INFO"), a_gpu():
         metrics = run(tmp_path, "clip.num_frames=2", "metrics.every_epochs=0", "family.size=256", *EDITS["zombie"])
-    assert "device: cuda (pretended, 24 GB), generator: 256 px, budget: thorough" in caplog.messages[:4]
+    first_lines = "\n".join(caplog.messages[:4])
+    assert re.search(r"device: cuda \(.+, \d+ GB\), generator: 256 px, budget: thorough", first_lines)
     assert metrics["phase2"]["lpips"] > 0 and metrics["full_frames"]["result"]["change"] > 1
 
 
@@ -96,12 +99,13 @@ def test_a_batch_suits_the_memory(gigabytes, size, batch):
     assert render_batch(gigabytes << 30, size) == batch
 
 
+@pytest.mark.gpu
 def test_frames_do_not_depend_on_the_batch_size(monkeypatch):
     generator, batches = tiny_mobile(), []
     codes, synthesis = tiny_codes(generator, 5), generator.synthesis
     on_cpu = render_frames(generator, codes, None, CPU).take(slice(None)).astype(int)
     monkeypatch.setattr(generator, "synthesis", lambda batch: batches.append(len(batch)) or synthesis(batch))
-    with pretended_gpu():
-        torch.cuda.get_device_properties(GPU).total_memory = 3 * BYTES_PER_PX * generator.size**2
+    monkeypatch.setattr("tempcons.networks.render.MAX_BATCH_SIZE", 3)
+    with a_gpu():
         on_gpu = render_frames(generator, codes, None, GPU).take(slice(None))
     assert batches == [3, 2] and np.abs(on_gpu - on_cpu).max() <= 1

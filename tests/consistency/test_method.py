@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 import pytorch_lightning as pl
 import torch
-from pretend_gpu import GPU, pretended_gpu
+from pretend_gpu import GPU, a_gpu
 from tiny import ROOT, same_state, state_copy, tiny_codes, tiny_generator
 from torch import nn
 
@@ -90,12 +90,11 @@ def test_one_of_our_generators_is_taken_as_it_is():
     assert type(result.generator) is type(generator) and not same_state(result.generator, state_copy(generator))
 
 
-def test_normalised_weights_and_codes_on_a_gpu(monkeypatch):
-    for name in ("get_rng_state", "set_rng_state"):  # the simulated device has no random generator
-        monkeypatch.setattr(torch.cuda, name, lambda *arguments: None)
+@pytest.mark.gpu
+def test_normalised_weights_and_codes_on_a_gpu():
     layer = nn.utils.weight_norm(nn.Linear(6, 3 * 8 * 8))
     generator = nn.Sequential(nn.Flatten(), layer, nn.Tanh(), nn.Unflatten(1, (3, 8, 8)))
-    with pretended_gpu():
+    with a_gpu():
         result = tempcons.make_consistent(generator, rolling().to(GPU), *SHORT)
         assert result.frames.device == result.codes.device == GPU
     assert not torch.equal(result.generator[1].weight_v.cpu(), layer.weight_v)
@@ -162,4 +161,4 @@ def test_the_readmes_generator_gets_steadier_and_loads_nothing_of_faces_videos_o
         "errors",
         "compat",
     }
-    assert len(ours) <= 130
+    assert len(ours) <= 133

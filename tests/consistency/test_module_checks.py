@@ -7,7 +7,7 @@ import pytest
 import pytorch_lightning as pl
 import torch
 import torch.nn.functional as F
-from pretend_gpu import GPU, pretended_gpu
+from pretend_gpu import GPU, a_gpu
 from torch import nn
 
 import tempcons
@@ -92,11 +92,12 @@ def test_a_module_with_state_is_called_from_one_thread_only(codes, monkeypatch, 
     assert threads == {threading.get_ident()}
 
 
+@pytest.mark.gpu
 def test_a_gpu_renders_a_module_of_unknown_size_frame_by_frame(codes):
     batches = []
     generator = ModuleGenerator(Decoder(lambda images: batches.append(len(images)) or images), codes[0])
     batches.clear()
-    with pretended_gpu():
+    with a_gpu():
         render_frames(generator, codes, None, GPU)
     assert batches == [1] * len(codes)
 

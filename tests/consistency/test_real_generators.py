@@ -7,7 +7,7 @@ import pytest
 import pytorch_lightning as pl
 import torch
 import torch.nn.functional as F
-from pretend_gpu import GPU, pretended_gpu
+from pretend_gpu import GPU, a_gpu
 from torch import nn
 
 import tempcons
@@ -173,13 +173,12 @@ class OnlyOnCuda(WithSampler):
 
 
 @pytest.fixture
-def gpu(monkeypatch):
-    for name in ("get_rng_state", "set_rng_state"):  # the simulated device has no random state of its own
-        monkeypatch.setattr(torch.cuda, name, lambda *arguments: None)
-    with pretended_gpu():
+def gpu():
+    with a_gpu():
         yield
 
 
+@pytest.mark.gpu
 @pytest.mark.parametrize("kind", [WithSampler, OnlyOnCuda])
 def test_a_generator_and_its_sampler_run_on_a_gpu(gpu, kind):
     decoder, latents = kind().to(GPU), flickering()[1].to(GPU)
@@ -187,6 +186,7 @@ def test_a_generator_and_its_sampler_run_on_a_gpu(gpu, kind):
     assert result.frames.device == result.codes.device == result.generator.last.weight.device == GPU
 
 
+@pytest.mark.gpu
 def test_saving_leaves_a_result_on_its_gpu(gpu, tmp_path):
     decoder = OnlyOnCuda().to(GPU)
     result = tempcons.make_consistent(decoder, flickering()[1].to(GPU), *SHORT, "phase=latent")
@@ -194,6 +194,7 @@ def test_saving_leaves_a_result_on_its_gpu(gpu, tmp_path):
     assert result.generator.last.weight.device == tempcons.load(tmp_path, decoder).frames.device == GPU
 
 
+@pytest.mark.gpu
 def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
     latents, options = flickering()[1].to(GPU), {"max_steps": 1, "logger": False, "enable_checkpointing": False}
     phases = tempcons.prepare_phases(Decoder().to(GPU), latents, "flow=dis")
@@ -203,6 +204,7 @@ def test_the_manuals_own_trainer_takes_codes_on_a_gpu(gpu):
     assert refined.shape == latents.shape and refined.device == phase2.render(refined).device == GPU
 
 
+@pytest.mark.gpu
 def test_a_gpu_refuses_strict_determinism(gpu):
     with pytest.raises(ConfigError, match=r"\+trainer.deterministic=warn"):
         tempcons.prepare_phases(Decoder(), flickering()[1].to(GPU), "+trainer.deterministic=true")

@@ -3,8 +3,9 @@
 Everything is computed on the CPU. Where a tensor is, its storage knows, which views share.
 """
 
+import os
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from types import SimpleNamespace
 from typing import Any
 
@@ -18,6 +19,7 @@ from torch.overrides import TorchFunctionMode
 from torch.utils._python_dispatch import TorchDispatchMode
 
 CPU, GPU = torch.device("cpu"), torch.device("cuda", 0)
+IS_REAL = os.environ.get("TEMPCONS_TEST_GPU") == "1"  # as ``make test-gpu`` sets it
 REAL_DEVICE, REAL_TO = torch._C.TensorBase.device, torch._C.TensorBase.to
 # Operations that CUDA allows on tensors of both devices; the result is where the first one is.
 MIXED = (
@@ -136,6 +138,11 @@ class Random(torch.Generator):
     device = property(lambda self: self.asked)
 
 
+def a_gpu() -> AbstractContextManager[None]:
+    """The device of tests that are marked ``gpu``: the simulated one, or for ``make test-gpu`` the machine's own."""
+    return nullcontext() if IS_REAL else pretended_gpu()
+
+
 @contextmanager
 def pretended_gpu() -> Iterator[None]:
     """PyTorch and Lightning find a GPU."""
@@ -147,6 +154,7 @@ def pretended_gpu() -> Iterator[None]:
         trainer(self, **{**options, "accelerator": "auto", "devices": 1, "strategy": strategy})
 
     with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("CUDA_VISIBLE_DEVICES", "0")
         patch.setattr(Tensor, "device", property(device_of), raising=False)
         patch.setattr(Tensor, "is_cuda", property(lambda tensor: device_of(tensor).type == "cuda"))
         patch.setattr(Tensor, "is_cpu", property(lambda tensor: device_of(tensor).type == "cpu"))

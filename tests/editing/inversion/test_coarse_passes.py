@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 import torch
-from pretend_gpu import GPU, pretended_gpu
+from pretend_gpu import GPU, a_gpu
 from small_family import small_clip, small_context
 from tiny import same_state, state_copy
 from tiny_family import tiny_family
@@ -83,11 +83,12 @@ def test_the_noise_of_a_long_clip_has_more_motion_components_and_resumes(tmp_pat
     assert after > before
 
 
+@pytest.mark.gpu
 def test_a_long_clip_is_inverted_on_a_gpu_as_on_the_cpu(tmp_path, monkeypatch, family, aligned):
     config = replace(compose("inversion.noise.steps=2").inversion, codes=None)
     monkeypatch.setattr(learned_noise, "MAX_FIT_FRAMES", 3)
     cpu_latents = config.invert(aligned, small_context(tmp_path / "cpu", family))
-    with pretended_gpu():
+    with a_gpu():
         on_gpu = load_family(compose("family.size=256").family, GPU, "encoder")
         gpu_latents = config.invert(aligned, small_context(tmp_path / "gpu", on_gpu))
     errors = [
